@@ -15,6 +15,7 @@ __all__ = [
     "CodecError",
     "CopyRefused",
     "DatabaseError",
+    "InvalidArgument",
     "InvalidName",
     "InvalidSpec",
     "LeadershipLost",
@@ -98,6 +99,13 @@ class CodecError(AlkstoreError):
 
 class DatabaseError(AlkstoreError):
     """The database refused or was not reached; `__cause__` holds the detail."""
+
+
+class InvalidArgument(DatabaseError):  # noqa: N818
+    """An argument has the wrong type or value. Nothing was written, and a retry cannot succeed.
+
+    Catch it before `DatabaseError` to tell a bug in the caller from a database outage.
+    """
 
 
 class LeadershipLost(AlkstoreError):  # noqa: N818
