@@ -16,7 +16,7 @@ from packaging.version import Version
 import total
 from wheelhouse import LOCK, ROOT, members, pins
 
-PYTHONS = ("3.11", "3.12", "3.13")
+PYTHONS = ("3.11", "3.12", "3.13", "3.14")
 # Has a version train of its own: it follows another contract.
 OWN_TRAIN = {"alkstore-localstores"}
 
@@ -62,14 +62,15 @@ def test_lockstep():
 
 @each_member
 def test_pins(member):
-    """Whoever needs another distribution of the workspace pins the minor of its contract."""
+    """Packages that import core's internals pin it exactly; other pins allow patch releases."""
     core = Version(PROJECTS[ROOT / "packages/core"]["version"])
     minor = SpecifierSet(f">={core.major}.{core.minor}.0,<{core.major}.{core.minor + 1}")
     project = PROJECTS[member]
     extras = project.get("optional-dependencies", {}).values()
     needed = map(Requirement, itertools.chain(project.get("dependencies", []), *extras))
     ours = [r for r in needed if r.name in NAMES - OWN_TRAIN]
-    assert [minor] * len(ours) == [r.specifier for r in ours]
+    exact = SpecifierSet(f"=={core}")
+    assert [exact if "sql" in r.extras else minor for r in ours] == [r.specifier for r in ours]
 
 
 @each_member
