@@ -6,9 +6,16 @@ import asyncio
 import contextlib
 import threading
 import time
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
+from alkstore_core._durations import (
+    to_seconds,
+    whole_seconds,
+)
 from alkstore_core.integers import saturating_add
+
+if TYPE_CHECKING:
+    from datetime import timedelta
 
 _SLICE = 1.0
 _SETTLE_TURNS = 5
@@ -74,7 +81,7 @@ class ManualClock:
         if sleeper.report is None:
             await asyncio.sleep(0)
 
-    async def advance(self, seconds: int) -> None:
+    async def advance(self, seconds: int | timedelta) -> None:
         """Move time; returns once each sleeper that came due has run up to its next await.
 
         Time jumps: everybody sees the new time, earlier deadlines are woken first. Sleepers may
@@ -85,11 +92,11 @@ class ManualClock:
             TimeoutError: a sleeper's loop did not run for 10 real seconds; time has moved.
 
         """
-        if seconds < 0:
+        if to_seconds(seconds) < 0:
             raise ValueError(f"time cannot go back: advance({seconds})")
         loop = asyncio.get_running_loop()
         with self._lock:
-            self._now = saturating_add(self._now, seconds)
+            self._now = saturating_add(self._now, whole_seconds(seconds))
             due = sorted((s for s in self._sleepers if s.due <= self._now), key=_due)
             self._sleepers.difference_update(due)
             for sleeper in due:

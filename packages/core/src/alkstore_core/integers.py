@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from alkstore_core.errors import DatabaseError
+from alkstore_core._durations import whole_seconds
+from alkstore_core.errors import InvalidArgument
 
 I64_MIN = -(2**63)
 I64_MAX = 2**63 - 1
@@ -16,34 +17,34 @@ def check_i64(what: str, value: Any) -> int:
     Subclasses of int (an `IntEnum` member) pass as the int they are. `what` names the argument.
 
     Raises:
-        DatabaseError: not an int (bools and floats are not) or out of range; the detail, a
+        InvalidArgument: not an int (bools and floats are not) or out of range; the detail, a
             `TypeError` or `OverflowError`, is the cause.
 
     """
     if type(value) is not int:
         if not isinstance(value, int) or isinstance(value, bool):
             detail = f"{what} must be an int, not {type(value).__name__}"
-            raise DatabaseError(detail) from TypeError(detail)
+            raise InvalidArgument(detail) from TypeError(detail)
         value = int.__int__(value)
     number: int = value
     if I64_MIN <= number <= I64_MAX:
         return number
     detail = f"{what} must lie within -2**63 and 2**63-1"
-    raise DatabaseError(detail) from OverflowError(detail)
+    raise InvalidArgument(detail) from OverflowError(detail)
 
 
 def check_duration(what: str, value: Any) -> int:
-    """Return `value` as a number of seconds above 0.
+    """Return an int or a `timedelta` as whole seconds above 0.
 
     Raises:
-        DatabaseError: as `check_i64`, or 0 or less, with a `ValueError` as cause.
+        InvalidArgument: as `check_i64`, or 0 or less, with a `ValueError` as cause.
 
     """
-    seconds = check_i64(what, value)
+    seconds = check_i64(what, whole_seconds(value))
     if seconds > 0:
         return seconds
     detail = f"{what} must be at least 1 second, not {seconds}"
-    raise DatabaseError(detail) from ValueError(detail)
+    raise InvalidArgument(detail) from ValueError(detail)
 
 
 def saturating_add(a: int, b: int) -> int:
@@ -60,10 +61,10 @@ def check_class(what: str, value: object, wanted: type) -> None:
     """Refuse an argument of another class.
 
     Raises:
-        DatabaseError: with a `TypeError` as its cause.
+        InvalidArgument: with a `TypeError` as its cause.
 
     """
     if not isinstance(value, wanted):
         kind = with_article(wanted.__name__)
         detail = f"{what} must be {kind}, not {type(value).__name__}"
-        raise DatabaseError(detail) from TypeError(detail)
+        raise InvalidArgument(detail) from TypeError(detail)

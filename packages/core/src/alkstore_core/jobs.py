@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, final
 
+from alkstore_core._durations import (
+    whole_seconds,
+)
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.policy.backoff import backoff_delay
 from alkstore_core.policy.errortext import storable_error
@@ -11,6 +14,7 @@ from alkstore_core.spi import Claim, Topic
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from datetime import timedelta
 
     from alkstore_core.runtime import Runtime
     from alkstore_core.values import Job
@@ -69,7 +73,9 @@ class JobHandle:
         self._settled = True
         return acked > 0
 
-    async def retry(self, err: str | BaseException | None = None, delay: int | None = None) -> bool:
+    async def retry(
+        self, err: str | BaseException | None = None, delay: int | timedelta | None = None
+    ) -> bool:
         """Try the job again later; when its attempts are used up it is dead.
 
         `delay` is seconds; without it the job's backoff decides, 0 or less means at once. The
@@ -77,7 +83,8 @@ class JobHandle:
         `"max attempts exceeded"`.
 
         Raises:
-            DatabaseError: the database refused, or `delay` is not an i64.
+            DatabaseError: the database refused.
+            InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
             Closed: the store is not open.
 
         """
@@ -85,7 +92,7 @@ class JobHandle:
         wait = (
             backoff_delay(job.backoff_base_s, job.attempts)
             if delay is None
-            else max(check_i64("delay", delay), 0)
+            else max(check_i64("delay", whole_seconds(delay)), 0)
         )
         error = None if err is None else storable_error(err)
         if self._settled:
@@ -119,11 +126,12 @@ class JobHandle:
         self._settled = True
         return moved
 
-    async def heartbeat(self, extend: int) -> bool:
+    async def heartbeat(self, extend: int | timedelta) -> bool:
         """The claim now ends `extend` seconds from now, whatever was left of it. Repeatable.
 
         Raises:
-            DatabaseError: the database refused, or `extend` is not an i64 above 0.
+            DatabaseError: the database refused.
+            InvalidArgument: `extend` is not a positive duration.
             Closed: the store is not open.
 
         """

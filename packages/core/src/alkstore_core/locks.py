@@ -8,6 +8,7 @@ from alkstore_core.integers import check_duration
 from alkstore_core.runtime import quietly
 
 if TYPE_CHECKING:
+    from datetime import timedelta
     from types import TracebackType
 
     from alkstore_core.runtime import Runtime
@@ -45,11 +46,12 @@ class Lock:
         """The fencing token, strictly growing through the whole database."""
         return self._token
 
-    async def renew(self, ttl: int) -> bool:
+    async def renew(self, ttl: int | timedelta) -> bool:
         """The lease now ends `ttl` seconds from now; `False` when it was no longer live.
 
         Raises:
-            DatabaseError: the database refused, or `ttl` is not an i64 above 0.
+            DatabaseError: the database refused.
+            InvalidArgument: `ttl` is not a positive duration.
             Closed: the store is not open.
 
         """

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
-from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.jsontree import MAX_DIGITS, is_plain, to_plain
 from alkstore_core.structuring import structure_value
 
@@ -55,12 +55,12 @@ def encode_payloads(payloads: Iterable[Any]) -> list[bytes]:
 
     Raises:
         CodecError: one of them is not JSON.
-        DatabaseError: `payloads` is no collection of payloads, such as a single str.
+        InvalidArgument: `payloads` is no collection of payloads, such as a single str.
 
     """
     if isinstance(payloads, (str, bytes, dict)) or not isinstance(payloads, Iterable):
         detail = f"payloads must be a sequence of payloads, not one {type(payloads).__name__}"
-        raise DatabaseError(detail) from TypeError(detail)
+        raise InvalidArgument(detail) from TypeError(detail)
     encoded: list[bytes] = []
     for index, payload in enumerate(payloads):
         try:

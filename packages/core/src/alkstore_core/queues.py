@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
+from alkstore_core._durations import (
+    unix_time,
+)
 from alkstore_core.claiming import claim
 from alkstore_core.completion import Attaching
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.jobs import JobHandle
 from alkstore_core.names import check_label
@@ -17,6 +20,7 @@ from alkstore_core.wakes import WakeReceiver
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import datetime, timedelta
 
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.policy.options import OptionResolver
@@ -145,7 +149,9 @@ class JobSource:
             released += await session.release(self._name, chunk, wake=self._wake)
         return released
 
-    async def heartbeat_batch(self, handles: Iterable[JobHandle], extend: int) -> list[JobHandle]:
+    async def heartbeat_batch(
+        self, handles: Iterable[JobHandle], extend: int | timedelta
+    ) -> list[JobHandle]:
         """As `JobHandle.heartbeat`, for several; returns those whose claim was live, by id.
 
         One round trip for each 1,000 of them.
@@ -241,12 +247,14 @@ class JobSource:
             await self._runtime.turn("redrive")
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
-    async def purge_dead(self, before: int | None = None) -> int:
+    async def purge_dead(self, before: int | datetime | None = None) -> int:
         """Delete dead jobs that died before a time, or all; returns how many.
 
         Works in atomic pieces of 1,000.
         """
-        horizon = None if before is None else check_i64("before", before)
+        horizon = None
+        if before is not None:
+            horizon = check_i64("before", unix_time("before", before, round_up=False))
         purged = 0
         while True:
             if self._runtime.slot.taken:
@@ -324,16 +332,19 @@ class Queue(JobSource):
         """What is stored with a job that this handle enqueues, in a store of that runtime.
 
         Raises:
-            DatabaseError: that is another store than the handle's, or an option is not an i64.
+            InvalidArgument: that is another store than the handle's, or an option is not an i64.
             CodecError: the headers are not storable.
 
         """
+        self._check_store(runtime)
+        return self._spec if opts is None else self._resolver.resolve(opts)
+
+    def _check_store(self, runtime: Runtime) -> None:
         if runtime is not self._runtime:
-            raise DatabaseError(
+            raise InvalidArgument(
                 f"queue {self._name!r} is a handle of another store than the transaction: pass "
                 "its name, or a handle of this one"
             )
-        return self._spec if opts is None else self._resolver.resolve(opts)
 
 
 class Wrapper(Protocol):
@@ -355,11 +366,11 @@ def _handle(item: object, call: str) -> JobHandle:
     if isinstance(item, JobHandle):
         return item
     detail = f"{call} takes job handles, not {type(item).__name__}"
-    raise DatabaseError(detail) from TypeError(detail)
+    raise InvalidArgument(detail) from TypeError(detail)
 
 
 def _state(state: JobState | str) -> JobState:
     try:
         return JobState(state)
     except ValueError as error:
-        raise DatabaseError("state must be 'pending', 'processing', 'dead' or None") from error
+        raise InvalidArgument("state must be 'pending', 'processing', 'dead' or None") from error

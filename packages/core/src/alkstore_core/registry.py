@@ -6,7 +6,7 @@ import re
 from importlib.metadata import entry_points
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.integers import check_class
 from alkstore_core.store import Store
 
@@ -22,25 +22,35 @@ KNOWN: Final = {
     "mem": "alkstore-mem",
 }
 
-_SCHEME = re.compile(r"([a-z][a-z0-9.+-]*):", re.IGNORECASE)
+_ALIASES: Final = {
+    "sqlite3": "sqlite",
+    **dict.fromkeys(
+        ("postgres", "postgis", "pgsql", "psql", "timescale", "timescaledb"), "postgresql"
+    ),
+}
+
+# Driver names may contain an underscore, as in postgresql+psycopg_async.
+_SCHEME = re.compile(r"([a-z][a-z0-9_.+-]*):", re.IGNORECASE)
 
 
 def open_store(url: str, *, clock: Clock | None = None) -> Store:
     """An unopened store of the engine that the URL's scheme names; use it with `async with`.
 
     `sqlite:///app.db` (after the third slash the path, verbatim), `postgresql://…`,
-    `postgresql+asyncpg://…`, `mem:`, or whatever an installed engine registered under the
+    `postgres://…`, `mem:`, or whatever an installed engine registered under the
     entry point group `alkstore.engines`: a callable `factory(url, *, clock=None) -> Store`.
+    A driver suffix, as in `postgresql+psycopg://` or `sqlite+aiosqlite://`, is accepted.
 
     Raises:
-        DatabaseError: no installed engine has this scheme, it cannot be imported, or it does
-            not understand the URL. The message never holds the URL, which may hold a password.
+        InvalidArgument: the scheme is unknown or the URL is malformed. The message never
+            contains the URL, which may contain a password.
+        DatabaseError: the engine is not installed or cannot be imported.
 
     """
     check_class("url", url, str)
     match = _SCHEME.match(url)
     if match is None:
-        raise DatabaseError(
+        raise InvalidArgument(
             "a store's URL starts with a scheme, such as sqlite:///app.db, postgresql://… or mem:"
         )
     store = _factory(match[1].lower())(url, clock=clock)
@@ -50,9 +60,10 @@ def open_store(url: str, *, clock: Clock | None = None) -> Store:
 
 
 def _factory(scheme: str) -> Any:
-    family = scheme.partition("+")[0]
+    base = scheme.partition("+")[0]
+    family = _ALIASES.get(base, base)
     installed = entry_points(group=GROUP)
-    for name in (scheme, family):
+    for name in (scheme, base, family):
         found = {entry.value: entry for entry in installed if entry.name == name}
         if len(found) > 1:
             owners = sorted(_owner(entry) for entry in found.values())
@@ -65,9 +76,8 @@ def _factory(scheme: str) -> Any:
         )
     names = sorted({entry.name for entry in installed})
     known = ", ".join(f"{name} (pip install {package})" for name, package in KNOWN.items())
-    hint = "; write postgresql://" if family == "postgres" else ""
-    raise DatabaseError(
-        f"no engine knows this URL's scheme{hint}; installed: {', '.join(names) or 'none'}; "
+    raise InvalidArgument(
+        f"no engine knows this URL's scheme; installed: {', '.join(names) or 'none'}; "
         f"available: {known}"
     )
 

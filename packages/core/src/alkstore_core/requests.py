@@ -16,7 +16,7 @@ from alkstore_core.names import backing_queue, check_label, check_name
 from alkstore_core.payload import encode_payload, encode_payloads
 from alkstore_core.policy.every import parse_every
 from alkstore_core.policy.options import OUTBOX, PLAIN
-from alkstore_core.queues import Queue
+from alkstore_core.queues import Queue, unwrapped
 from alkstore_core.spi import Entry, ScheduleEntry, Topic
 from alkstore_core.values import ScheduleOpts
 
@@ -121,10 +121,12 @@ def publish(stream: str, payload: Any, headers: dict[str, str] | None) -> Append
     return Append(name, (entry,), (Topic("stream", name),))
 
 
-def publish_with_key(stream: str, key: str, payload: Any, headers: dict[str, str] | None) -> Append:
+def publish_with_key(
+    stream: str, key: str | None, payload: Any, headers: dict[str, str] | None
+) -> Append:
     """One event with a key."""
     name = check_name("stream", stream)
-    label = check_label("key", key)
+    label = None if key is None else check_label("key", key)
     entry = Entry(encode_payload(payload), label, encode_headers(headers))
     return Append(name, (entry,), (Topic("stream", name),))
 
@@ -162,8 +164,12 @@ def get_offset(stream: str, consumer: str) -> GetOffset:
     return GetOffset(check_name("stream", stream), check_label("consumer", consumer))
 
 
-def get_job(queue: str, job_id: int) -> GetJob:
+def get_job(queue: str | Queue, job_id: int, runtime: Runtime) -> GetJob:
     """A job's address."""
+    queue = unwrapped(queue)
+    if isinstance(queue, Queue):
+        queue._check_store(runtime)  # noqa: SLF001 - internal to core.
+        queue = queue.name
     return GetJob(check_name("queue", queue), check_i64("job_id", job_id))
 
 

@@ -22,6 +22,7 @@ from alkstore_core.wakes import WakeReceiver
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+    from datetime import timedelta
     from types import TracebackType
 
     from alkstore_core.spi import Engine
@@ -121,7 +122,7 @@ class Store:
 
         return Attaching(attach)
 
-    async def try_lock(self, name: str, owner: str, ttl: int) -> Lock | None:
+    async def try_lock(self, name: str, owner: str, ttl: int | timedelta) -> Lock | None:
         """Take a lock for `ttl` seconds, or `None` when somebody else holds it.
 
         The current owner gets a handle on the lease it has, which is not refreshed: `renew` it.

@@ -51,7 +51,7 @@ class TxOps(ABC):
 
         Raises:
             CodecError: the payload is not JSON, or the headers are not storable.
-            DatabaseError: the queue is a handle of another store, or as everywhere.
+            InvalidArgument: the queue is a handle of another store.
 
         """
         name, payloads, spec, wake = requests.enqueue(queue, payload, opts, self._runtime)
@@ -99,9 +99,9 @@ class TxOps(ABC):
             return (await session.append(name, entries, wake=wake))[0]
 
     async def publish_with_key_tx(
-        self, stream: str, key: str, payload: Any, headers: dict[str, str] | None = None
+        self, stream: str, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish_tx`, with a key that readers get back.
+        """As `publish_tx`, with a key that readers get back; `None` means no key.
 
         Raises:
             CodecError: the payload is not JSON, or the headers are not storable.
@@ -140,9 +140,9 @@ class TxOps(ABC):
         async with self._turn() as session:
             await session.save_offset(*request)
 
-    async def get_job_tx(self, queue: str, job_id: int) -> Job | None:
+    async def get_job_tx(self, queue: str | Queue, job_id: int) -> Job | None:
         """The job of this queue, live or dead."""
-        request = requests.get_job(queue, job_id)
+        request = requests.get_job(queue, job_id, self._runtime)
         async with self._turn() as session:
             return await session.get_job(*request)
 

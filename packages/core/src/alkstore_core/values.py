@@ -1,7 +1,6 @@
 """What goes in and comes out: plain frozen values, without behaviour or identity.
 
-Nothing is checked here; options are checked where they are used. Times are whole unix seconds,
-durations whole seconds.
+Options are validated where they are used. Times are whole unix seconds, durations whole seconds.
 """
 
 from __future__ import annotations
@@ -12,10 +11,16 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 import attrs
 from attrs import field, frozen
 
+from alkstore_core._durations import (
+    optional_whole_seconds,
+    unix_time,
+    whole_seconds,
+)
 from alkstore_core.payload import structure
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from datetime import datetime
 
 T = TypeVar("T")
 
@@ -28,19 +33,26 @@ class JobState(enum.StrEnum):
     DEAD = "dead"
 
 
+def _run_at(value: int | datetime | None) -> int | None:
+    return None if value is None else unix_time("run_at", value, round_up=True)
+
+
 @frozen(kw_only=True)
 class EnqueueOpts:
     """Options of one enqueue; `None` leaves it to the queue.
 
     `delay` (from now) wins over `run_at` (absolute). `expires` counts from now. Higher
     `priority` is claimed first. A `max_attempts` below 1 counts as 1.
+
+    `delay` and `expires` take seconds or a `timedelta`. `run_at` takes Unix seconds or an aware
+    `datetime`; a naive one raises `InvalidArgument`. All three are rounded up to whole seconds.
     """
 
-    delay: int | None = None
-    run_at: int | None = None
+    delay: int | None = field(default=None, converter=optional_whole_seconds)
+    run_at: int | None = field(default=None, converter=_run_at)
     priority: int = 0
     max_attempts: int | None = None
-    expires: int | None = None
+    expires: int | None = field(default=None, converter=optional_whole_seconds)
     headers: dict[str, str] | None = field(default=None, hash=False)
 
 
@@ -49,12 +61,13 @@ class QueueOpts:
     """Options of a queue handle, stamped on each job it enqueues.
 
     `dead_letter_retention_s` is how long a sweep keeps a dead job, `None` for ever.
+    Durations take seconds or a `timedelta`, which is rounded up to whole seconds.
     """
 
-    visibility_timeout_s: int = 300
+    visibility_timeout_s: int = field(default=300, converter=whole_seconds)
     max_attempts: int = 3
-    backoff_base_s: int = 5
-    dead_letter_retention_s: int | None = None
+    backoff_base_s: int = field(default=5, converter=whole_seconds)
+    dead_letter_retention_s: int | None = field(default=None, converter=optional_whole_seconds)
 
 
 @frozen(kw_only=True)
@@ -63,7 +76,7 @@ class ScheduleOpts:
 
     priority: int = 0
     max_attempts: int | None = None
-    expires: int | None = None
+    expires: int | None = field(default=None, converter=optional_whole_seconds)
     headers: dict[str, str] | None = field(default=None, hash=False)
 
 

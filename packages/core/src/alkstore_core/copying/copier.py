@@ -10,7 +10,7 @@ from alkstore_core.copying.mark import MARK, Mark, Marked, read_mark
 from alkstore_core.copying.reading import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying.values import CopyProgress, CopyReport
 from alkstore_core.copying.verifying import Different, Verifier, check_named
-from alkstore_core.errors import CopyRefused, DatabaseError
+from alkstore_core.errors import CopyRefused, DatabaseError, InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.spi import Record
 
@@ -61,7 +61,7 @@ async def copy_store(
     """
     rows = check_i64("batch", batch)
     if rows < 1:
-        raise DatabaseError(f"batch must be at least 1 row, not {rows}")
+        raise InvalidArgument(f"batch must be at least 1 row, not {rows}")
     # The seam lies below a store, and there is no other way to it.
     sides = source._runtime, target._runtime  # noqa: SLF001
     return await _Copier(*sides, rows, progress, map_to).run()

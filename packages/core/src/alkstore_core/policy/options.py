@@ -17,7 +17,7 @@ class OptionResolver:
         """Check a queue's options.
 
         Raises:
-            DatabaseError: one is not an i64, or the visibility timeout is 0 or less.
+            InvalidArgument: one is not an i64, or the visibility timeout is 0 or less.
 
         """
         check_class("opts", queue_opts, QueueOpts)
@@ -41,7 +41,7 @@ class OptionResolver:
         """The spec of a job: `delay` wins over `run_at`, an own `max_attempts` over the queue's.
 
         Raises:
-            DatabaseError: an option is not an i64.
+            InvalidArgument: an option is not an i64.
             CodecError: the headers are not storable.
 
         """
@@ -56,7 +56,7 @@ class OptionResolver:
         """The spec of a job that a schedule enqueues; it is ready at once.
 
         Raises:
-            DatabaseError: an option is not an i64.
+            InvalidArgument: an option is not an i64.
             CodecError: the headers are not storable.
 
         """

@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, final
 
 if TYPE_CHECKING:
+    from datetime import timedelta
+
     from alkstore_core.jobs import JobHandle
     from alkstore_core.sync.bridge import Bridge
     from alkstore_core.values import Job
@@ -39,7 +41,9 @@ class SyncJobHandle:
         """The job is done: it is deleted."""
         return self._bridge.call(self._handle.ack)
 
-    def retry(self, err: str | BaseException | None = None, delay: int | None = None) -> bool:
+    def retry(
+        self, err: str | BaseException | None = None, delay: int | timedelta | None = None
+    ) -> bool:
         """Try the job again later; when its attempts are used up it is dead."""
         return self._bridge.call(self._handle.retry, err, delay)
 
@@ -47,7 +51,7 @@ class SyncJobHandle:
         """The job is dead at once, with `err` or `"failed"` as its `last_error`."""
         return self._bridge.call(self._handle.fail, err)
 
-    def heartbeat(self, extend: int) -> bool:
+    def heartbeat(self, extend: int | timedelta) -> bool:
         """The claim now ends `extend` seconds from now, whatever was left of it. Repeatable."""
         return self._bridge.call(self._handle.heartbeat, extend)
 

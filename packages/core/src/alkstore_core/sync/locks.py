@@ -6,6 +6,7 @@ import functools
 from typing import TYPE_CHECKING, Self, final
 
 if TYPE_CHECKING:
+    from datetime import timedelta
     from types import TracebackType
 
     from alkstore_core.locks import Lock
@@ -40,7 +41,7 @@ class SyncLock:
         """The fencing token, strictly growing through the whole database."""
         return self._lock.token
 
-    def renew(self, ttl: int) -> bool:
+    def renew(self, ttl: int | timedelta) -> bool:
         """The lease now ends `ttl` seconds from now; `False` when it was no longer live."""
         return self._bridge.call(self._lock.renew, ttl)
 

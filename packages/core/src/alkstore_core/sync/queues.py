@@ -11,6 +11,7 @@ from alkstore_core.sync.receivers import attached_wakes
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import datetime, timedelta
 
     from alkstore_core.queues import JobSource
     from alkstore_core.stop import StopToken
@@ -61,7 +62,9 @@ class SyncJobSource:
         """Give jobs back as if never claimed, as `SyncJobHandle.release`; returns how many."""
         return self._bridge.call(self._source.release_batch, wrapped_handles(handles))
 
-    def heartbeat_batch(self, handles: Iterable[SyncJobHandle], extend: int) -> list[SyncJobHandle]:
+    def heartbeat_batch(
+        self, handles: Iterable[SyncJobHandle], extend: int | timedelta
+    ) -> list[SyncJobHandle]:
         """As `SyncJobHandle.heartbeat`, for several; returns those whose claim was live, by id."""
         given = list(handles)
         wrapped = wrapped_handles(given)
@@ -106,7 +109,7 @@ class SyncJobSource:
         """Replace a dead job by a fresh one, ready now, without expiry; returns its new id."""
         return self._bridge.call(self._source.redrive, job_id)
 
-    def purge_dead(self, before: int | None = None) -> int:
+    def purge_dead(self, before: int | datetime | None = None) -> int:
         """Delete dead jobs that died before a time, or all; returns how many."""
         return self._bridge.call(self._source.purge_dead, before)
 

@@ -8,10 +8,14 @@ import threading
 import weakref
 from typing import TYPE_CHECKING, Generic, Self, TypeVar, final
 
+from alkstore_core._durations import (
+    optional_seconds,
+)
 from alkstore_core.values import StreamEvent, Wake
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterator
+    from datetime import timedelta
     from types import TracebackType
     from typing import Any
 
@@ -76,7 +80,7 @@ class SyncReceiver(Generic[T]):
         self._turn = threading.Lock()
         weakref.finalize(self, self._pending.forget).atexit = False
 
-    def recv(self, timeout: float | None = None) -> T | None:
+    def recv(self, timeout: float | timedelta | None = None) -> T | None:
         """Wait for the next one; `None` once the receiver has ended.
 
         A wait that was interrupted or timed out loses nothing. Threads take turns.
@@ -86,6 +90,7 @@ class SyncReceiver(Generic[T]):
             DatabaseError: the database refused; call again to go on at the same place.
 
         """
+        timeout = optional_seconds(timeout)
         # Of two threads that wait for one answer both would take it.
         if not self._turn.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
             raise TimeoutError(f"other threads waited for all of the {timeout} s")
@@ -100,7 +105,7 @@ class SyncReceiver(Generic[T]):
         """The receiver has ended: `recv` gives `None`, for ever. Idempotent."""
         self._bridge.finish(self._receiver.close, self._receiver.close)
 
-    def until_idle(self, timeout: float) -> Iterator[T]:
+    def until_idle(self, timeout: float | timedelta) -> Iterator[T]:
         """Iterate until nothing has come for `timeout` seconds, or the receiver has ended."""
         while True:
             try:
@@ -156,7 +161,7 @@ class SyncEventReceiver(SyncReceiver[StreamEvent]):
         self._consumer = consumer
         self._last: int | None = None
 
-    def recv(self, timeout: float | None = None) -> StreamEvent | None:
+    def recv(self, timeout: float | timedelta | None = None) -> StreamEvent | None:
         """Wait for the next event; `None` once the receiver has ended.
 
         A wait that was interrupted or timed out loses nothing. Threads take turns.

@@ -37,7 +37,7 @@ class SyncStreamHandle:
         return self._bridge.call(self._stream.publish, payload, headers)
 
     def publish_with_key(
-        self, key: str, payload: Any, headers: dict[str, str] | None = None
+        self, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
         """As `publish`, with a key that readers get back; it does not change the order."""
         return self._bridge.call(self._stream.publish_with_key, key, payload, headers)

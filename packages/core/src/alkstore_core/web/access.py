@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_class
 
 if TYPE_CHECKING:
@@ -122,7 +122,7 @@ class Access:
 def _checked(token: str) -> bytes:
     check_class("token", token, str)
     if len(token) < MIN_TOKEN or not token.isascii() or not token.isprintable() or " " in token:
-        raise DatabaseError(
+        raise InvalidArgument(
             f"the status page's token has to be {MIN_TOKEN} characters of ASCII or more, without "
             'spaces: make one with python -c "import secrets; print(secrets.token_urlsafe())"'
         )

@@ -12,7 +12,7 @@ from starlette.routing import Route
 
 from alkstore_core.clock import SystemClock
 from alkstore_core.coalescing import Flights
-from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidArgument
 from alkstore_core.web.access import Access
 from alkstore_core.web.actions import Actions, PartlyDone
 from alkstore_core.web.entrance import Entrance
@@ -59,7 +59,7 @@ def status_app(
 
     """
     if (token is None) != insecure_without_token:
-        raise DatabaseError(
+        raise InvalidArgument(
             "the status page needs a token, or else insecure_without_token=True with token=None, "
             "which lets everybody in who reaches it"
         )

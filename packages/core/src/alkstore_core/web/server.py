@@ -14,7 +14,7 @@ from starlette.responses import PlainTextResponse
 
 from alkstore_core.clock import SystemClock
 from alkstore_core.completion import to_the_end
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.web.access import Access
 from alkstore_core.web.app import status_app
 from alkstore_core.web.rendering import HEADERS
@@ -48,16 +48,18 @@ def check_access(
     """
     if token is not None:
         if insecure_without_token:
-            raise DatabaseError("a token is given, and also said to be missing: do one of both")
+            raise InvalidArgument("a token is given, and also said to be missing: do one of both")
         Access(token, SystemClock())
     elif not insecure_without_token:
         if not _is_loopback(host):
-            raise DatabaseError(
+            raise InvalidArgument(
                 f"a status page that listens at {host!r} can be opened from other hosts: give it "
                 "a token, or let it listen at 127.0.0.1"
             )
         if actions:
-            raise DatabaseError("who may redrive and delete has to be asked for a token: give one")
+            raise InvalidArgument(
+                "who may redrive and delete has to be asked for a token: give one"
+            )
 
 
 async def serve(

@@ -16,6 +16,7 @@ from alkstore_core.worker.workers import OutboxWorker, Worker
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
     from contextlib import AbstractAsyncContextManager
+    from datetime import timedelta
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
@@ -46,8 +47,8 @@ class App:
         self,
         *,
         concurrency: int = 10,
-        timeout: float | None = None,
-        grace: float = 30.0,
+        timeout: float | timedelta | None = None,
+        grace: float | timedelta = 30.0,
         middlewares: Iterable[Middleware[JobHandle]] = (),
         lifespan: Callable[[Store], AbstractAsyncContextManager[object]] | None = None,
     ) -> None:
@@ -65,7 +66,7 @@ class App:
         queue: str,
         *,
         concurrency: int | None = None,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
         """The function decorated handles the jobs of a queue; see `Worker`.
@@ -84,7 +85,7 @@ class App:
         name: str,
         *,
         concurrency: int | None = None,
-        timeout: float | None = None,
+        timeout: float | timedelta | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
         """The function decorated delivers the messages of an outbox; see `OutboxWorker`.
@@ -105,7 +106,7 @@ class App:
         *,
         max_attempts: int | None = None,
         on_poison: Literal["stop", "skip"] = "stop",
-        lease: int = 30,
+        lease: int | timedelta = 30,
         middlewares: Iterable[Middleware[StreamEvent]] = (),
     ) -> Callable[[H], H]:
         """The function decorated handles a stream's events under this name; see `Consumer`.
@@ -224,7 +225,7 @@ class App:
         kind: type[Worker | OutboxWorker],
         name: str,
         concurrency: int | None,
-        timeout: float | None,
+        timeout: float | timedelta | None,
         middlewares: Iterable[Middleware[JobHandle]],
     ) -> Callable[[Store, Handler, int], Runner]:
         around = (*self._middlewares, *checked_middlewares(middlewares))

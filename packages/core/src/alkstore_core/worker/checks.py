@@ -5,6 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
 
+from alkstore_core._durations import (
+    to_seconds,
+    whole_seconds,
+)
 from alkstore_core.integers import I64_MAX
 from alkstore_core.outboxes import Outbox
 from alkstore_core.queues import JobSource
@@ -24,6 +28,7 @@ class _Rule(NamedTuple):
     fits: Callable[[Any], bool]
     rule: str
     optional: bool = False
+    convert: Callable[[Any], Any] | None = None
 
 
 _RULES: Final = {
@@ -34,11 +39,18 @@ _RULES: Final = {
         lambda s: s > 0,
         "above 0 seconds",
         optional=True,
+        convert=to_seconds,
     ),
-    "grace": _Rule((int, float), "a number of seconds", lambda s: s >= 0, "at least 0 seconds"),
+    "grace": _Rule(
+        (int, float),
+        "a number of seconds",
+        lambda s: s >= 0,
+        "at least 0 seconds",
+        convert=to_seconds,
+    ),
     "max_attempts": _Rule(int, "an int or None", lambda n: n >= 1, "at least 1", optional=True),
     # Below there is no third to renew at.
-    "lease": _Rule(int, "an int", lambda s: s >= 3, "at least 3 seconds"),  # noqa: PLR2004
+    "lease": _Rule(int, "an int", lambda s: s >= 3, "at least 3 seconds", convert=whole_seconds),  # noqa: PLR2004
     "on_poison": _Rule(str, "'stop' or 'skip'", {"stop", "skip"}.__contains__, "'stop' or 'skip'"),
 }
 
@@ -51,8 +63,9 @@ def check_options(**options: object) -> None:
         ValueError: one is out of range, as NaN is.
 
     """
-    for name, value in options.items():
+    for name, given in options.items():
         rule = _RULES[name]
+        value = given if rule.convert is None else rule.convert(given)
         if value is None and rule.optional:
             continue
         if isinstance(value, bool) or not isinstance(value, rule.kinds):

@@ -4,10 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from alkstore_core._durations import (
+    whole_seconds,
+)
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
 
 if TYPE_CHECKING:
+    from datetime import timedelta
     from typing import Any
 
 
@@ -18,7 +22,7 @@ class Retry(AlkstoreError):  # noqa: N818 - a handler says `raise Retry`.
     used up is dead instead.
 
     Raises:
-        DatabaseError: `delay` is not an i64.
+        InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
 
     """
 
@@ -26,10 +30,10 @@ class Retry(AlkstoreError):  # noqa: N818 - a handler says `raise Retry`.
     reason: Any = None
     delay: int | None = None
 
-    def __init__(self, reason: Any = None, delay: int | None = None) -> None:
+    def __init__(self, reason: Any = None, delay: int | timedelta | None = None) -> None:
         super().__init__(reason, delay)
         self.reason = reason
-        self.delay = None if delay is None else check_i64("delay", delay)
+        self.delay = None if delay is None else check_i64("delay", whole_seconds(delay))
 
     def __str__(self) -> str:
         return "the handler wants to try again" if self.reason is None else str(self.reason)
