@@ -11,6 +11,18 @@ FROM alkstore.__alkstore_events
 WHERE alkstore.__alkstore_events.stream = $1::VARCHAR AND alkstore.__alkstore_events."offset" > $2::BIGINT ORDER BY alkstore.__alkstore_events."offset"
  LIMIT $3::BIGINT OFFSET 0;
 
+-- READ_PAGE
+SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
+FROM alkstore.__alkstore_events
+WHERE alkstore.__alkstore_events.stream = $1::VARCHAR AND alkstore.__alkstore_events."offset" > $2::BIGINT AND alkstore.__alkstore_events."offset" <= (SELECT max(totals."offset") AS max_1
+FROM (SELECT sizes."offset" AS "offset", sum(sizes.size) OVER (ORDER BY sizes."offset") - sizes.size AS bytes_before
+FROM (SELECT alkstore.__alkstore_events."offset" AS "offset", length(alkstore.__alkstore_events.payload) AS size
+FROM alkstore.__alkstore_events
+WHERE alkstore.__alkstore_events.stream = $1::VARCHAR AND alkstore.__alkstore_events."offset" > $2::BIGINT ORDER BY alkstore.__alkstore_events."offset"
+ LIMIT $3::BIGINT OFFSET 0) AS sizes) AS totals
+WHERE totals.bytes_before < $4::BIGINT) ORDER BY alkstore.__alkstore_events."offset"
+ LIMIT $3::BIGINT OFFSET 0;
+
 -- READ_FROM
 SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
 FROM alkstore.__alkstore_events

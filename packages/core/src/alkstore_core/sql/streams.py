@@ -59,6 +59,22 @@ READ = up_to(
     select(*events.c).where(_of_stream, events.c.offset > _after).order_by(events.c.offset),
 )
 
+
+def page_end(candidates: Select[Any]) -> ColumnElement[int]:
+    """Build the offset at which `candidates` reach `max_bytes` of payload, or else their last one.
+
+    Both databases know a payload's length without loading it.
+    """
+    size = func.length(events.c.payload, type_=BigInteger).label("size")
+    sizes = candidates.with_only_columns(events.c.offset, size).correlate(None).subquery("sizes")
+    before = func.sum(sizes.c.size).over(order_by=sizes.c.offset) - sizes.c.size
+    totals = select(sizes.c.offset, before.label("bytes_before")).subquery("totals")
+    fits = totals.c.bytes_before < bindparam("max_bytes", type_=BigInteger)
+    return select(func.max(totals.c.offset)).where(fits).scalar_subquery()
+
+
+READ_PAGE = READ.where(events.c.offset <= page_end(READ))
+
 _position = and_(
     consumers.c.stream == _stream, consumers.c.consumer == bindparam("consumer", type_=Text)
 )
@@ -123,6 +139,12 @@ def read(stream: str, after: int, limit: int) -> Op[list[StreamEvent]]:
     """Up to `limit` events with an offset above `after`, ascending."""
     rows = (yield READ, {"stream": stream, "after": after, "limit": limit}).rows
     return [event_from_row(row) for row in rows]
+
+
+def read_page(stream: str, after: int, limit: int, max_bytes: int) -> Op[list[StreamEvent]]:
+    """Like `read`, but stop after the event that brings the payloads to `max_bytes`."""
+    row = {"stream": stream, "after": after, "limit": limit, "max_bytes": max_bytes}
+    return [event_from_row(found) for found in (yield READ_PAGE, row).rows]
 
 
 def read_from(stream: str, consumer: str, limit: int) -> Op[list[StreamEvent]]:

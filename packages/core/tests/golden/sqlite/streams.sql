@@ -11,6 +11,18 @@ FROM __alkstore_events
 WHERE __alkstore_events.stream = :stream AND __alkstore_events."offset" > :after ORDER BY __alkstore_events."offset"
  LIMIT :limit OFFSET 0;
 
+-- READ_PAGE
+SELECT __alkstore_events."offset", __alkstore_events.stream, __alkstore_events."key", __alkstore_events.payload, __alkstore_events.headers, __alkstore_events.created_at
+FROM __alkstore_events
+WHERE __alkstore_events.stream = :stream AND __alkstore_events."offset" > :after AND __alkstore_events."offset" <= (SELECT max(totals."offset") AS max_1
+FROM (SELECT sizes."offset" AS "offset", sum(sizes.size) OVER (ORDER BY sizes."offset") - sizes.size AS bytes_before
+FROM (SELECT __alkstore_events."offset" AS "offset", length(__alkstore_events.payload) AS size
+FROM __alkstore_events
+WHERE __alkstore_events.stream = :stream AND __alkstore_events."offset" > :after ORDER BY __alkstore_events."offset"
+ LIMIT :limit OFFSET 0) AS sizes) AS totals
+WHERE totals.bytes_before < :max_bytes) ORDER BY __alkstore_events."offset"
+ LIMIT :limit OFFSET 0;
+
 -- READ_FROM
 SELECT __alkstore_events."offset", __alkstore_events.stream, __alkstore_events."key", __alkstore_events.payload, __alkstore_events.headers, __alkstore_events.created_at
 FROM __alkstore_events
