@@ -73,9 +73,9 @@ bench: $(if $(filter postgres,$(ENGINE)),$(VENV)/.dev,$(VENV)/.runtime) ## Print
 coverage: $(VENV)/.dev ## Measure line and branch coverage
 	$(BIN)/tox run -e coverage
 
-wheels: $(UV) ## Build the wheel and the sdist of every package into dist/
+wheels: $(UV) ## Build release wheels and sdists into dist/, with conformance reports
 	rm -rf dist
-	cp -R "$$($(BIN)/python .ci/wheelhouse.py build)" dist
+	$(BIN)/python .ci/certify.py --out dist
 
 lock: $(UV) ## Make requirements.lock anew (pins that still fit are kept)
 	$(BIN)/python .ci/lock.py

@@ -1,23 +1,16 @@
 """An engine by a stranger: the guide is walked from `pip install` to a published report."""
 
 import json
-import shlex
 import subprocess
 import tomllib
 
 import pytest
 from test_examples import WALK
-from walks import blocks, command, installing, walk
+from walks import blocks, installing, walk
 
 from wheelhouse import ROOT
 
 EXAMPLE = ROOT / "docs/examples/custom-engine"
-
-# The tree that is tested answers in place of the repository that the reader clones.
-CLONE = """#!/bin/sh
-mkdir -p alkstore/docs/examples
-cp -R {example} alkstore/docs/examples/
-"""
 
 SQL_MODULES = """
 import pkgutil, sys
@@ -49,7 +42,7 @@ def test_walk(tmp_path):
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = installing(tmp_path)
-    command(tmp_path, "git", CLONE.format(example=shlex.quote(str(EXAMPLE))))
+    (here / "alkstore").symlink_to(ROOT)
     walk(WALK, tmp_path, here, environment, patience=540)
 
     report = json.loads((here / "dictstore/src/dictstore/contract-report.json").read_text())

@@ -1,6 +1,5 @@
 """What is built holds what it should, and each wheel works alone."""
 
-import json
 import re
 import subprocess
 import sys
@@ -14,31 +13,38 @@ from test_workspace import PROJECTS
 from wheelhouse import LOCK, ROOT, build, uv, wheel
 
 MEMBERS = {project["name"]: project for project in PROJECTS.values()}
-TRIED = [name for name, of in MEMBERS.items() if "alkstore.harnesses" in of.get("entry-points", {})]
 each_distribution = pytest.mark.parametrize("name", MEMBERS)
 
 # What an installation brings, so that nothing of another database slips in.
 BRINGS = {
     "alkstore-contract": {
-        *("alkstore-contract", "alkstore-core", "attrs", "cattrs", "hypothesis", "iniconfig"),
+        *(
+            "alkstore-contract",
+            "alkstore-core",
+            "attrs",
+            "cattrs",
+            "cronsim",
+            "hypothesis",
+            "iniconfig",
+        ),
         *("markdown-it-py", "mdurl", "packaging", "pluggy", "pygments", "pytest", "rich"),
         *("sortedcontainers", "typing-extensions"),
     },
-    "alkstore-core": {"alkstore-core", "attrs", "cattrs", "typing-extensions"},
+    "alkstore-core": {"alkstore-core", "attrs", "cattrs", "cronsim", "typing-extensions"},
     "alkstore-localstores": {
-        *("alkstore-core", "alkstore-localstores", "attrs", "cattrs"),
+        *("alkstore-core", "alkstore-localstores", "attrs", "cattrs", "cronsim"),
         *("greenlet", "sqlalchemy", "typing-extensions"),
     },
     "alkstore-mem": {
-        *("alkstore-core", "alkstore-mem", "attrs", "cattrs"),
+        *("alkstore-core", "alkstore-mem", "attrs", "cattrs", "cronsim"),
         *("greenlet", "sqlalchemy", "typing-extensions"),
     },
     "alkstore-postgres": {
-        *("alembic", "alkstore-core", "alkstore-postgres", "asyncpg", "attrs", "cattrs"),
+        *("alembic", "alkstore-core", "alkstore-postgres", "asyncpg", "attrs", "cattrs", "cronsim"),
         *("greenlet", "mako", "markupsafe", "sqlalchemy", "typing-extensions"),
     },
     "alkstore-sqlite": {
-        *("aiosqlite", "alkstore-core", "alkstore-sqlite", "attrs", "cattrs"),
+        *("aiosqlite", "alkstore-core", "alkstore-sqlite", "attrs", "cattrs", "cronsim"),
         *("greenlet", "sqlalchemy", "typing-extensions"),
     },
 }
@@ -123,16 +129,6 @@ def test_wheel_is_whole(house, name):
     files = {p.relative_to(source).as_posix() for p in source.rglob("*") if p.is_file()}
     with zipfile.ZipFile(wheel(house, name)) as archive:
         assert not {f for f in files if "__pycache__" not in f} - set(archive.namelist())
-
-
-@pytest.mark.parametrize("name", TRIED)
-def test_report(house, name):
-    """An engine that can be tried carries a report on itself, and it says that it conforms."""
-    with zipfile.ZipFile(wheel(house, name)) as archive:
-        report = json.loads(archive.read(f"{name.replace('-', '_')}/contract-report.json"))
-    engine = report["canonical"]["engine"]
-    assert (name, MEMBERS[name]["version"]) == (engine["name"], engine["version"])
-    assert "conforms" == report["canonical"]["verdict"]
 
 
 @each_distribution

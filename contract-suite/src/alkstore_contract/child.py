@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Final, TextIO
 from attrs import asdict
 
 from alkstore_contract import integrity
-from alkstore_contract.distributions import KIT, digest_of_imported
+from alkstore_contract.distributions import CORE, KIT, digest_of_imported
 from alkstore_contract.harness import UnfitHarnessError, load_harness_here
 from alkstore_contract.properties import manifest
 from alkstore_contract.running import run, told
@@ -61,7 +61,9 @@ def main(named: str) -> int:
         more = f" and {len(parts) - NAMED} more" if len(parts) > NAMED else ""
         doubts.append(f"the kit was changed by what was tried: {', '.join(parts[:NAMED])}{more}")
     engine = digest_of_imported(distribution, type(harness).__module__)
-    say(final=count, engine=engine, suite=digest_of_imported(KIT, __package__), doubts=doubts)
+    suite = digest_of_imported(KIT, __package__)
+    core = digest_of_imported(CORE, "alkstore_core")
+    say(final=count, engine=engine, suite=suite, core=core, doubts=doubts)
     return 0
 
 

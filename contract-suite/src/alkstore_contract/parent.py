@@ -54,6 +54,9 @@ class Gathered:
     suite: set[tuple[str | None, str | None]] = Factory(set)
     """The same of the kit."""
 
+    core: set[tuple[str | None, str | None]] = Factory(set)
+    """The same for alkstore-core."""
+
 
 async def gather(
     harness: str,
@@ -167,6 +170,7 @@ async def _part(child: _Child, counted: int, gathered: Gathered) -> None:
     gathered.reasons.update(dict.fromkeys(final["doubts"]))
     gathered.engine.add(tuple(final["engine"]))
     gathered.suite.add(tuple(final["suite"]))
+    gathered.core.add(tuple(final["core"]))
 
 
 class _SilentError(Exception):

@@ -26,7 +26,7 @@ class ReportError(Exception):
 
 @frozen(kw_only=True)
 class Code:
-    """Which code took part: the engine's or the kit's."""
+    """A distribution that took part in a run: the engine, core or the suite."""
 
     name: str
     version: str
@@ -39,7 +39,7 @@ class Report:
     """What a run found. Two runs of the same code on the same facts have equal `canonical`."""
 
     canonical: Mapping[str, Any]
-    """Contract, suite, engine, facts, outcomes, reasons and verdict."""
+    """Contract, suite, core, engine, facts, outcomes, reasons and verdict."""
 
     run: Mapping[str, Any]
     """When, where, how long, and the texts of errors. Never compared."""
@@ -77,6 +77,7 @@ def make(
     *,
     contract: str,
     suite: Code,
+    core: Code,
     engine: Code | None,
     facts: Mapping[str, Any] | None,
     run: Mapping[str, Any],
@@ -91,6 +92,7 @@ def make(
         "verdict": verdict.status,
         "contract": contract,
         "suite": {"version": suite.version, "digest": suite.digest},
+        "core": {"version": core.version, "digest": core.digest},
         "engine": engine
         and {"name": engine.name, "version": engine.version, "digest": engine.digest},
         "facts": facts,
@@ -124,7 +126,9 @@ def read(path: Path) -> Report:
         raise ReportError(f"{path} is no report of alkstore-contract") from None
     if version != FORMAT:
         raise ReportError(f"{path} has the format {version!r}; this kit reads {FORMAT}")
-    _check(value, _SHAPE, str(path))
+    # Reports written by release 0.1 have no `core`.
+    core = {"core": _CODE} if "core" in value["canonical"] else {}
+    _check(value, _SHAPE | {"canonical": _SHAPE["canonical"] | core}, str(path))
     return Report(canonical=value["canonical"], run=value["run"], seal=value["seal"])
 
 

@@ -92,6 +92,7 @@ def conduct(
         expected,
         contract=contract_version(),
         suite=Code(name=KIT, version=version(KIT), digest=_one(gathered.suite)),
+        core=Code(name=CORE, version=version(CORE), digest=_one(gathered.core)),
         engine=engine,
         facts=gathered.facts,
         run={
@@ -127,4 +128,5 @@ def _one(digests: set[tuple[str | None, str | None]]) -> str | None:
 
 
 def _undigested(gathered: Gathered) -> list[str]:
-    return sorted({why for _, why in gathered.engine | gathered.suite if why is not None})
+    digests = gathered.engine | gathered.suite | gathered.core
+    return sorted({why for _, why in digests if why is not None})

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from alkstore_contract.distributions import (
+    CORE,
     KIT,
     REPORT,
     UncertifiableError,
@@ -49,7 +50,12 @@ def find(subject: str) -> Report:
 
 def objections(report: Report) -> list[str]:
     """Why this report does not certify what is installed here, as sentences; none: it does."""
-    return [*_about_itself(report), *_about_the_engine(report), *_about_the_suite(report)]
+    return [
+        *_about_itself(report),
+        *_about_the_engine(report),
+        *_about_core(report),
+        *_about_the_suite(report),
+    ]
 
 
 def changes(old: Report, new: Report) -> list[Change]:
@@ -100,6 +106,18 @@ def _about_the_engine(report: Report) -> Iterator[str]:
     doubt = unpinned(found)
     if doubt is not None:
         yield f"The engine does not pin the contract: {doubt}."
+
+
+def _about_core(report: Report) -> Iterator[str]:
+    core = report.canonical.get("core")
+    # An engine may accept several core releases; a digest describes only one of them.
+    if core is None or core["digest"] is None or core["version"] != version(CORE):
+        return
+    try:
+        if core["digest"] != code_digest(installed(CORE)):
+            yield f"It was made with a different build of {CORE} {core['version']}."
+    except UncertifiableError as error:
+        yield f"Core cannot be checked: {error}."
 
 
 def _about_the_suite(report: Report) -> Iterator[str]:

@@ -1,0 +1,47 @@
+"""A report identifies the core code that the engine ran on."""
+
+import json
+import shutil
+from importlib.metadata import version
+from pathlib import Path
+
+import pytest
+from fake_kit import Place, install_kit, record
+
+import alkstore_core
+from alkstore_contract.report import seal
+
+
+@pytest.fixture
+def place(tmp_path):
+    """Return a test installation that has its own copy of core."""
+    kit = install_kit(tmp_path / "kit")
+    shutil.copytree(Path(alkstore_core.__file__).parent, tmp_path / "core/alkstore_core")
+    made = Place(kit, tmp_path)
+    install_core(made)
+    return made
+
+
+def install_core(place):
+    """Install the copy of core, with a record of its current files."""
+    record(place.path / "core", "alkstore-core", version("alkstore-core"))
+    shutil.copytree(place.path / "core", place.kit, dirs_exist_ok=True)
+
+
+def test_different_core_is_rejected(place):
+    """Verification fails on a different build of the same core version."""
+    core = place.run(check=0)[2]["canonical"]["core"]
+    assert (version("alkstore-core"), 64) == (core["version"], len(core["digest"]))
+    place.cli("verify", "report.json", check=0)
+    (place.path / "core/alkstore_core/added.py").write_text("")
+    install_core(place)
+    assert "different build of alkstore-core" in place.cli("verify", "report.json", check=1)[1]
+
+
+def test_report_without_core_verifies(place):
+    """Reports written before the `core` field existed are still accepted."""
+    report = place.run(check=0)[2]
+    del report["canonical"]["core"]
+    report["seal"] = seal(report["canonical"])
+    (place.work / "report.json").write_text(json.dumps(report))
+    assert "verified" in place.cli("verify", "report.json", check=0)[1]
