@@ -21,6 +21,8 @@ MODULES = (
     "alkstore_core.sql.schedules",
     "alkstore_core.sql.streams",
     "alkstore_core.sql.transfer",
+    "alkstore_postgres._eviction",
+    "alkstore_postgres._offsets",
     "alkstore_postgres.claims",
     "alkstore_postgres.dead_letters",
     "alkstore_postgres.diagnosis",

@@ -218,7 +218,7 @@ async def test_offsets_are_drawn_after_the_note_is_held(store, sql):
         "wake": "w",
     }
     publishes = [s for n, s in vars(streams).items() if n.startswith("APPEND") and n != "APPENDS"]
-    assert len(publishes) == 8
+    assert len(publishes) == 2
     for statement in publishes:
         text, given, _ = compiler.request(statement, arguments)
         ((plan,),) = await sql.fetch(f"EXPLAIN (VERBOSE, FORMAT JSON) {text}", *given)

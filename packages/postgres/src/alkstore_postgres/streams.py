@@ -18,7 +18,6 @@ from hashlib import blake2b
 from itertools import chain, islice
 from typing import TYPE_CHECKING, Any, Final
 
-from attrs import define, field
 from sqlalchemy import (
     BigInteger,
     Boolean,
@@ -27,6 +26,7 @@ from sqlalchemy import (
     MetaData,
     Table,
     Text,
+    and_,
     bindparam,
     case,
     cast,
@@ -43,17 +43,16 @@ from sqlalchemy import (
 
 from alkstore_core import DatabaseError
 from alkstore_core.sql import streams as core
-from alkstore_core.sql._dialect import Elements
 from alkstore_core.sql._jobs import ZERO, as_json, up_to
 from alkstore_core.sql.merging import Merge
 from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import events
-from alkstore_postgres.forms import Wake, adapted, among, locked, materialized, waking
+from alkstore_postgres.forms import adapted, among, locked, materialized
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Sequence
+    from collections.abc import Hashable, Mapping, Sequence
 
-    from sqlalchemy import Executable, Insert, Select, TableClause
+    from sqlalchemy import Insert, Select, TableClause
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import Entry
@@ -61,17 +60,8 @@ if TYPE_CHECKING:
     from alkstore_core.values import StreamEvent
 
 
-@define
 class Publishing:
-    """What one transaction has published, and what its notes say."""
-
-    bounds: dict[str, int] = field(factory=dict)
-    """By stream, how far the sequence was before the first event.
-
-    Noted again before each: a savepoint that is rolled back takes a note with it."""
-
-    offsets: dict[str, list[int]] = field(factory=dict)
-    """By stream, what it may read although nobody else may yet."""
+    """Marks a session that runs in a transaction."""
 
 
 # The sequence behind `events.offset`, by the name that Postgres gives it.
@@ -81,7 +71,7 @@ _sequence = Table(
     Column("last_value", BigInteger),
     Column("is_called", Boolean),
 )
-_last: ColumnElement[int] = case((_sequence.c.is_called, _sequence.c.last_value), else_=ZERO)
+last_offset: ColumnElement[int] = case((_sequence.c.is_called, _sequence.c.last_value), else_=ZERO)
 
 _WRAP: ColumnElement[int] = literal_column("2147483648", BigInteger)
 """A note has 31 bits."""
@@ -89,17 +79,35 @@ _WRAP: ColumnElement[int] = literal_column("2147483648", BigInteger)
 _AHEAD: ColumnElement[int] = literal_column("1048576", BigInteger)
 """How many offsets may be drawn between a reader's two looks; all other distances are behind."""
 
+# A transaction reuses its first note for a stream, because each new value would take another entry
+# of the server's lock table. It records its notes as "tag=bound;" in transaction-local settings,
+# which the server discards together with the locks, also on a rollback to a savepoint.
+_SETTINGS: Final = 64
+"""Streams share this many settings, because a backend never frees a setting's name."""
+
+_setting = bindparam("setting", type_=Text)
+_tag = bindparam("tag", type_=Text)
+_END = literal_column("';'", Text)
+_recorded = func.current_setting(_setting, literal_column("true"))
+_after_tag = func.split_part(_recorded, _tag, literal_column("2"))
+_own_note = cast(
+    func.nullif(func.split_part(_after_tag, _END, literal_column("1")), literal_column("''")),
+    BigInteger,
+)
+
 _key = bindparam("note_key", type_=Integer)
-_bound = func.coalesce(bindparam("first", type_=BigInteger), _last)
-_noted = materialized(select(_bound.label("bound")), "noted")
+_noted = materialized(select(_own_note.label("own"), last_offset.label("tail")), "noted")
+_bound = func.coalesce(_noted.c.own, _noted.c.tail)
+_record = func.set_config(
+    _setting, func.concat(_recorded, _tag, _noted.c.tail, _END), literal_column("true")
+)
 _held = materialized(
     select(
-        _noted.c.bound,
-        func.pg_advisory_xact_lock_shared(_key, cast(_noted.c.bound % _WRAP, Integer)),
+        func.pg_advisory_xact_lock_shared(_key, cast(_bound % _WRAP, Integer)),
+        case((_noted.c.own.is_(None), _record)).label("recorded"),
     ),
     "held",
 )
-_first_bound = select(_held.c.bound).scalar_subquery()
 
 
 def _behind_note(values: dict[str, ColumnElement[Any]], *order: ColumnElement[int]) -> Insert:
@@ -110,14 +118,13 @@ def _behind_note(values: dict[str, ColumnElement[Any]], *order: ColumnElement[in
 
 APPEND = _behind_note(core.event_values)
 APPEND_MANY = _behind_note(core.entry_values, core.entries_given.ordinal)
-APPEND_WAKING = waking(APPEND)
-APPEND_MANY_WAKING = waking(APPEND_MANY)
-APPEND_IN = APPEND.returning(_first_bound)
-APPEND_MANY_IN = APPEND_MANY.returning(_first_bound)
-APPEND_IN_WAKING = waking(APPEND_IN)
-APPEND_MANY_IN_WAKING = waking(APPEND_MANY_IN)
 
-TAIL = select(_last, func.current_setting(literal_column("'transaction_isolation'"), type_=Text))
+TAIL = select(
+    last_offset,
+    _own_note,
+    func.current_setting(literal_column("'transaction_isolation'"), type_=Text),
+    func.pg_is_in_recovery(type_=Boolean),
+)
 
 pg_locks: TableClause = table(
     "pg_locks",
@@ -126,11 +133,12 @@ pg_locks: TableClause = table(
 _databases = table("pg_database", column("oid"), column("datname"))
 _this_database = select(_databases.c.oid).where(_databases.c.datname == func.current_database())
 
-notes: Sequence[ColumnElement[bool]] = (
+advisory_locks: Sequence[ColumnElement[bool]] = (
     pg_locks.c.locktype == literal_column("'advisory'"),
     pg_locks.c.database == _this_database.scalar_subquery(),
-    pg_locks.c.objsubid == literal_column("2"),
 )
+
+notes: Sequence[ColumnElement[bool]] = (*advisory_locks, pg_locks.c.objsubid == literal_column("2"))
 """The locks that may be notes of this database's publishers."""
 
 stream_of_note: ColumnElement[int] = cast(pg_locks.c.classid, BigInteger)
@@ -170,14 +178,25 @@ def _between(
 _after = bindparam("after", type_=BigInteger)
 _saved = func.coalesce(core.GET_OFFSET.scalar_subquery(), ZERO)
 _upto = bindparam("bound", type_=BigInteger)
-_readable = or_(events.c.offset <= _upto, events.c.offset.in_(select(Elements("own").integer)))
+
+# A visible row whose writer is still in progress was written by this transaction or one of its
+# savepoints. `xmin` has 32 bits, so it is widened by its distance from this transaction's id.
+_xid = cast(cast(func.pg_current_xact_id_if_assigned(), Text), BigInteger)
+_xmin = cast(cast(literal_column("xmin"), Text), BigInteger)
+_younger_by = (_xmin - _xid).bitwise_and(literal_column("4294967295", BigInteger))
+_status = func.pg_xact_status(func.xid8(cast(_xid + _younger_by, Text)))
+_recent = and_(events.c.offset > bindparam("own_note", type_=BigInteger), _younger_by < _WRAP)
+_own = case((_recent, _status == literal_column("'in progress'")))
 
 READ = _between(_after, _upto)
+READ_PAGE = _between(_after, func.coalesce(core.page_end(READ), _after))
 READ_FROM = _between(_saved, _upto)
-READ_WITH_OWN = _between(_after, _far, _readable)
+READ_WITH_OWN = _between(_after, _tail, or_(events.c.offset <= _upto, _own))
 
-_lowest = _between(-_far, bindparam("horizon", type_=BigInteger)).with_only_columns(events.c.offset)
-_trimmed = materialized(_lowest, "chosen")
+lowest: Select[Any] = _between(-_far, bindparam("horizon", type_=BigInteger)).with_only_columns(
+    events.c.offset
+)
+_trimmed = materialized(lowest, "chosen")
 _gone = locked(events, among(events.c.offset, _trimmed), skip=True)
 TRIM = delete(events).where(among(events.c.offset, _gone))
 
@@ -186,6 +205,10 @@ trim = adapted({core.TRIM: TRIM})(core.trim)
 UNREADABLE: Final = (
     "events cannot be read in a transaction at {}: its snapshot is older than the question which "
     "events may still come, so some would be skipped; read outside of it, or at READ COMMITTED"
+)
+ON_STANDBY: Final = (
+    "events cannot be read on a standby: it does not know which transactions are still publishing "
+    "on the primary, so some events would be skipped; use a connection to the primary"
 )
 
 
@@ -204,55 +227,50 @@ def unsigned_key(schema: str, stream: str) -> int:
     return note_key(schema, stream) & 0xFFFFFFFF
 
 
-def append(
-    wake: Wake, schema: str, stream: str, entries: Sequence[Entry], publishing: Publishing | None
+@functools.lru_cache(maxsize=4096)
+def _note_record(schema: str, stream: str) -> Mapping[str, str]:
+    """Return the parameters that locate a transaction's record of its note for a stream."""
+    digest = blake2b(f"{schema}\0{stream}".encode(), digest_size=12).digest()
+    return {"setting": f"alkstore.notes_{digest[0] % _SETTINGS}", "tag": f"{digest.hex()}="}
+
+
+def append_events(
+    schema: str, stream: str, entries: Sequence[Entry], _: object = None
 ) -> Op[list[int]]:
     """Append events; return their offsets in input order."""
     row: dict[str, Any] = {
         "stream": stream,
         "note_key": note_key(schema, stream),
-        "first": None,
+        **_note_record(schema, stream),
     }
-    if wake is not None:
-        row["wake"] = wake
-    if publishing is not None:
-        row["first"] = publishing.bounds.get(stream)
     if len(entries) == 1:
         row["payload"], row["key"], row["headers"] = entries[0]
-    else:
-        row["entries"] = as_json((data.decode(), key, headers) for data, key, headers in entries)
-    statement = _STATEMENTS[len(entries) > 1, publishing is not None, wake is not None]
-    result = yield statement, row
-    if publishing is not None:
-        publishing.bounds[stream] = result.rows[0][1]
-    result.rows = [found[:1] for found in result.rows]
-    offsets = ascending(result, len(entries))
-    if publishing is not None:
-        publishing.offsets.setdefault(stream, []).extend(offsets)
-    return offsets
+        return ascending((yield APPEND, row), 1)
+    row["entries"] = as_json((data.decode(), key, headers) for data, key, headers in entries)
+    return ascending((yield APPEND_MANY, row), len(entries))
 
 
-_STATEMENTS: dict[tuple[bool, bool, bool], Executable] = {
-    (False, False, False): APPEND,
-    (False, False, True): APPEND_WAKING,
-    (False, True, False): APPEND_IN,
-    (False, True, True): APPEND_IN_WAKING,
-    (True, False, False): APPEND_MANY,
-    (True, False, True): APPEND_MANY_WAKING,
-    (True, True, False): APPEND_MANY_IN,
-    (True, True, True): APPEND_MANY_IN_WAKING,
-}
+append = adapted({})(append_events)
+
+
+def trim_events(stream: str, horizon: int, limit: int) -> Op[int]:
+    """Delete up to `limit` events with an offset <= `horizon`, lowest first."""
+    return (yield TRIM, {"stream": stream, "horizon": horizon, "limit": limit}).count
 
 
 def read(
-    schema: str, stream: str, after: int, limit: int, publishing: Publishing | None
+    schema: str, stream: str, after: int, limit: int, _: object = None
 ) -> Op[tuple[list[StreamEvent], bool]]:
     """Events above an offset; and whether there may be more once somebody's transaction ends."""
-    row: dict[str, Any] = {"stream": stream, "after": after, "limit": limit}
-    own = None if publishing is None else publishing.offsets.get(stream)
-    if own:
-        row["own"] = as_json(own)
-    return (yield from _read(schema, READ_WITH_OWN if own else READ, row))
+    return (yield from _read(schema, READ, {"stream": stream, "after": after, "limit": limit}))
+
+
+def read_page(
+    schema: str, stream: str, after: int, limit: int, max_bytes: int
+) -> Op[tuple[list[StreamEvent], bool]]:
+    """Like `read`, but stop after the event that brings the payloads to `max_bytes`."""
+    row = {"stream": stream, "after": after, "limit": limit, "max_bytes": max_bytes}
+    return (yield from _read(schema, READ_PAGE, row))
 
 
 def read_from(
@@ -271,13 +289,18 @@ def _read(
     schema: str, statement: Select[Any], row: dict[str, Any]
 ) -> Op[tuple[list[StreamEvent], bool]]:
     # Three statements, in this order, the last one with a snapshot of its own.
-    ((tail, isolation),) = (yield TAIL, {}).rows
+    ((tail, own_note, isolation, standby),) = (yield TAIL, _note_record(schema, row["stream"])).rows
+    if standby:
+        raise DatabaseError(ON_STANDBY)
     if isolation not in {"read committed", "read uncommitted"}:
         raise DatabaseError(UNREADABLE.format(isolation.upper()))
     key = unsigned_key(schema, row["stream"])
     ((horizon,),) = (yield HORIZON, {"tail": tail, "unsigned_key": key}).rows
     cut = horizon is not None and horizon < tail
     row["bound"] = horizon if cut else tail
+    if cut and own_note is not None and statement is READ:
+        statement = READ_WITH_OWN
+        row |= {"tail": tail, "own_note": own_note}
     rows = (yield statement, row).rows
     return [event_from_row(found) for found in rows], cut
 

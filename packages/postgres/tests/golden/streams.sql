@@ -1,89 +1,25 @@
 -- APPEND
 WITH noted AS MATERIALIZED
-(SELECT coalesce($7::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
+(SELECT CAST(nullif(split_part(split_part(current_setting($7::VARCHAR, true), $8::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS tail
 FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($6::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
+(SELECT pg_advisory_xact_lock_shared($6::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($7::VARCHAR, concat(current_setting($7::VARCHAR, true), $8::VARCHAR, noted.tail, ';'), true) END AS recorded
 FROM noted)
  INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, $2::VARCHAR AS anon_2, $3::BYTEA AS anon_3, $4::VARCHAR AS anon_4, (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_5
 FROM held RETURNING alkstore.__alkstore_events."offset";
 
 -- APPEND_MANY
 WITH noted AS MATERIALIZED
-(SELECT coalesce($4::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
+(SELECT CAST(nullif(split_part(split_part(current_setting($4::VARCHAR, true), $5::VARCHAR, 2), ';', 1), '') AS BIGINT) AS own, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS tail
 FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($3::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
+(SELECT pg_advisory_xact_lock_shared($3::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($4::VARCHAR, concat(current_setting($4::VARCHAR, true), $5::VARCHAR, noted.tail, ';'), true) END AS recorded
 FROM noted)
  INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_2, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_3
-FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($5::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset";
-
--- APPEND_WAKING
-WITH noted AS MATERIALIZED
-(SELECT coalesce($8::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($7::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $2::VARCHAR AS anon_2, $3::VARCHAR AS anon_3, $4::BYTEA AS anon_4, $5::VARCHAR AS anon_5, (SELECT coalesce($6::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_6
-FROM held RETURNING alkstore.__alkstore_events."offset", (SELECT pg_notify($1::VARCHAR, '') AS pg_notify_1) AS anon_1;
-
--- APPEND_MANY_WAKING
-WITH noted AS MATERIALIZED
-(SELECT coalesce($5::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($4::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $2::VARCHAR AS anon_2, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_3, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($3::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_4
-FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($6::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset", (SELECT pg_notify($1::VARCHAR, '') AS pg_notify_1) AS anon_1;
-
--- APPEND_IN
-WITH noted AS MATERIALIZED
-(SELECT coalesce($2::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($1::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $3::VARCHAR AS anon_2, $4::VARCHAR AS anon_3, $5::BYTEA AS anon_4, $6::VARCHAR AS anon_5, (SELECT coalesce($7::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_6
-FROM held RETURNING alkstore.__alkstore_events."offset", (SELECT held.bound
-FROM held) AS anon_1;
-
--- APPEND_MANY_IN
-WITH noted AS MATERIALIZED
-(SELECT coalesce($2::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($1::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $3::VARCHAR AS anon_2, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_3, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($4::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_4
-FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($5::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset", (SELECT held.bound
-FROM held) AS anon_1;
-
--- APPEND_IN_WAKING
-WITH noted AS MATERIALIZED
-(SELECT coalesce($2::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($1::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $4::VARCHAR AS anon_3, $5::VARCHAR AS anon_4, $6::BYTEA AS anon_5, $7::VARCHAR AS anon_6, (SELECT coalesce($8::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_7
-FROM held RETURNING alkstore.__alkstore_events."offset", (SELECT held.bound
-FROM held) AS anon_1, (SELECT pg_notify($3::VARCHAR, '') AS pg_notify_1) AS anon_2;
-
--- APPEND_MANY_IN_WAKING
-WITH noted AS MATERIALIZED
-(SELECT coalesce($2::BIGINT, CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END) AS bound
-FROM alkstore.__alkstore_events_offset_seq),
-held AS MATERIALIZED
-(SELECT noted.bound AS bound, pg_advisory_xact_lock_shared($1::INTEGER, CAST(noted.bound % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1
-FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $4::VARCHAR AS anon_3, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_4, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_5
-FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($6::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset", (SELECT held.bound
-FROM held) AS anon_1, (SELECT pg_notify($3::VARCHAR, '') AS pg_notify_1) AS anon_2;
+FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($6::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset";
 
 -- TAIL
-SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, current_setting('transaction_isolation') AS current_setting_1
+SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1
 FROM alkstore.__alkstore_events_offset_seq;
 
 -- HORIZON
@@ -99,6 +35,18 @@ FROM alkstore.__alkstore_events
 WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $3::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
  LIMIT $4::BIGINT OFFSET 0;
 
+-- READ_PAGE
+SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
+FROM alkstore.__alkstore_events
+WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, coalesce((SELECT max(totals."offset") AS max_1
+FROM (SELECT sizes."offset" AS "offset", sum(sizes.size) OVER (ORDER BY sizes."offset") - sizes.size AS bytes_before
+FROM (SELECT alkstore.__alkstore_events."offset" AS "offset", length(alkstore.__alkstore_events.payload) AS size
+FROM alkstore.__alkstore_events
+WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $3::BIGINT) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
+ LIMIT $4::BIGINT OFFSET 0) AS sizes) AS totals
+WHERE totals.bytes_before < $5::BIGINT), $2::BIGINT)) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
+ LIMIT $4::BIGINT OFFSET 0;
+
 -- READ_FROM
 SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
 FROM alkstore.__alkstore_events
@@ -110,9 +58,8 @@ WHERE alkstore.__alkstore_consumers.stream = $1::VARCHAR AND alkstore.__alkstore
 -- READ_WITH_OWN
 SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
 FROM alkstore.__alkstore_events
-WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, 9223372036854775807) AND (alkstore.__alkstore_events."offset" <= $3::BIGINT OR alkstore.__alkstore_events."offset" IN (SELECT (own.value #>> '{}')::bigint AS value_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($4::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS own)) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
- LIMIT $5::BIGINT OFFSET 0;
+WHERE (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") > ($1::VARCHAR, $2::BIGINT) AND (alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset") <= ($1::VARCHAR, $3::BIGINT) AND (alkstore.__alkstore_events."offset" <= $4::BIGINT OR CASE WHEN (alkstore.__alkstore_events."offset" > $5::BIGINT AND (CAST(CAST(xmin AS TEXT) AS BIGINT) - CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT)) & 4294967295 < 2147483648) THEN pg_xact_status(xid8(CAST(CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT) + ((CAST(CAST(xmin AS TEXT) AS BIGINT) - CAST(CAST(pg_current_xact_id_if_assigned() AS TEXT) AS BIGINT)) & 4294967295) AS TEXT))) = 'in progress' END) ORDER BY alkstore.__alkstore_events.stream, alkstore.__alkstore_events."offset"
+ LIMIT $6::BIGINT OFFSET 0;
 
 -- TRIM
 WITH chosen AS MATERIALIZED

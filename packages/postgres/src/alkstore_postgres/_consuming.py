@@ -1,0 +1,81 @@
+
+"""The session methods that consumers rely on: stream reads, offsets and lease ownership."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.sql.op import Mode
+from alkstore_core.sql.session import SqlSession
+from alkstore_postgres import _offsets, locks, streams
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.spi import Progress
+    from alkstore_core.sql.op import Op
+    from alkstore_core.values import StreamEvent
+
+CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
+    _offsets.has_lost,
+    _offsets.save_progress,
+    locks.release_lock_as,
+    locks.renew_as,
+    streams.read,
+    streams.read_from,
+    streams.read_page,
+)
+"""The operations used here whose statements need no enclosing transaction."""
+
+
+class ConsumingSession(SqlSession):
+    """A base of `PostgresSession`, which sets the attributes."""
+
+    _schema: str
+    _in_transaction: bool
+    _on_cut: Callable[[str], None] | None
+
+    async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
+        return await self._read(streams.read, stream, after, limit)
+
+    async def read_page(
+        self, stream: str, after: int, limit: int, max_bytes: int
+    ) -> list[StreamEvent]:
+        return await self._read(streams.read_page, stream, after, limit, max_bytes)
+
+    async def read_from(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
+        await self._lock_consumer(stream, consumer)
+        return await self._read(streams.read_from, stream, consumer, limit)
+
+    async def get_offset(self, stream: str, consumer: str) -> int:
+        await self._lock_consumer(stream, consumer)
+        return await super().get_offset(stream, consumer)
+
+    async def lock_offset(self, stream: str, consumer: str) -> int:
+        arguments = (self._schema, stream, consumer)
+        return await self._driver.run(Mode.WRITE, _offsets.lock_offset, *arguments)
+
+    async def has_lost(self, progress: Progress) -> bool:
+        return await self._driver.run(Mode.READ, _offsets.has_lost, progress)
+
+    async def save_progress(self, progress: Progress, offset: int) -> bool:
+        return await self._driver.run(Mode.WRITE, _offsets.save_progress, progress, offset)
+
+    async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:
+        return await self._driver.run(Mode.URGENT, locks.renew_as, name, owner, token, ttl)
+
+    async def release_lock_as(self, name: str, owner: str, token: int) -> bool:
+        return await self._driver.run(Mode.URGENT, locks.release_lock_as, name, owner, token)
+
+    async def _lock_consumer(self, stream: str, consumer: str) -> None:
+        if self._in_transaction:
+            arguments = (self._schema, stream, consumer)
+            await self._driver.run(Mode.READ, _offsets.lock_consumer, *arguments)
+
+    async def _read(
+        self, op: Callable[..., Op[tuple[list[StreamEvent], bool]]], stream: str, *args: object
+    ) -> list[StreamEvent]:
+        found, cut = await self._driver.run(Mode.READ, op, self._schema, stream, *args)
+        if cut and self._on_cut is not None:
+            self._on_cut(stream)
+        return found
