@@ -257,22 +257,6 @@ async def test_a_joined_object_has_no_commit(kind, ways, store, path):
 
 
 @pytest.mark.parametrize("kind", JOINED)
-async def test_an_unprepared_engine_is_refused(kind, ways, store, path, witness):
-    """An engine that `prepare_engine` has not touched cannot be joined; the error names it."""
-
-    async def join_and_write(owner) -> None:
-        await ways.settled(store.join(owner).enqueue_tx("mail", "tea"))
-
-    async with ways.owner_of(kind, path, prepared=False) as owner:
-        await ways.settled(owner.begin())
-        with pytest.raises(DatabaseError, match="prepare_engine"):
-            await join_and_write(owner)
-        await ways.settled(owner.commit())
-
-    assert NOTHING == await witness.traces()
-
-
-@pytest.mark.parametrize("kind", JOINED)
 async def test_a_transaction_on_another_file_is_refused(kind, ways, store, path, tmp_path):
     """A transaction on another file cannot carry this store's rows, even with its tables."""
     other = tmp_path / "other.db"

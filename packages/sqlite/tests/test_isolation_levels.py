@@ -70,17 +70,6 @@ def test_the_drivers_own_transactions_stay_off(engine, sql, level):
     assert [] == sql("SELECT x FROM t")
 
 
-async def test_no_store_joins_an_autocommit_connection(store, path, ways):
-    """What it carried could not be undone; the error says what to join instead."""
-    engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{path}", **AUTOCOMMIT))
-    async with engine.connect() as connection:
-        with pytest.raises(DatabaseError, match="AUTOCOMMIT, so that nothing on it commits"):
-            await store.join(connection).enqueue_tx("q", 1)
-    await engine.dispose()
-
-    assert [] == await store.queues()
-
-
 async def test_no_store_joins_another_name_of_its_file(store, path):
     """SQLite would keep a log for each hard link."""
     other = path.with_name("link.db")

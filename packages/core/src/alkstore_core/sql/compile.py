@@ -101,9 +101,7 @@ class Compiler:
 
     def _translate(self, statement: Executable, **options: Any) -> _Compiled:
         compiled = statement.compile(dialect=self._dialect, **options)  # type: ignore[attr-defined]
-        # Not by the compiler's `effective_returning`: a statement that was made of another by
-        # adding RETURNING after that one was compiled has inherited its memory of having none.
-        gives_rows = statement.is_select or bool(getattr(statement, "_returning", ()))
+        gives_rows = statement.is_select or _has_returning(compiled.string)
         names: tuple[str, ...]
         if self._dialect.positional:
             names = tuple(compiled.positiontup)
@@ -123,6 +121,15 @@ def drive(steps: Generator[Request, Result, T], execute: Callable[[Request], Res
     except StopIteration as stop:
         value: T = stop.value
         return value
+
+
+def _has_returning(sql: str) -> bool:
+    """Return whether the statement itself, not only one of its CTEs, has a RETURNING clause.
+
+    SQLAlchemy's public attributes are memoized, and stale on a copy made by `returning()`.
+    """
+    _, keyword, columns = sql.rpartition(" RETURNING ")
+    return bool(keyword) and columns.count("(") == columns.count(")")
 
 
 def _picker(names: tuple[str, ...]) -> Callable[[Mapping[str, Any]], Any]:

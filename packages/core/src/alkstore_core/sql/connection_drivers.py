@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.completion import to_the_end
@@ -74,29 +75,32 @@ def run_on(
         DatabaseError: the database refused; the driver's error is the cause.
 
     """
-
-    def execute(request: Request) -> Result:
-        # As text: passed as parameters of a Core statement, names of columns would be taken for
-        # values to insert or update.
-        cursor = connection.exec_driver_sql(request.sql, request.arguments)
-        rows = [tuple(row) for row in cursor] if request.gives_rows else []
-        return Result(rows, cursor.rowcount)
-
+    execute = functools.partial(execute_on, connection)
     try:
-        return drive(_compiler(connection.dialect, schema).requests(op, args, now), execute)
+        return drive(compiler_for(connection.dialect, schema).requests(op, args, now), execute)
     except AlkstoreError:
         raise
     except Exception as error:
         raise refused("the database", error) from error
 
 
-def _compiler(dialect: Dialect, schema: str | None) -> Compiler:
+def execute_on(connection: Connection, request: Request) -> Result:
+    """Execute one compiled statement through SQLAlchemy."""
+    # As text: passed as parameters of a Core statement, names of columns would be taken for
+    # values to insert or update.
+    cursor = connection.exec_driver_sql(request.sql, request.arguments)
+    rows = [tuple(row) for row in cursor.fetchall()] if request.gives_rows else []
+    return Result(rows, cursor.rowcount)
+
+
+def compiler_for(dialect: Dialect, schema: str | None) -> Compiler:
+    """Return the shared compiler for a kind of dialect and a schema."""
     kind = (type(dialect), dialect.paramstyle, schema)
     compiler = _compilers.get(kind)
     if compiler is None:
         if schema is None:
             compiler = Compiler(dialect)
         else:
-            compiler = _compiler(dialect, None).for_schema(schema)
+            compiler = compiler_for(dialect, None).for_schema(schema)
         _compilers[kind] = compiler
     return compiler

@@ -5,12 +5,10 @@ from __future__ import annotations
 from abc import abstractmethod
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
-from sqlalchemy import Connection
-from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession
-from sqlalchemy.orm import Session as OrmSession
-
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.spi import Engine
+from alkstore_core.sql._joining.owners import owner_of
+from alkstore_core.sql.faults import refused
 from alkstore_core.sql.join import JoinedSyncTx, JoinedTx
 from alkstore_core.sql.session import SqlTxSession
 from alkstore_core.store import Store
@@ -19,6 +17,17 @@ from alkstore_core.transactions import BeginTx, Transaction, TxHandle
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from sqlalchemy import Connection
+    from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession, async_scoped_session
+    from sqlalchemy.orm import Session as OrmSession
+    from sqlalchemy.orm import scoped_session
+
+    from alkstore_core.sql._joining.adapters import Adapter
+    from alkstore_core.sql._joining.protocols import (
+        AsyncDriverConnection,
+        AsyncpgConnection,
+        DriverConnection,
+    )
     from alkstore_core.sql.op import Driver
     from alkstore_core.sql.session import SqlSession
 
@@ -43,6 +52,18 @@ class SqlEngine(Engine):
             DatabaseError: it is not prepared, or not on this store's database.
 
         """
+
+    def adapt_connection(self, raw: object, managed: Connection | None) -> Adapter | None:  # noqa: ARG002
+        """Return an adapter for a driver's connection, or `None` if the engine has none for it.
+
+        A SQLAlchemy connection without an adapter is still joined if `check_joinable` accepts it.
+
+        Args:
+            raw: The driver's connection, or any other object that was passed to `join`.
+            managed: The SQLAlchemy connection that wraps it, if any.
+
+        """
+        return None
 
     @abstractmethod
     def joined_session(self, driver: Driver) -> SqlSession:
@@ -94,27 +115,45 @@ class SqlStore(Store):
             return await f(tx)
 
     @overload
-    def join(self, transaction: AsyncConnection | AsyncSession, /) -> JoinedTx: ...
+    def join(
+        self,
+        transaction: AsyncConnection
+        | AsyncSession
+        | async_scoped_session[Any]
+        | AsyncpgConnection
+        | AsyncDriverConnection,
+        /,
+    ) -> JoinedTx: ...
     @overload
-    def join(self, transaction: Connection | OrmSession, /) -> JoinedSyncTx: ...
+    def join(
+        self, transaction: Connection | OrmSession | scoped_session[Any] | DriverConnection, /
+    ) -> JoinedSyncTx: ...
     def join(self, transaction: Any, /) -> JoinedTx | JoinedSyncTx:
-        """Let the caller's own transaction carry `*_tx` calls; whoever began it ends it.
+        """Make `*_tx` calls in the application's own transaction.
 
-        Takes SQLAlchemy's `AsyncConnection` and `AsyncSession`, or `Connection` and `Session`,
-        whose joined object has plain methods. There is no `commit` on it, and it serves one
-        transaction: after that ended, join again. Receivers wake after the caller's commit.
+        The application commits or rolls back as usual, and receivers wake after the commit. On a
+        connection in autocommit mode and outside a transaction, each call commits on its own.
+
+        Args:
+            transaction: A SQLAlchemy session, scoped session or connection (sync or async),
+                Django's connection, or a connection of asyncpg, psycopg, psycopg2, sqlite3 or
+                aiosqlite. With SQLAlchemy, call `join` again in each transaction.
+
+        Returns:
+            An object whose methods are coroutines if the argument is async, and block otherwise.
 
         Raises:
-            Closed: the store is not open.
-            DatabaseError: something else was given.
+            Closed: The store is not open.
+            InvalidArgument: This store cannot join such an object.
+            DatabaseError: The connection is closed.
 
         """
         self._runtime.check_open()
-        if isinstance(transaction, AsyncConnection | AsyncSession):
-            return JoinedTx(self._runtime, self._sql_engine, transaction)
-        if isinstance(transaction, Connection | OrmSession):
-            return JoinedSyncTx(self._runtime, self._sql_engine, transaction)
-        raise DatabaseError(
-            "join takes a SQLAlchemy AsyncConnection, AsyncSession, Connection or Session, "
-            f"not {type(transaction).__name__}"
-        )
+        try:
+            owner = owner_of(transaction, self._sql_engine)
+        except AlkstoreError:
+            raise
+        except Exception as error:
+            raise refused("the joined connection", error) from error
+        joined = JoinedTx if owner.is_async else JoinedSyncTx
+        return joined(self._runtime, self._sql_engine, owner, self)

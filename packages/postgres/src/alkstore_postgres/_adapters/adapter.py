@@ -1,0 +1,31 @@
+"""What the adapters of all Postgres drivers share."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.sql._joining.adapters import Adapter, ConnectionState
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.sql.op import Mode, Op
+    from alkstore_postgres.joining import Home
+
+
+class PostgresAdapter(Adapter):
+    """Checks the database's identity and wraps autocommit calls in a transaction."""
+
+    def __init__(self, raw: Any, home: Home, state: ConnectionState) -> None:
+        self._raw = raw
+        self._home = home
+        self.state = state
+
+    async def verify(self) -> None:
+        await self._home.verify(self, self.state.cache)
+
+    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:  # noqa: ARG002
+        if self.in_transaction:
+            return False
+        await self.command("BEGIN ISOLATION LEVEL READ COMMITTED")
+        return True

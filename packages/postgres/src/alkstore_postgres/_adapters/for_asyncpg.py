@@ -1,0 +1,87 @@
+"""Joined calls on asyncpg."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import asyncpg
+from sqlalchemy.dialects.postgresql.asyncpg import PGDialect_asyncpg
+
+from alkstore_core import InvalidArgument
+from alkstore_core.sql._joining.adapters import state_of
+from alkstore_core.sql.compile import Request
+from alkstore_core.sql.connection_drivers import execute_on
+from alkstore_core.sql.op import Result
+from alkstore_postgres._adapters.adapter import PostgresAdapter
+
+if TYPE_CHECKING:
+    from sqlalchemy import Connection
+
+    from alkstore_postgres.joining import Home
+
+_SAMPLES: Final = (2**62 + 1, " Aé ", b"A\xff", True)
+# The constants catch a codec that restores the value on reading but stores something else.
+_CODEC_CHECK: Final = Request(
+    "SELECT $1::bigint, $2::text, $3::bytea, "
+    "$1 = 4611686018427387905 AND $2 = ' Aé ' AND $3 = decode('41ff', 'hex')",
+    _SAMPLES[:3],
+    gives_rows=True,
+)
+
+
+def adapt(raw: object, managed: Connection | None, home: Home) -> PostgresAdapter | None:
+    """Return the adapter for an asyncpg connection or a pool's proxy of one."""
+    if not isinstance(raw, asyncpg.Connection):
+        return None
+    return _Asyncpg(raw, home) if managed is None else _UnderSqlAlchemy(raw, home, managed)
+
+
+class _Asyncpg(PostgresAdapter):
+    is_async = True
+    dialect = PGDialect_asyncpg()  # type: ignore[no-untyped-call]
+
+    def __init__(self, raw: Any, home: Home) -> None:
+        # A pool hands out a new proxy each time; the settings belong to the physical connection.
+        self._settings = raw.get_settings()
+        super().__init__(raw, home, state_of(self._settings, raw.add_termination_listener))
+
+    @property
+    def in_transaction(self) -> bool:
+        return bool(self._raw.is_in_transaction())
+
+    async def verify(self) -> None:
+        if "codecs" not in self.state.cache:
+            # asyncpg cannot bypass a codec for one statement.
+            if (await self.execute(_CODEC_CHECK)).rows != [_SAMPLES]:
+                raise InvalidArgument(
+                    "the joined asyncpg connection has a codec that changes bigint, text, bytea "
+                    "or boolean values; remove it with reset_type_codec(), or join another "
+                    "connection"
+                )
+            self.state.cache["codecs"] = True
+        await super().verify()
+
+    async def execute(self, request: Request) -> Result:
+        sql, arguments, gives_rows = request
+        if gives_rows:
+            rows = await self._raw.fetch(sql, *arguments, record_class=asyncpg.Record)
+            return Result([tuple(row) for row in rows], len(rows))
+        count = (await self._raw.execute(sql, *arguments)).rpartition(" ")[2]
+        return Result([], int(count) if count.isdecimal() else 0)
+
+
+class _UnderSqlAlchemy(_Asyncpg):
+    """Executes through SQLAlchemy, which defers BEGIN and names prepared statements for poolers."""
+
+    is_async = False
+
+    def __init__(self, raw: Any, home: Home, managed: Connection) -> None:
+        super().__init__(raw, home)
+        self._managed = managed
+
+    @property
+    def in_transaction(self) -> bool:
+        return super().in_transaction or not self._managed.connection.autocommit
+
+    async def execute(self, request: Request) -> Result:
+        return execute_on(self._managed, request)

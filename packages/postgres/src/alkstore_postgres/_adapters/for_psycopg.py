@@ -1,0 +1,73 @@
+"""Joined calls on psycopg 3, sync and async."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import psycopg
+from psycopg.adapt import AdaptersMap, PyFormat
+from psycopg.pq import Format, TransactionStatus
+from psycopg.rows import tuple_row
+from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
+
+from alkstore_core.sql._joining.adapters import state_of
+from alkstore_core.sql.op import Result
+from alkstore_postgres._adapters.adapter import PostgresAdapter
+
+if TYPE_CHECKING:
+    from sqlalchemy import Connection
+
+    from alkstore_core.sql.compile import Request
+    from alkstore_postgres.joining import Home
+
+# Not `psycopg.adapters`, which the application may have changed.
+_defaults = AdaptersMap(types=psycopg.postgres.types)
+psycopg.postgres.register_default_adapters(_defaults)
+
+_OIDS: Final = [_defaults.types[name].oid for name in ("int4", "int8", "text", "bytea", "bool")]
+_LOADERS: Final = [(oid, _defaults.get_loader(oid, Format.TEXT)) for oid in _OIDS]
+_DUMPERS: Final = [(cls, _defaults.get_dumper(cls, PyFormat.AUTO)) for cls in (int, str, bytes)]
+
+
+def adapt(raw: object, _managed: Connection | None, home: Home) -> PostgresAdapter | None:
+    """Return the adapter for a psycopg connection."""
+    if isinstance(raw, psycopg.Connection):
+        return _Psycopg(raw, home, state_of(raw))
+    if isinstance(raw, psycopg.AsyncConnection):
+        return _AsyncPsycopg(raw, home, state_of(raw))
+    return None
+
+
+def _restore_defaults(adapters: Any) -> None:
+    """Undo the application's loaders and dumpers, for one cursor only."""
+    for oid, loader in _LOADERS:
+        if adapters.get_loader(oid, Format.TEXT) is not loader:
+            adapters.register_loader(oid, loader)
+    for cls, dumper in _DUMPERS:
+        if adapters.get_dumper(cls, PyFormat.AUTO) is not dumper:
+            adapters.register_dumper(cls, dumper)
+
+
+class _Psycopg(PostgresAdapter):
+    dialect = PGDialect_psycopg()  # type: ignore[no-untyped-call]
+
+    @property
+    def in_transaction(self) -> bool:
+        raw = self._raw
+        return not raw.autocommit or raw.pgconn.transaction_status != TransactionStatus.IDLE
+
+    async def execute(self, request: Request) -> Result:
+        with psycopg.Cursor(self._raw, row_factory=tuple_row) as cursor:
+            _restore_defaults(cursor.adapters)
+            cursor.execute(request.sql, request.arguments)
+            return Result(cursor.fetchall() if request.gives_rows else [], cursor.rowcount)
+
+
+class _AsyncPsycopg(_Psycopg):
+    is_async = True
+
+    async def execute(self, request: Request) -> Result:
+        async with psycopg.AsyncCursor(self._raw, row_factory=tuple_row) as cursor:
+            _restore_defaults(cursor.adapters)
+            await cursor.execute(request.sql, request.arguments)
+            return Result(await cursor.fetchall() if request.gives_rows else [], cursor.rowcount)
