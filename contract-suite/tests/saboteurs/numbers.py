@@ -22,7 +22,7 @@ def _refusal_spoils(real, self, queue, job_id):
         try:
             return await real(self, queue, job_id)
         except Exception as error:
-            if type(error).__name__ == "DatabaseError":
+            if type(error).__name__ == "InvalidArgument":
                 self._tx._fault = "a call was refused"
             raise
 

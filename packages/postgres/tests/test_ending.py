@@ -246,7 +246,7 @@ async def test_joined_sessions_of_psycopg(store, postgres_url):
     assert [b'"100%"', '{"ü":null}'.encode()] == payloads
 
 
-@pytest.mark.parametrize("target", ["mysql://x", "postgres:///x", "nonsense", 7, None])
+@pytest.mark.parametrize("target", ["mysql://x", "postgres:x", "nonsense", 7, None])
 def test_targets(target):
     """What leads to no Postgres is refused when the store is made, and is not repeated."""
     with pytest.raises(DatabaseError, match=r"postgresql://|Postgres URL"):

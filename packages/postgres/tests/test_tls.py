@@ -87,3 +87,24 @@ async def test_server_without(postgres_url):
     with pytest.raises(DatabaseError, match="rejected SSL upgrade"):
         async with PostgresStore(f"{postgres_url}?sslmode=require"):
             pass
+
+
+@pytest.mark.parametrize("store_kind", ["bundle", "directory"])
+async def test_system_certificates(secured, certificate, store_kind, tmp_path, monkeypatch):
+    """`sslrootcert=system` checks the certificate and host name against the system's CAs."""
+    url = f"{secured}?sslrootcert=system"
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "bundle"))
+    monkeypatch.setenv("SSL_CERT_DIR", str(tmp_path))
+    with pytest.raises(DatabaseError, match="certificate verify failed"):
+        await use(url)
+    trust(certificate, tmp_path, store_kind)
+    await use(url)
+    with pytest.raises(DatabaseError, match="certificate verify failed"):
+        await use(url.replace("localhost", "127.0.0.1"))
+
+
+def trust(certificate, directory, store_kind):
+    """Install a certificate as a CA bundle or in a hashed directory."""
+    name = "bundle" if store_kind == "bundle" else "ca.pem"
+    (directory / name).write_bytes(certificate.read_bytes())
+    subprocess.run(["openssl", "rehash", directory], check=True, capture_output=True)

@@ -16,7 +16,7 @@ from alkstore_postgres.migrations import as_sql, head, scripts
 from alkstore_postgres.opts import PostgresOpts
 from alkstore_postgres.schema import LOCK_PATIENCE, ensure_schema, revision_of
 from alkstore_postgres.servers import check_server
-from alkstore_postgres.urls import describe, places
+from alkstore_postgres.urls import apply_url_options, describe, places
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -95,6 +95,7 @@ def _sql(schema: str, since: str) -> str:
 
 
 async def _online(command: str, url: str, opts: PostgresOpts) -> int:
+    opts = apply_url_options(url, opts)
     engine = own_engine(url, opts)
     newest = head(scripts())
     # To connect to one of them, and then for an answer.

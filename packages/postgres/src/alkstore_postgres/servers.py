@@ -4,18 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import os
+import socket
 from typing import TYPE_CHECKING, Any, Final
 
 import asyncpg
 from sqlalchemy import text
 
 from alkstore_core import DatabaseError
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.sql.faults import reason
+from alkstore_postgres._url_security import FILES
 from alkstore_postgres.schema import told
-from alkstore_postgres.urls import SHAPE, dsn, places, wanted_attribute
+from alkstore_postgres.urls import SHAPE, for_asyncpg, places, wanted_attribute
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterable, Iterator
 
     from sqlalchemy.ext.asyncio import AsyncEngine
 
@@ -24,6 +28,11 @@ if TYPE_CHECKING:
 STANDBY: Final = "the server is a standby, where nothing can be written"
 _ELSEWHERE: Final = "give the address of the primary, or those of all servers"
 _READ_ONLY: Final = "the server is read-only by default"
+_NO_ROOT_CERTIFICATE: Final = (
+    "cannot verify the server: ~/.postgresql/root.crt does not exist; add sslrootcert=system "
+    "(or the path of your CA certificate) to the Postgres URL"
+)
+_TLS_MESSAGES: Final = ("`ssl", "direct TLS", "No such TLS", "Unsupported TLS")
 
 # Of a server that is there and takes nobody in: it starts, shuts down, or is full.
 _CLOSED_STATES: Final = ("57P", "08", "53")
@@ -52,6 +61,16 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
             async with asyncio.timeout(PARTING if timeout is None else timeout):
                 await super().close()
 
+    def set_socket_options(self, options: Iterable[tuple[int, int, int]]) -> None:
+        """Call `setsockopt` with each option, if this is a TCP connection."""
+        for option in options:
+            # asyncpg has no public access to its socket.
+            sock = self._transport.get_extra_info("socket")
+            if sock is not None and sock.family in (socket.AF_INET, socket.AF_INET6):
+                # A platform may define an option without supporting it.
+                with contextlib.suppress(OSError):
+                    sock.setsockopt(*option)
+
 
 class Servers:
     """What a URL leads to: one server, or several of which one takes writes.
@@ -67,12 +86,12 @@ class Servers:
             DatabaseError: the URL makes no sense.
 
         """
-        self._dsn = dsn(url)
+        self._dsn, self._parameters = for_asyncpg(url)
         self._wanted = wanted_attribute(url)
         self._places: tuple[Place | None, ...] = places(url) or (None,)
-        self._timeout = timeout
+        self._timeout = min(timeout, self._parameters.connect_timeout or timeout)
         self._judge = judge
-        self._options = options
+        self._options = self._parameters.arguments | options
         self._good = 0
 
     async def connect(self) -> asyncpg.Connection:
@@ -115,11 +134,22 @@ class Servers:
                 # Only one of several could be chosen by it, and each here is on its own.
                 target_session_attrs="any",
             )
+        except (FileNotFoundError, PermissionError):
+            # The ssl module does not say which file it could not read.
+            for name, path in self._parameters.query.items():
+                if name in FILES and not os.access(path, os.R_OK):
+                    raise OSError(f"cannot read the {name} file {path!r}") from None
+            raise
         except OSError:
             # A certificate that does not verify is a ValueError as well.
             raise
-        except (asyncpg.InterfaceError, ValueError):
-            raise DatabaseError(f"the URL cannot be used; {SHAPE}") from None
+        except (asyncpg.InterfaceError, ValueError) as error:
+            # Other messages of asyncpg may quote the password.
+            if str(error).startswith("root certificate file"):
+                raise InvalidArgument(_NO_ROOT_CERTIFICATE) from None
+            detail = error if str(error).startswith(_TLS_MESSAGES) else SHAPE
+            raise InvalidArgument(f"the URL cannot be used; {detail}") from None
+        connection.set_socket_options(self._parameters.socket_options)
         if self._judge and (fault := self._fault(connection)) is not None:
             connection.terminate()
             raise UnfitError(fault if place is not None else f"{fault}: {_ELSEWHERE}")

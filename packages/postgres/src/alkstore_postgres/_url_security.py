@@ -1,0 +1,183 @@
+"""Security parameters of a URL. Each one is applied, rejected or reported, never dropped."""
+
+from __future__ import annotations
+
+import configparser
+import contextlib
+import logging
+import os
+import ssl
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from alkstore_core.errors import InvalidArgument
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+_log = logging.getLogger(__name__)
+
+_MODES: Final = ("disable", "allow", "prefer", "require", "verify-ca", "verify-full")
+"""Values of `sslmode`, weakest first."""
+
+_MODE_ALIASES: Final = {
+    "sslmode": {"no-verify": "require"},
+    "ssl": {"true": "require", "1": "require", "false": "disable", "0": "disable"},
+    "requiressl": {"1": "require", "0": "prefer"},
+}
+
+FILES: Final = ("sslrootcert", "sslcert", "sslkey", "sslcrl")
+_VERSIONS: Final = ("ssl_min_protocol_version", "ssl_max_protocol_version")
+_SUPPORTED: Final = (*FILES, *_VERSIONS, "sslmode", "sslpassword", "sslnegotiation", "gsslib")
+
+# A pooler may discard a startup parameter it does not know, so these never go to the server.
+_SECURITY_PREFIXES: Final = ("ssl", "tls", "gss", "require", "channel", "oauth", "scram_")
+_SERVER_SETTINGS: Final = ("ssl_renegotiation_limit", "scram_iterations")
+
+_VERIFY: Final = (
+    "authenticate the server with sslmode=verify-full and sslrootcert=system "
+    "(or the path of your CA certificate)"
+)
+
+
+class _Unsupported(NamedTuple):
+    """A feature that asyncpg lacks, and the values that do not depend on it."""
+
+    feature: str
+    remedy: str
+    harmless: tuple[str, ...] = ()
+
+
+_UNSUPPORTED: Final = {
+    "channel_binding": _Unsupported("channel binding", _VERIFY, ("disable", "prefer")),
+    "gssencmode": _Unsupported("GSSAPI encryption", _VERIFY, ("disable", "prefer")),
+    "gssdelegation": _Unsupported("credential delegation", "use a user mapping", ("0",)),
+    "require_auth": _Unsupported("restricting the authentication method", _VERIFY),
+    "requirepeer": _Unsupported(
+        "checking the server's user", "let only that user write to the socket directory"
+    ),
+    "sslaccept": _Unsupported("this Prisma option", _VERIFY, ("accept_invalid_certs",)),
+    "sslcertmode": _Unsupported(
+        "requiring or withholding a client certificate", "set clientcert in pg_hba.conf", ("allow",)
+    ),
+    "sslcompression": _Unsupported("TLS compression", "connect without it", ("0", "1")),
+    "sslcrldir": _Unsupported("a directory of revocation lists", "give one file as sslcrl"),
+    "sslsni": _Unsupported("turning off SNI", "connect by IP address to hide the name", ("1",)),
+}
+
+
+def translate_security(parameters: dict[str, str]) -> dict[str, Any]:
+    """Rewrite `parameters` in place for asyncpg and return extra `connect` arguments.
+
+    Raises:
+        InvalidArgument: A parameter asks for protection that asyncpg cannot give.
+
+    """
+    _merge_modes(parameters)
+    for name, value in list(parameters.items()):
+        if name in _UNSUPPORTED:
+            if problem := _problem(name, value):
+                raise InvalidArgument(f"cannot apply {name} in the Postgres URL: {problem}")
+            del parameters[name]
+        elif name not in (*_SUPPORTED, *_SERVER_SETTINGS) and _looks_like_security(name):
+            raise InvalidArgument(
+                f"cannot apply {name} in the Postgres URL: asyncpg does not support it; "
+                f"remove it or use one of {', '.join(_SUPPORTED)}"
+            )
+    effective = _inherited(parameters) | parameters
+    arguments = {}
+    if effective.get("sslrootcert") == "system":
+        if effective.setdefault("sslmode", "verify-full") != "verify-full":
+            raise InvalidArgument(
+                "sslrootcert=system requires sslmode=verify-full, because anyone can get a "
+                "certificate from a public CA"
+            )
+        arguments = _trust_system(parameters, effective)
+    if "hostaddr" in parameters and effective.get("sslmode") == "verify-full":
+        raise InvalidArgument(
+            "cannot apply sslmode=verify-full with hostaddr in the Postgres URL: asyncpg verifies "
+            "the address it connects to; remove hostaddr and connect by host name"
+        )
+    return arguments
+
+
+def warn_if_ineffective(parameters: Mapping[str, str]) -> None:
+    """Log the security settings that have no effect but do not prevent a connection.
+
+    The environment and the service file are shared with other programs, so they are no error.
+    """
+    inherited = _inherited(parameters)
+    for name, value in inherited.items():
+        if name not in parameters and (problem := _problem(name, value)):
+            _log.warning(
+                "%s (from %s or the service file) has no effect: %s", name, _variable(name), problem
+            )
+    translated = dict(parameters)
+    translate_security(translated)
+    effective = inherited | translated
+    mode = effective.get("sslmode", "prefer")
+    for name in ("sslrootcert", "sslcrl"):
+        if name in effective and mode in ("allow", "prefer"):
+            _log.warning("%s has no effect with sslmode=%s: set sslmode=verify-full", name, mode)
+
+
+def _looks_like_security(name: str) -> bool:
+    # A name with a dot is an application's own server setting.
+    return "." not in name and name.lower().startswith(_SECURITY_PREFIXES)
+
+
+def _problem(name: str, value: str) -> str | None:
+    known = _UNSUPPORTED.get(name)
+    if known is None or value in known.harmless:
+        return None
+    return f"asyncpg does not support {known.feature}; remove the setting and {known.remedy}"
+
+
+def _merge_modes(parameters: dict[str, str]) -> None:
+    """Replace all spellings of `sslmode` with the strictest one."""
+    modes = []
+    for name, aliases in _MODE_ALIASES.items():
+        if name in parameters:
+            value = parameters.pop(name).lower().replace("_", "-")
+            modes.append(aliases.get(value, value))
+            if modes[-1] not in _MODES:
+                raise InvalidArgument(
+                    f"{name} in the Postgres URL must be one of {', '.join(_MODES)}"
+                )
+    if modes:
+        parameters["sslmode"] = max(modes, key=_MODES.index)
+
+
+def _trust_system(parameters: dict[str, str], effective: Mapping[str, str]) -> dict[str, Any]:
+    parameters["sslmode"] = "verify-full"
+    if bundle := ssl.get_default_verify_paths().cafile:
+        parameters["sslrootcert"] = bundle
+        return {}
+    # With ssl=True asyncpg uses the system's store, but skips the other TLS parameters.
+    for name in ("sslcert", "sslcrl", *_VERSIONS):
+        if name in effective:
+            raise InvalidArgument(
+                f"cannot combine {name} with sslrootcert=system, because this system has no CA "
+                "bundle file; set sslrootcert to the path of your CA certificate"
+            )
+    parameters.pop("sslrootcert", None)
+    return {"ssl": True}
+
+
+def _inherited(parameters: Mapping[str, str]) -> dict[str, str]:
+    """Return the defaults from the environment and from the URL's connection service."""
+    found = {
+        name: value
+        for name in (*_SUPPORTED, *_UNSUPPORTED)
+        if (value := os.environ.get(_variable(name)))
+    }
+    if "service" in parameters:
+        services = configparser.ConfigParser(interpolation=None)
+        with contextlib.suppress(configparser.Error, KeyError, RuntimeError):
+            services.read(os.environ.get("PGSERVICEFILE") or Path.home() / ".pg_service.conf")
+            found.update(services[parameters["service"]])
+    return found
+
+
+def _variable(name: str) -> str:
+    return "PG" + name.replace("_", "").upper()

@@ -1,0 +1,184 @@
+"""URLs as libpq, SQLAlchemy and hosting providers spell them."""
+
+import socket
+from urllib.parse import unquote, urlsplit
+
+import pytest
+from psycopg import pq
+
+from alkstore_core.errors import DatabaseError, InvalidArgument
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres.servers import Servers
+from alkstore_postgres.urls import Place, apply_url_options, describe, for_asyncpg, places
+
+UNOPENED = "postgresql://me:secret@db.invalid/shop"
+
+
+async def setting(url, name):
+    """Connect and return a server setting."""
+    connection = await Servers(url, timeout=30).connect()
+    try:
+        return await connection.fetchval("SELECT current_setting($1)", name)
+    finally:
+        await connection.close()
+
+
+async def test_provider_url(postgres_url):
+    """A store works and listens with another driver's scheme and client parameters."""
+    url = postgres_url.replace("postgresql:", "postgres+psycopg2:") + (
+        "?connect_timeout=30&keepalives=1&channel_binding=prefer&gssencmode=disable&schema=public"
+        "&supa=base-pooler.x&prepared_statement_cache_size=0&client_encoding=LATIN1"
+    )
+    async with PostgresStore(url) as store, store.queue("郵便").wakes() as wakes:
+        await store.queue("郵便").enqueue(1)
+        await wakes.recv()
+        assert ["郵便"] == [job.queue for job in await store.queue("郵便").jobs()]
+
+
+@pytest.mark.parametrize("scheme", ["postgres", "POSTGRESQL+pg8000", "postgis", "psql", "pgsql"])
+async def test_schemes(server_url, scheme):
+    """Each usual scheme connects, also with the newline of a secrets file."""
+    url = server_url.replace("postgresql", scheme, 1) + "?application_name=shop\n"
+    assert "shop" == await setting(url, "application_name")
+
+
+@pytest.mark.parametrize(
+    ("query", "name", "expected"),
+    [
+        ("options=-c%20work_mem%3D8MB", "work_mem", "8MB"),
+        ("work_mem=9MB&", "work_mem", "9MB"),
+        ("channel.name=a%26b", "channel.name", "a&b"),
+        ("fallback_application_name=b", "application_name", "b"),
+        ("application_name=a&fallback_application_name=b", "application_name", "a"),
+        ("schema=Shop", "search_path", '"Shop"'),
+        ("client_encoding=LATIN1", "client_encoding", "UTF8"),
+    ],
+)
+async def test_server_settings(server_url, query, name, expected):
+    """Settings reach the session."""
+    assert expected == await setting(f"{server_url}?{query}", name)
+
+
+async def test_libpq_defaults(server_url):
+    """Every parameter of the installed libpq is accepted with its default value."""
+    defaults = [option for option in pq.Conninfo.get_defaults() if option.compiled]
+    query = b"&".join(option.keyword + b"=" + option.compiled for option in defaults).decode()
+    assert "sslsni=1" in query
+    assert "UTF8" == await setting(f"{server_url}?{query}", "client_encoding")
+
+
+async def test_keepalives(server_url):
+    """Keepalive parameters are set on the client's socket."""
+    url = f"{server_url}?keepalives_interval=7&keepalives_count=4"
+    connection = await Servers(url, timeout=30).connect()
+    try:
+        sock = connection._transport.get_extra_info("socket")
+        assert sock.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
+        assert 7 == sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPINTVL)
+        assert 4 == sock.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPCNT)
+    finally:
+        await connection.close()
+
+
+async def test_connect_timeout():
+    """A silent server gets the URL's timeout."""
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        query = f"hostaddr=127.0.0.1&port={silent.getsockname()[1]}&connect_timeout=0.05"
+        with pytest.raises(DatabaseError, match=r"no answer in 0\.05 s"):
+            await PostgresStore(f"postgresql://me@/shop?{query}").open()
+
+
+def test_options():
+    """The URL sets options that are at their default."""
+    url = f"{UNOPENED}?connect_timeout=60&pgbouncer=true"
+    expected = PostgresOpts(connect_timeout=60, pgbouncer=True)
+    assert expected == apply_url_options(url, PostgresOpts())
+    assert 3 == apply_url_options(url, PostgresOpts(connect_timeout=3)).connect_timeout
+
+
+@pytest.mark.parametrize(
+    ("rest", "expected"),
+    [
+        ("a/d?port=7", [Place("a", 7)]),
+        ("a:7/d?hostaddr=::1", [Place("::1", 7)]),
+        ("/d?hostaddr=::1,::2&port=7", [Place("::1", 7), Place("::2", 7)]),
+        ("u@:7/d?host=/run/pg", [Place("/run/pg", 7)]),
+        ("u@localhost:7/d?host=/cloudsql/a:b:c", [Place("/cloudsql/a:b:c", 7)]),
+        ("u@/d?host=/cloudsql/a:b:c", []),
+    ],
+)
+def test_addresses(rest, expected):
+    """`host`, `hostaddr` and `port` complete the address."""
+    assert expected == list(places(f"postgres://{rest}"))
+
+
+@pytest.mark.parametrize("password", ["a#b", "a@b", "[a]:b", "a%2Fb", "a+b"])
+def test_credentials(password):
+    """Special characters in a password reach the driver and no message."""
+    url = f"postgres://me@tenant:{password}@db.invalid/shop"
+    credentials = urlsplit(for_asyncpg(url)[0]).netloc.partition("@")[0]
+    assert f"me@tenant:{unquote(password)}" == unquote(credentials)
+    assert "Postgres database shop at db.invalid" == describe(url)
+
+
+@pytest.mark.parametrize(
+    ("query", "message"),
+    [
+        ("ssl=true", "rejected SSL upgrade"),
+        ("ssl=require&sslmode=disable", "rejected SSL upgrade"),
+        ("requiressl=1", "rejected SSL upgrade"),
+        ("sslmode=no-verify", "rejected SSL upgrade"),
+        ("sslmode=verify-full", "add sslrootcert=system"),
+        ("sslmode=verify-full&sslrootcert=missing.pem", "sslrootcert file 'missing.pem'"),
+    ],
+)
+async def test_no_fallback_to_plain_text(server_url, query, message, tmp_path, monkeypatch):
+    """Every way to ask for TLS fails on a server without it, and the error names the cause."""
+    monkeypatch.setenv("HOME", str(tmp_path))
+    with pytest.raises(DatabaseError, match=message):
+        await PostgresStore(f"{server_url}?{query}").open()
+
+
+@pytest.mark.parametrize(
+    ("query", "message"),
+    [
+        ("channel_binding=require", "channel binding.*sslmode=verify-full"),
+        ("gssencmode=require", "GSSAPI encryption.*sslmode=verify-full"),
+        ("require_auth=scram-sha-256", "authentication method"),
+        ("requirepeer=postgres", "socket directory"),
+        ("sslcrldir=/crl", "one file as sslcrl"),
+        ("sslcertmode=require", "clientcert"),
+        ("sslsni=0", "SNI"),
+        ("sslMode=require", "use one of .*sslmode"),
+        ("oauth_client_secret=secret", "does not support"),
+        ("sslmode=required", "must be one of"),
+        ("sslmode=require&sslrootcert=system", "requires sslmode=verify-full"),
+        ("sslrootcert=system&hostaddr=::1", "remove hostaddr"),
+        ("password=secret#1&sslmode=require", "%23"),
+        ("sslmode", "has no value"),
+        ("connect_timeout=soon", "must be a number"),
+    ],
+)
+def test_rejected(query, message):
+    """A parameter that cannot be applied is an error before any connection is made."""
+    with pytest.raises(InvalidArgument, match=message) as raised:
+        PostgresStore(f"{UNOPENED}?{query}")
+    assert "secret" not in str(raised.value).replace("oauth_client_secret", "")
+
+
+@pytest.mark.parametrize("password", ["secret/secret", "secret?secret"])
+def test_unescaped_password(password):
+    """The error explains how to escape a password and does not quote it."""
+    with pytest.raises(InvalidArgument, match="%2F") as raised:
+        PostgresStore(f"postgres://me:{password}@db.invalid/shop")
+    assert "secret" not in str(raised.value)
+
+
+def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
+    """Settings from the environment or a service file are not dropped silently."""
+    (tmp_path / "services").write_text("[shop]\ngssencmode=require\n")
+    monkeypatch.setenv("PGSERVICEFILE", str(tmp_path / "services"))
+    monkeypatch.setenv("PGCHANNELBINDING", "require")
+    PostgresStore(f"{UNOPENED}?service=shop&sslrootcert=ca.pem&user=other")
+    for part in ("PGCHANNELBINDING", "gssencmode", "sslrootcert has no effect", "values for user"):
+        assert part in caplog.text
