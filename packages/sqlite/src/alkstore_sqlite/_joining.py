@@ -1,0 +1,188 @@
+"""Adapters that run joined calls on an application's sqlite3 or aiosqlite connection."""
+
+from __future__ import annotations
+
+import sqlite3
+from typing import TYPE_CHECKING, Any, Final
+
+import aiosqlite
+from sqlalchemy import Integer, LargeBinary, String, event
+from sqlalchemy.dialects.sqlite.base import SQLiteDialect
+from sqlalchemy.sql.expression import UnaryExpression
+from sqlalchemy.sql.operators import custom_op
+
+from alkstore_core import DatabaseError, InvalidArgument
+from alkstore_core.sql import streams
+from alkstore_core.sql._joining.adapters import Adapter, state_of
+from alkstore_core.sql._joining.owners import is_autocommit
+from alkstore_core.sql.compile import Request
+from alkstore_core.sql.op import Mode, Op, Result
+from alkstore_core.sql.tables import channels
+from alkstore_sqlite.connections import FileIdentity, other_link
+from alkstore_sqlite.prepare import no_transaction
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from sqlalchemy import ColumnElement, Connection
+
+_DATABASES: Final = Request("PRAGMA database_list", (), gives_rows=True)
+_EMPTY_WRITE: Final = f"DELETE FROM {channels.name} WHERE 0"  # noqa: S608 - a constant
+_SAVEPOINT_AFTER_BEGIN: Final = "alkstore_sqlite_savepoint_after_begin"
+
+# Without the write lock, two processes could read one position and both apply the same events.
+_LOCKING_READS: Final = (streams.get_offset, streams.read_from)
+
+
+class _Unconverted:
+    """Selects `+column`, which has no declared type for the application's converters to match."""
+
+    def column_expression(self, column: ColumnElement[Any]) -> ColumnElement[Any]:
+        return UnaryExpression(column, operator=custom_op("+"))
+
+
+class _Dialect(SQLiteDialect):
+    colspecs = {  # noqa: RUF012 - as SQLAlchemy declares it
+        base: type(base.__name__, (_Unconverted, base), {})
+        for base in (Integer, LargeBinary, String)
+    }
+
+
+def adapt(raw: object, managed: Connection | None, identity: FileIdentity) -> Adapter | None:
+    """Return the adapter for a driver's connection, or `None` for any other object."""
+    if isinstance(raw, sqlite3.Connection):
+        return _Sqlite3(raw, managed, identity)
+    if isinstance(raw, aiosqlite.Connection):
+        return _Aiosqlite(raw, managed, identity)
+    return None
+
+
+def check_file(file: str, identity: FileIdentity) -> None:
+    """Raise `InvalidArgument` unless `file` is the store's database file."""
+    if not identity.names(file):
+        raise InvalidArgument(
+            f"the joined connection is on {file or 'a database without a file'}, this store "
+            f"on {identity.path}"
+        )
+    if other_link(file, identity.path):
+        raise InvalidArgument(
+            f"the joined connection is on {file}, another name (hard link) of {identity.path}: "
+            "SQLite takes them for two databases and destroys both; use one name"
+        )
+
+
+@event.listens_for(SQLiteDialect, "do_execute")
+def _record_savepoint(_cursor: object, statement: str, _parameters: object, context: Any) -> None:
+    """Record whether an outermost savepoint follows a BEGIN. SQLite cannot report that later."""
+    if statement.startswith("SAVEPOINT") and context is not None:
+        connection = context.root_connection
+        if not connection.in_nested_transaction():
+            raw = connection.connection.driver_connection
+            connection.info[_SAVEPOINT_AFTER_BEGIN] = getattr(raw, "in_transaction", False)
+
+
+class _SqliteAdapter(Adapter):
+    dialect = _Dialect(paramstyle="qmark")
+
+    def __init__(self, raw: Any, managed: Connection | None, identity: FileIdentity) -> None:
+        self._raw = raw
+        self._managed = managed
+        self._identity = identity
+        self._was_in_transaction = False
+        self.state = state_of(raw, None if self.is_async else self._attach)
+
+    def _attach(self, state: object) -> None:
+        self._raw.create_function(f"__alkstore_{id(state)}", 0, state)
+
+    @property
+    def in_transaction(self) -> bool:
+        if self._raw.in_transaction:
+            return True
+        if self._managed is not None:
+            return not is_autocommit(self._managed)
+        return self._begins_implicitly() and not self.state.cache.get("autocommit")
+
+    def _begins_implicitly(self) -> bool:
+        raw = self._raw
+        return raw.isolation_level is not None and getattr(raw, "autocommit", None) is not True
+
+    async def verify(self) -> None:
+        cache = self.state.cache
+        if cache.get("verified") is self._identity:
+            self._identity.check()
+            return
+        rows = (await self.execute(_DATABASES)).rows
+        check_file(next(file for _, name, file in rows if name == "main"), self._identity)
+        cache["verified"] = self._identity
+
+    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:
+        if self._raw.in_transaction:
+            self._check_savepoint(mode)
+            return False
+        # If SQLAlchemy is in a transaction, SQLite has either not begun it yet or has lost it.
+        expected = self._managed is not None and self.in_transaction
+        if expected and (self._was_in_transaction or not self._begins_implicitly()):
+            raise no_transaction()
+        if mode is Mode.READ and not (op in _LOCKING_READS and self.in_transaction):
+            return False
+        if self._begins_implicitly():
+            # Let the driver begin. aiosqlite hides `autocommit=True`, under which the
+            # application's `commit()` would never end a BEGIN of ours.
+            await self.command(_EMPTY_WRITE)
+            self._was_in_transaction = self._raw.in_transaction
+            if self._was_in_transaction:
+                return False
+            self.state.cache["autocommit"] = True
+        await self.command("BEGIN IMMEDIATE")
+        return True
+
+    def _check_savepoint(self, mode: Mode) -> None:
+        managed = self._managed
+        if (
+            managed is None
+            or not managed.in_nested_transaction()
+            or managed.info.get(_SAVEPOINT_AFTER_BEGIN)
+            or is_autocommit(managed)
+        ):
+            self._was_in_transaction = True
+        elif mode is not Mode.READ:
+            raise DatabaseError(
+                "cannot write in a savepoint that was opened before the driver's BEGIN: releasing "
+                "it would commit, even if the transaction is rolled back later. Write something "
+                "before begin_nested(), or call alkstore_sqlite.prepare_engine(engine)"
+            )
+
+
+class _Sqlite3(_SqliteAdapter):
+    async def execute(self, request: Request) -> Result:
+        raw = self._raw
+        cursor = raw.cursor()
+        cursor.row_factory = None
+        text_factory, raw.text_factory = raw.text_factory, str
+        try:
+            cursor.execute(request.sql, request.arguments)
+            return Result(cursor.fetchall(), cursor.rowcount)
+        finally:
+            raw.text_factory = text_factory
+            cursor.close()
+
+
+class _Aiosqlite(_SqliteAdapter):
+    is_async = True
+
+    async def execute(self, request: Request) -> Result:
+        raw = self._raw
+        if not request.gives_rows:
+            return Result([], (await raw.execute(request.sql, request.arguments)).rowcount)
+        text_factory, raw.text_factory = raw.text_factory, str
+        try:
+            if raw.row_factory in (None, sqlite3.Row):
+                # One hop to the connection's thread instead of three.
+                rows = await raw.execute_fetchall(request.sql, request.arguments)
+            else:
+                async with raw.execute(request.sql, request.arguments) as cursor:
+                    cursor.row_factory = None
+                    rows = await cursor.fetchall()
+        finally:
+            raw.text_factory = text_factory
+        return Result([tuple(row) for row in rows], len(rows))
