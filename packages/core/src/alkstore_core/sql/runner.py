@@ -40,6 +40,12 @@ T = TypeVar("T")
 GROUP_SECONDS = 0.02
 """A group that has run this long commits; the rest of its ops wait for the next one."""
 
+MERGE_BYTES = 1024 * 1024
+"""Calls are merged into one statement up to this size; a larger call runs by itself."""
+
+GROUP_BYTES = 8 * 1024 * 1024
+"""A group commits before it would exceed this size, unless a single call is larger."""
+
 
 class _Call:
     """One op on its way through the runner."""
@@ -61,6 +67,16 @@ class _Call:
         self.urgent = urgent
         self.value: Any = None
         self.error: BaseException | None = None
+
+
+class _Unit:
+    """Calls that run as one op, and their estimated bytes."""
+
+    __slots__ = ("calls", "size")
+
+    def __init__(self, call: _Call, size: int = 0) -> None:
+        self.calls = [call]
+        self.size = size
 
 
 class _BusyError(Exception):
@@ -87,6 +103,7 @@ class Runner(Driver):
         describe: str,
         merges: Mapping[Callable[..., Op[Any]], Merge] = MappingProxyType({}),
         gives_way: bool = False,
+        checkpoint: Callable[[], None] = lambda: None,
     ) -> None:
         """Prepare; nothing is opened before `start`.
 
@@ -94,6 +111,7 @@ class Runner(Driver):
         longer what was opened, `judge` tells what an error of the driver means, `describe`
         names the database in errors. `merges` says which calls can be one op. A runner whose
         groups hold a lock that other processes want `gives_way` after a long streak.
+        `checkpoint` runs before each group, outside any transaction.
         """
         self._connect = connect
         self._compiler = compiler
@@ -102,6 +120,7 @@ class Runner(Driver):
         self._merges = merges
         self._gives_way = gives_way
         self._check = check
+        self._checkpoint = checkpoint
         self._busy_timeout = busy_timeout
         self._judge = judge
         self._describe = describe
@@ -266,6 +285,7 @@ class Runner(Driver):
         self._check()
         if self._connection is None:
             self._connection = self._connect()
+        self._checkpoint()
         try:
             self._connection.execute(self._begin)
         except Exception as error:
@@ -280,13 +300,15 @@ class Runner(Driver):
         ends = time.monotonic() + GROUP_SECONDS
         ran: list[_Call] = []
         rest: list[_Call] = []
+        size = 0
         try:
             for unit in self._units(calls):
-                if ran and time.monotonic() > ends:
-                    rest += unit
+                size += unit.size
+                if ran and (size > GROUP_BYTES or time.monotonic() > ends):
+                    rest += unit.calls
                 else:
-                    self._run_unit(connection, unit)
-                    ran += unit
+                    self._run_unit(connection, unit.calls)
+                    ran += unit.calls
         except BaseException as error:  # a clock of somebody's may raise anything.
             self._roll_back(connection)
             raise self._failure(error) from error
@@ -298,16 +320,26 @@ class Runner(Driver):
             raise commit_failed(self._describe, error) from error
         return ran, rest
 
-    def _units(self, calls: list[_Call]) -> Iterable[list[_Call]]:
+    def _units(self, calls: list[_Call]) -> list[_Unit]:
         """Group the calls that can be one op; they take the place of the first of them."""
         if len(calls) == 1:
-            return (calls,)
-        units: dict[object, list[_Call]] = {}
+            return [_Unit(calls[0])]
+        units: list[_Unit] = []
+        latest: dict[object, _Unit] = {}
         for call in calls:
             merge = self._merges.get(call.op)
-            key = call if merge is None else (call.op, merge.key(call.args))
-            units.setdefault(key, []).append(call)
-        return units.values()
+            if merge is None:
+                units.append(_Unit(call))
+                continue
+            key, size = (call.op, merge.key(call.args)), merge.size(call.args)
+            unit = latest.get(key)
+            if unit is None or unit.size + size > MERGE_BYTES:
+                latest[key] = _Unit(call, size)
+                units.append(latest[key])
+            else:
+                unit.calls.append(call)
+                unit.size += size
+        return units
 
     def _run_unit(self, connection: Connection, calls: list[_Call]) -> None:
         if len(calls) == 1:

@@ -1,3 +1,7 @@
+-- INSERT_MIXED
+INSERT INTO __alkstore_jobs (queue, payload, headers, state, run_at, created_at, expires_at, attempts, priority, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s) SELECT :queue AS anon_1, CAST(json_extract(jobs.value, '$[0]') AS BLOB) AS anon_2, json_extract(jobs.value, '$[1]') AS json_extract_1, CASE WHEN (json_extract(jobs.value, '$[2]') > 0) THEN 'delayed' WHEN (json_extract(jobs.value, '$[3]') > :now) THEN 'delayed' ELSE 'ready' END AS anon_3, coalesce(CASE WHEN (json_extract(jobs.value, '$[2]') > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + json_extract(jobs.value, '$[2]') END, json_extract(jobs.value, '$[3]'), :now) AS coalesce_1, :now AS anon_4, CASE WHEN (json_extract(jobs.value, '$[4]') > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + json_extract(jobs.value, '$[4]') END AS anon_5, 0, json_extract(jobs.value, '$[5]') AS json_extract_2, json_extract(jobs.value, '$[6]') AS json_extract_3, json_extract(jobs.value, '$[7]') AS json_extract_4, json_extract(jobs.value, '$[8]') AS json_extract_5, json_extract(jobs.value, '$[9]') AS json_extract_6
+FROM json_each(:jobs) AS jobs ORDER BY jobs."key" RETURNING id;
+
 -- ACK_EACH
 DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids) AND __alkstore_jobs.queue = :queue AND +__alkstore_jobs.state = 'processing' AND __alkstore_jobs.claim_expires_at >= :now AND __alkstore_jobs.attempts = :attempt RETURNING id;
