@@ -14,11 +14,6 @@ POOLED = pytest.mark.parametrize(
     [*WITHOUT_GAPS, (0.06, 0.004, 4, 0), (0.002, 0.001, 60, 0)],
     ids=["each is long", "together they are long", "long gaps", "enough of short gaps"],
 )
-KEPT = pytest.mark.parametrize(
-    ("seconds", "gap", "count", "pauses"),
-    [*WITHOUT_GAPS, (0.06, 0.06, 4, 0)],
-    ids=["each is long", "together they are long", "long gaps"],
-)
 
 
 class Time:
@@ -71,10 +66,10 @@ async def test_a_prepared_engine_gives_way(path, ways, time, kind, seconds, gap,
     assert pytest.approx([0.003] * pauses) == time.pauses
 
 
-@KEPT
+@POOLED
 @pytest.mark.parametrize("kind", ["AsyncConnection", "Connection"])
 async def test_a_kept_connection_gives_way(path, ways, time, kind, seconds, gap, count, pauses):
-    """Nobody tells when its COMMIT was through, so a gap has to be a long one."""
+    """A connection that never returns to the pool pauses in the same way."""
     async with ways.owner_of(kind, path) as owner:
         for _ in range(count):
             await transact(owner, kind, time, seconds)
@@ -136,4 +131,4 @@ async def test_a_slow_commit_is_no_gap(path, ways, time, kind):
         for _ in range(4):
             await transact(owner, kind, time, 0.04)
 
-    assert pytest.approx([0.003] * (3 if kind == "Session" else 1)) == time.pauses
+    assert pytest.approx([0.003] * 3) == time.pauses

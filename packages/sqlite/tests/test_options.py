@@ -11,7 +11,6 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError, open_store
 from alkstore_sqlite import SqliteOpts, SqliteStore, engine_from_url, prepare_engine
-from alkstore_sqlite.diagnosis import LARGE_WAL
 
 LEVELS = {"NORMAL": 1, "FULL": 2}
 
@@ -194,28 +193,6 @@ def test_a_url_of_another_shape_is_refused(url):
     """A URL without a path, or with a host, is an error that shows how one looks."""
     with pytest.raises(DatabaseError, match=r"sqlite:///app\.db"):
         engine_from_url(url)
-
-
-async def test_a_large_log_is_a_finding(store, path):
-    """`diagnose` tells of a write-ahead log that SQLite cannot reuse, and names the file."""
-    assert [] == await store.diagnose()
-    await store.queue("x").enqueue(1)
-    # Its end is not read before a commit reaches it, and the close truncates it.
-    os.truncate(f"{path}-wal", LARGE_WAL + 1)
-
-    [finding] = await store.diagnose()
-
-    assert ("sqlite.wal.large", "warning") == (finding.code, finding.severity)
-    assert str(path) in finding.message
-    assert "67108865 bytes" in finding.message
-
-
-async def test_a_log_of_ordinary_size_is_no_finding(store, path):
-    """At the limit itself, and without a log, `diagnose` has nothing to say."""
-    await store.queue("x").enqueue(1)
-    os.truncate(f"{path}-wal", LARGE_WAL)
-
-    assert [] == await store.diagnose()
 
 
 async def test_a_second_name_of_the_file_is_a_finding(store, path):

@@ -62,25 +62,3 @@ def test_all_who_share_a_streak_wait_together():
     streak.give(10.06)
 
     assert [0.003, 0.001, 0.0] == pytest.approx([streak.pause(t) for t in (10.06, 10.062, 10.064)])
-
-
-def test_what_may_not_be_free_yet_is_left_alone_from_the_next_try_on():
-    """Its COMMIT may take as long as it likes; when it is through the pause begins again."""
-    streak = Streak()
-    streak.take(10.0)
-    streak.give(10.06, surely=False)
-    assert 0.003 == pytest.approx(streak.pause(10.08))
-    streak.give(10.082)
-    assert 0.003 == pytest.approx(streak.pause(10.082))
-    assert 0.0 == streak.pause(10.086)
-
-
-def test_a_commit_that_nobody_saw_the_end_of_is_no_gap():
-    """Unless it would have taken longer than a streak."""
-    for gap, pause in ((0.02, 0.003), (0.06, 0.0)):
-        streak = Streak()
-        streak.take(10.0)
-        streak.give(10.03, surely=False)
-        streak.take(10.03 + gap)
-        streak.give(10.06 + gap)
-        assert pause == pytest.approx(streak.pause(10.06 + gap))

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import attrs
 
 from alkstore_core import DatabaseError
+from alkstore_core.sql._sqlite_wal import pragmas
 from alkstore_core.sql.dbapi import Fault, retry_pause
 
 if TYPE_CHECKING:
@@ -131,7 +132,8 @@ def connect(path: str, synchronous: Synchronous, busy_timeout: float) -> sqlite3
     connection = open_plain(path)
     try:
         patiently(lambda: _use_wal(connection), busy_timeout)
-        connection.execute(f"PRAGMA synchronous={synchronous}")
+        for setting in pragmas(synchronous):
+            connection.execute(setting)
     except BaseException:
         connection.close()
         raise

@@ -9,11 +9,13 @@ from typing import TYPE_CHECKING, Any
 from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
+from alkstore_core.sql._sqlite_wal import Checkpointer, check_version
 from alkstore_core.sql.compile import Compiler
 from alkstore_core.sql.merging import MERGES
 from alkstore_core.sql.runner import Runner
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.store import SqlEngine
+from alkstore_sqlite._cleanup import AutoSession
 from alkstore_sqlite.connections import FileIdentity, connect, judge, other_link
 from alkstore_sqlite.diagnosis import diagnose
 from alkstore_sqlite.forks import Key, closed, opened, refuse_inherited
@@ -36,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class SqliteEngine(SqlEngine):
-    """One database file, used by this process through four connections of ours at most."""
+    """One database file, with connections for writes, reads, transactions and wakes."""
 
     single_writer = True
     notify_limit = None
@@ -52,8 +54,13 @@ class SqliteEngine(SqlEngine):
         self._compiler = Compiler(sqlite.dialect(paramstyle="qmark"))
         self._identity: FileIdentity
         self._fork_key: Key | None = None
+        checkpointer = Checkpointer(self.path)
         self._writer = self._runner(
-            self._connect_first, "BEGIN IMMEDIATE", merges=MERGES, gives_way=True
+            self._connect_first,
+            "BEGIN IMMEDIATE",
+            merges=MERGES,
+            gives_way=True,
+            checkpoint=checkpointer.run_if_due,
         )
         self._reader = self._runner(self._connect, "BEGIN")
         self.signals: SqliteSignals = SqliteSignals(
@@ -64,9 +71,14 @@ class SqliteEngine(SqlEngine):
             self._reader,
         )
         # Reads have a connection of their own, so that they never wait for a writer.
-        self.auto = SqlSession(self._writer, self.signals.fire, self._reader)
+        self.auto = AutoSession(self._writer, self.signals.fire, self._reader)
         self._transactions = Transactions(
-            self.path, opts, self._compiler, self.read_clock, self.signals.fire
+            self.path,
+            opts,
+            self._compiler,
+            self.read_clock,
+            self.signals.fire,
+            checkpointer=checkpointer,
         )
 
     async def open(self) -> None:
@@ -76,6 +88,7 @@ class SqliteEngine(SqlEngine):
             DatabaseError: the file cannot be used, or its schema is another release's.
 
         """
+        check_version()
         directory = os.path.dirname(self.path)  # noqa: PTH120
         if not os.path.isdir(directory):  # noqa: ASYNC240, PTH112
             hint = "; for a URL there is open_store" if "/sqlite:" in directory else ""
@@ -158,7 +171,7 @@ class SqliteEngine(SqlEngine):
 
     async def diagnose(self) -> Iterable[Finding]:
         """What an operator should know about this file."""
-        return diagnose(self.path)
+        return await diagnose(self._identity)
 
     def _runner(
         self, connect: Callable[[], sqlite3.Connection], begin: str, **extra: Any

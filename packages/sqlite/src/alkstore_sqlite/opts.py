@@ -6,6 +6,8 @@ from typing import Literal, get_args
 
 import attrs
 
+from alkstore_core._durations import to_seconds
+
 Synchronous = Literal["FULL", "NORMAL"]
 
 
@@ -34,7 +36,7 @@ def check_synchronous(value: object) -> None:
 class SqliteOpts:
     """Options of one store. They concern this process only; nothing of them is stored."""
 
-    poll_interval: float = attrs.field(default=0.001, validator=_positive)
+    poll_interval: float = attrs.field(default=0.001, converter=to_seconds, validator=_positive)
     """Seconds between two looks at the file for other processes' commits, while somebody
     waits. 1 ms costs about 4 % of a core, 2 ms under 3 %."""
 
@@ -44,6 +46,6 @@ class SqliteOpts:
     """With `"FULL"` an acknowledged commit survives a power cut. With `"NORMAL"` it survives a
     crash of the process, but the last ones may be undone by a power cut."""
 
-    busy_timeout: float = attrs.field(default=5.0, validator=_positive)
+    busy_timeout: float = attrs.field(default=5.0, converter=to_seconds, validator=_positive)
     """Seconds a write waits for its turn, in this process and behind others, before it is a
     `DatabaseError`."""

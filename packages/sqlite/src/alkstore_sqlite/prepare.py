@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -13,13 +14,17 @@ from sqlalchemy.ext.asyncio import AsyncEngine
 from sqlalchemy.util import await_only
 
 from alkstore_core import DatabaseError
+from alkstore_core._durations import to_seconds
+from alkstore_core.sql._sqlite_wal import Checkpointer, pragmas
 from alkstore_core.sql.streaks import Streak
+from alkstore_sqlite._write_queue import WriteQueue
 from alkstore_sqlite.connections import Patience, database_file
 from alkstore_sqlite.forks import check_unchanged, closed, opened, refuse_inherited
 from alkstore_sqlite.opts import Synchronous, check_synchronous
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Callable, Sequence
+    from datetime import timedelta
 
     from sqlalchemy.engine.interfaces import DBAPIConnection, ExceptionContext
     from sqlalchemy.pool import ConnectionPoolEntry
@@ -36,23 +41,28 @@ _OUTSIDE = (BEGIN, "PRAGMA busy_timeout=")
 
 _KEY = "alkstore_sqlite_key"
 _WAIT = "alkstore_sqlite_wait"
-_HOLDS = "alkstore_sqlite_holds"
+_UNBEGUN = "alkstore_sqlite_unbegun"
 _PREPARED = "alkstore_sqlite_prepared"
+
+_FALLBACK_PAGES = 65_536
+"""Bounds the logs that our checkpoints do not reach: raw connections, attached databases."""
 
 
 def prepare_engine(
-    engine: AnyEngine, *, synchronous: Synchronous = "FULL", busy_timeout: float = 5.0
+    engine: AnyEngine, *, synchronous: Synchronous = "FULL", busy_timeout: float | timedelta = 5.0
 ) -> AnyEngine:
-    """Let a store join this engine's transactions; return the engine.
+    """Make every transaction of this engine take SQLite's write lock in turn; return the engine.
 
-    Call it right after `create_engine` or `create_async_engine`: it concerns connections made
-    from then on. It turns off the driver's own transactions (with them a released savepoint
-    survives a rollback on Python 3.11), begins each transaction with `BEGIN IMMEDIATE` (a
-    transaction that reads first and writes later can otherwise fail at once, whatever the
-    timeout), waits for a busy database fairly for at most `busy_timeout` seconds, leaves it to
-    others for 3 ms when transactions have followed each other closely for 50 ms, and sets
-    `synchronous`. Nothing else changes: with the isolation level `AUTOCOMMIT` no transaction is
-    begun, and no store can join. Preparing an engine twice is the same as once.
+    Call it right after `create_engine` or `create_async_engine`, because it only sets up new
+    connections. Transactions then start with `BEGIN IMMEDIATE`, so savepoints are reliable and a
+    transaction can read before it writes. They wait for the lock in arrival order and regularly
+    yield it to other processes. With the isolation level `AUTOCOMMIT` no transaction is begun.
+    Preparing an engine twice is the same as once.
+
+    Args:
+        engine: a SQLAlchemy engine on SQLite.
+        synchronous: `"FULL"` to survive a power cut, `"NORMAL"` to survive only a process crash.
+        busy_timeout: seconds that a transaction waits for the lock.
 
     Raises:
         TypeError: no SQLAlchemy engine.
@@ -71,43 +81,82 @@ def prepare_engine(
         return engine
     setattr(target, _PREPARED, True)
 
-    streak = Streak()
-
-    def on_begin(connection: Connection) -> None:
-        alone = is_autocommit(connection)
-        _wait_by_itself(connection, busy_timeout if alone else 0)
-        if not alone:
-            _take_from_driver(connection)
-            _begin_immediate(connection, busy_timeout, streak)
-            connection.info[_HOLDS] = True
-
-    watch_connections(target, synchronous)
-    event.listen(target, "begin", on_begin)
-    _watch_ends(target, streak)
+    # Checkpoints open the file through `sqlite3`, and two SQLite libraries in one process
+    # would drop each other's locks.
+    stdlib = target.dialect.loaded_dbapi.Error is sqlite3.Error
+    watch_connections(target, synchronous, fallback_pages=_FALLBACK_PAGES if stdlib else 1_000)
+    _Writers(target, to_seconds(busy_timeout), checkpoints=stdlib)
     return engine
 
 
-def _watch_ends(engine: Engine, streak: Streak) -> None:
-    """Tell a streak when a transaction of its engine ends."""
+class _Writers:
+    """Begins the transactions of a prepared engine and notices when they end."""
 
-    def on_ending(connection: Connection) -> None:
-        # A BEGIN that was refused is rolled back as well. One that was given up has no info.
-        if connection.invalidated:
-            streak.give(time.monotonic())
-        elif connection.info.get(_HOLDS):
-            connection.info[_HOLDS] = False
-            streak.give(time.monotonic(), surely=False)
+    def __init__(self, engine: Engine, busy_timeout: float, *, checkpoints: bool) -> None:
+        self._busy_timeout = busy_timeout
+        self._streak = Streak()
+        self._queue = WriteQueue(is_async=engine.dialect.is_async)
+        self._checkpointer = functools.cache(Checkpointer) if checkpoints else None
+        event.listen(engine, "begin", self._begin)
+        event.listen(engine, "before_cursor_execute", _begin_again)
+        for name in ("checkin", "close", "detach"):
+            event.listen(engine, name, self._end)
+        # SQLAlchemy's commit and rollback events fire while the lock is still held.
+        for name in ("do_commit", "do_rollback"):
+            setattr(engine.dialect, name, self._ending(getattr(engine.dialect, name)))
 
-    def on_ended(dbapi: DBAPIConnection, record: ConnectionPoolEntry) -> None:  # noqa: ARG001
-        if record.info.pop(_HOLDS, None) is not None:
-            streak.give(time.monotonic())
+    def _begin(self, connection: Connection) -> None:
+        info = connection.info
+        info.pop(_UNBEGUN, None)
+        alone = is_autocommit(connection)
+        _wait_by_itself(connection, self._busy_timeout if alone else 0)
+        if alone:
+            self._checkpoint(connection)
+            return
+        _take_from_driver(connection)
+        patience = Patience(self._busy_timeout)
+        try:
+            with self._queue.acquiring(connection.connection.dbapi_connection, self._busy_timeout):
+                self._checkpoint(connection)
+                _begin_immediate(connection, patience, self._streak)
+        except BaseException:
+            info[_UNBEGUN] = True
+            raise
 
-    event.listen(engine, "commit", on_ending)
-    event.listen(engine, "rollback", on_ending)
-    event.listen(engine, "checkin", on_ended)
+    def _end(self, dbapi: object, *_: object) -> None:
+        if self._queue.holds(dbapi):
+            self._streak.give(time.monotonic())
+            self._queue.release()
+
+    def _ending(self, end: Callable[[Any], None]) -> Callable[[Any], None]:
+        def end_and_release(dbapi_connection: Any) -> None:
+            end(dbapi_connection)
+            self._end(getattr(dbapi_connection, "dbapi_connection", dbapi_connection))
+
+        return end_and_release
+
+    def _checkpoint(self, connection: Connection) -> None:
+        file = connection.info.get(FILE)
+        if not file or self._checkpointer is None or not self._checkpointer(file).due():
+            return
+        check_unchanged(file, connection.info.get(_KEY))
+        if connection.dialect.is_async:
+            await_only(self._checkpointer(file).run_in_thread())
+        else:
+            self._checkpointer(file).run()
 
 
-def watch_connections(engine: Engine, synchronous: Synchronous) -> None:
+def _begin_again(connection: Connection, *_: object) -> None:
+    """Begin on a connection whose last BEGIN failed.
+
+    SQLAlchemy stops beginning automatically once a `begin` listener has raised, so every later
+    statement would commit by itself.
+    """
+    if not connection.in_transaction() and connection.info.get(_UNBEGUN):
+        connection.begin()
+
+
+def watch_connections(engine: Engine, synchronous: Synchronous, *, fallback_pages: int = 0) -> None:
     """Set up each new connection of an engine, and never let one run on outside its transaction.
 
     SQLite may roll a transaction back by itself (a full disk, `ON CONFLICT ROLLBACK`). Without
@@ -119,7 +168,7 @@ def watch_connections(engine: Engine, synchronous: Synchronous) -> None:
         refuse_inherited(str(args[0]))
 
     def on_connect(dbapi: DBAPIConnection, record: ConnectionPoolEntry) -> None:
-        set_up(dbapi, record, synchronous)
+        set_up(dbapi, record, pragmas(synchronous, fallback_pages=fallback_pages))
 
     def on_close(dbapi: DBAPIConnection, record: ConnectionPoolEntry) -> None:  # noqa: ARG001
         closed(record.info.get(_KEY))
@@ -223,13 +272,13 @@ def no_transaction() -> DatabaseError:
     )
 
 
-def set_up(dbapi: DBAPIConnection, record: ConnectionPoolEntry, synchronous: Synchronous) -> None:
+def set_up(dbapi: DBAPIConnection, record: ConnectionPoolEntry, settings: Sequence[str]) -> None:
     """Make a new connection of a pool one that begins nothing by itself; note its file."""
     dbapi.isolation_level = None
     cursor: Any = dbapi.cursor()
     try:
-        cursor.execute("PRAGMA busy_timeout=0")
-        cursor.execute(f"PRAGMA synchronous={synchronous}")
+        for setting in (*settings, "PRAGMA busy_timeout=0"):
+            cursor.execute(setting)
         file = record.info[FILE] = database_file(cursor)
         record.info[_KEY] = opened(file)
     finally:
@@ -254,8 +303,7 @@ def _take_from_driver(connection: Connection) -> None:
         dbapi.isolation_level = None
 
 
-def _begin_immediate(connection: Connection, busy_timeout: float, streak: Streak) -> None:
-    patience = Patience(busy_timeout)
+def _begin_immediate(connection: Connection, patience: Patience, streak: Streak) -> None:
     while True:
         if pause := streak.pause(time.monotonic()):
             _sleep(connection, pause)

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
-from alkstore_core import DatabaseError
 from alkstore_core.sql.store import SqlStore
+from alkstore_sqlite._urls import parse
+from alkstore_sqlite.diagnosis import advisories
 from alkstore_sqlite.engine import SqliteEngine
 from alkstore_sqlite.opts import SqliteOpts
 
 if TYPE_CHECKING:
     import os
 
-    from alkstore_core import Clock
-
-
-_SCHEME: Final = "sqlite:///"
+    from alkstore_core import Clock, Finding
 
 
 class SqliteStore(SqlStore):
@@ -36,18 +34,20 @@ class SqliteStore(SqlStore):
         """Prepare; nothing is opened before `open()` or `async with`."""
         super().__init__(SqliteEngine(path, SqliteOpts() if opts is None else opts, clock))
 
+    def advisories(self) -> list[Finding]:
+        """Return known risks of the installed SQLite library, which `alkstore doctor` prints.
+
+        Unlike the findings of `diagnose`, they do not mean that the database is unhealthy.
+        """
+        return advisories()
+
 
 def engine_from_url(url: str, *, clock: Clock | None = None) -> SqliteStore:
-    """An unopened store; `url` is `sqlite:///` and then the path, verbatim.
+    """Return an unopened store for `sqlite:///app.db` or `sqlite+aiosqlite:///app.db?timeout=9`.
 
     Raises:
-        DatabaseError: the URL has another shape.
+        InvalidArgument: the URL names no file, or has a parameter that the store cannot honour.
 
     """
-    path = url[len(_SCHEME) :]
-    if url[: len(_SCHEME)].lower() != _SCHEME or not path:
-        raise DatabaseError(
-            "a SQLite URL is sqlite:/// without a driver, and then the path: sqlite:///app.db for "
-            "a file in the working directory, sqlite:////var/lib/app.db for an absolute path"
-        )
-    return SqliteStore(path, clock=clock)
+    path, opts = parse(url)
+    return SqliteStore(path, opts=opts, clock=clock)

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
+    from alkstore_core.sql._sqlite_wal import Checkpointer
     from alkstore_core.sql.compile import Compiler, Request
     from alkstore_sqlite.opts import SqliteOpts
 
@@ -45,6 +46,8 @@ class Transactions:
         compiler: Compiler,
         now: Callable[[], int],
         fire: Callable[[Topic, int | None], None],
+        *,
+        checkpointer: Checkpointer,
     ) -> None:
         """Prepare; nothing is opened before the first `begin`."""
         self._path = path
@@ -52,6 +55,7 @@ class Transactions:
         self._compiler = compiler
         self._now = now
         self._fire = fire
+        self._checkpointer = checkpointer
         self._streak = Streak()
         self._engine = create_async_engine(
             URL.create("sqlite+aiosqlite", database=path),
@@ -107,6 +111,8 @@ class Transactions:
 
     async def _begin_immediate(self, connection: aiosqlite.Connection) -> None:
         patience = Patience(self._busy_timeout)
+        if self._checkpointer.due():
+            await self._checkpointer.run_in_thread()
         while True:
             if pause := self._streak.pause(time.monotonic()):
                 await asyncio.sleep(pause)

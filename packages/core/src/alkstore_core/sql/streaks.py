@@ -31,39 +31,28 @@ class Streak:
         self._began = 0.0
         self._given = 0.0
         self._free = 0.0
-        self._surely = True
-        self._owed = False
         self._until = 0.0
 
     def pause(self, now: float) -> float:
         """For how long to leave the lock alone; to be asked before each try to get it."""
-        if self._owed and not self._surely and now - self._given <= STREAK_SECONDS:
-            self._surely = True
-            self._until = now + PAUSE_SECONDS
         return max(self._until - now, 0.0)
 
     def take(self, now: float) -> None:
         """The lock is ours."""
         gap = now - self._given
-        if gap > PAUSE_SECONDS and (self._surely or gap > STREAK_SECONDS):
+        if gap > PAUSE_SECONDS:
             self._begin(now)
-        elif self._surely:
+        else:
             self._free += gap
-        self._owed = False
 
-    def give(self, now: float, *, surely: bool = True) -> None:
-        """The lock is free; or, if that is not sure, it will be as soon as a COMMIT is through.
-
-        To be told again when it is sure. If that never comes, what follows is no gap.
-        """
+    def give(self, now: float) -> None:
+        """The lock is free."""
         self._given = now
-        self._surely = surely
         long = now - self._began
         if long > STREAK_SECONDS:
-            self._owed = self._owed or self._free < FREE_SHARE * long
+            if self._free < FREE_SHARE * long:
+                self._until = now + PAUSE_SECONDS
             self._begin(now)
-        if self._owed and surely:
-            self._until = now + PAUSE_SECONDS
 
     def _begin(self, now: float) -> None:
         self._began = now

@@ -1,0 +1,61 @@
+"""Read SQLite URLs, including those written for SQLAlchemy."""
+
+from __future__ import annotations
+
+import os
+import re
+from typing import Final
+from urllib.parse import parse_qsl, unquote, urlsplit
+
+from sqlalchemy import make_url
+
+from alkstore_core import InvalidArgument
+from alkstore_sqlite.opts import SqliteOpts
+
+_URL: Final = re.compile(r"(sqlite3?(?:\+\w+)?):///(.+)", re.IGNORECASE | re.DOTALL)
+
+_DRIVER_OPTIONS: Final = frozenset(
+    {"cached_statements", "check_same_thread", "detect_types", "isolation_level", "timeout", "uri"}
+)
+_HARMLESS: Final = frozenset({("cache", "private"), ("cache", "shared"), ("mode", "rwc")})
+_TRUE: Final = frozenset({"1", "on", "t", "true", "y", "yes"})
+
+
+def parse(url: str) -> tuple[str, SqliteOpts]:
+    """Return the path and the options that a URL names.
+
+    Raises:
+        InvalidArgument: the URL names no file, or asks for something the store cannot do.
+
+    """
+    match = _URL.fullmatch(url)
+    if match is None:
+        raise InvalidArgument(
+            "a SQLite URL must name a file: sqlite:///app.db for one in the working directory, "
+            "sqlite:////var/lib/app.db for an absolute path"
+        )
+    scheme, rest = match[1].lower(), match[2]
+    if "cipher" in scheme:
+        raise InvalidArgument(f"{scheme} is not supported: the store cannot encrypt its database")
+    options = dict(parse_qsl(rest.partition("?")[2], keep_blank_values=True))
+    # Release 0.1 took all of `rest` for the file's name, and its files must keep opening.
+    if scheme == "sqlite" and (_DRIVER_OPTIONS.isdisjoint(options) or os.path.lexists(rest)):
+        return rest, SqliteOpts()
+    path = make_url(f"sqlite:///{rest}").database or ""
+    if options.get("uri", "").lower() in _TRUE and path.startswith("file:"):
+        path = unquote(urlsplit(path).path)
+    if path in {"", ":memory:"} or options.get("mode") == "memory":
+        raise InvalidArgument(
+            "an in-memory SQLite database cannot hold a store: name a file, or use the URL mem:"
+        )
+    for name, value in options.items():
+        if name not in _DRIVER_OPTIONS and (name, value) not in _HARMLESS:
+            raise InvalidArgument(f"the SQLite URL parameter {name!r} is not supported; remove it")
+    if "timeout" not in options:
+        return path, SqliteOpts()
+    try:
+        return path, SqliteOpts(busy_timeout=float(options["timeout"]))
+    except ValueError:
+        raise InvalidArgument(
+            f"timeout in a SQLite URL must be seconds above 0, not {options['timeout']!r}"
+        ) from None
