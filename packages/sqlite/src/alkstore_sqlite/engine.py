@@ -16,7 +16,8 @@ from alkstore_core.sql.runner import Runner
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.store import SqlEngine
 from alkstore_sqlite._cleanup import AutoSession
-from alkstore_sqlite.connections import FileIdentity, connect, judge, other_link
+from alkstore_sqlite._joining import adapt, check_file
+from alkstore_sqlite.connections import FileIdentity, connect, judge
 from alkstore_sqlite.diagnosis import diagnose
 from alkstore_sqlite.forks import Key, closed, opened, refuse_inherited
 from alkstore_sqlite.prepare import FILE, is_autocommit
@@ -33,6 +34,7 @@ if TYPE_CHECKING:
 
     from alkstore_core import Clock, Finding
     from alkstore_core.spi import Topic, TxSession
+    from alkstore_core.sql._joining.adapters import Adapter
     from alkstore_core.sql.op import Driver
     from alkstore_sqlite.opts import SqliteOpts
 
@@ -149,21 +151,16 @@ class SqliteEngine(SqlEngine):
                 "the joined connection's engine is not prepared: call "
                 "alkstore_sqlite.prepare_engine(engine) right after it was created"
             )
-        if not self._identity.names(file):
-            raise DatabaseError(
-                f"the joined connection is on {file or 'a database without a file'}, this store "
-                f"on {self.path}"
-            )
-        if other_link(file, self.path):
-            raise DatabaseError(
-                f"the joined connection is on {file}, another name (hard link) of {self.path}: "
-                "SQLite takes them for two databases and destroys both; use one name"
-            )
+        check_file(file, self._identity)
         if is_autocommit(connection):
             raise DatabaseError(
                 "the joined connection has the isolation level AUTOCOMMIT, so that nothing on it "
                 "commits together: join one without"
             )
+
+    def adapt_connection(self, raw: object, managed: Connection | None) -> Adapter | None:
+        """Return the adapter for an application's connection, if its driver is supported."""
+        return adapt(raw, managed, self._identity)
 
     def joined_session(self, driver: Driver) -> SqlSession:
         """A session that leaves the wakes to the watcher: only it sees the caller's commit."""
