@@ -57,8 +57,11 @@ ADDED = {
 }
 
 DIFFERENT = {
-    (WakeReceiver, "recv"): "(self, timeout: 'float | None' = None) -> 'T | None'",
-    (EventReceiver, "recv"): "(self, timeout: 'float | None' = None) -> 'StreamEvent | None'",
+    (WakeReceiver, "recv"): "(self, timeout: 'float | timedelta | None' = None) -> 'T | None'",
+    (
+        EventReceiver,
+        "recv",
+    ): "(self, timeout: 'float | timedelta | None' = None) -> 'StreamEvent | None'",
 }
 
 NAMES = sorted({kind.__name__ for kind in PAIRS} | {"Delivery", "Transaction"}, key=len)

@@ -319,7 +319,7 @@ async def test_a_payload_that_does_not_fit_is_dead_at_once(engine, store, work):
     work(handler)
     await until(lambda: job(engine).state is JobState.DEAD)
 
-    assert job(engine).last_error.startswith("CodecError: the payload is no Mail")
+    assert job(engine).last_error.startswith("CodecError: cannot decode the payload as Mail")
     assert [] == called
 
 

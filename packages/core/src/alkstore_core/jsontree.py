@@ -88,7 +88,11 @@ def _plain_container(value: Any, path: Path, above: frozenset[int]) -> Any:
         return {_key(key, path): _plain(item, (*path, key), above) for key, item in pairs.items()}
     if has_fields(type(value)):
         return _plain(unstructure(value), path, above)
-    raise _refusal(path, f"a value of type {type(value).__name__}")
+    raise _refusal(
+        path,
+        f"a value of type {type(value).__name__}",
+        "convert it first, or declare its type in a dataclass or model",
+    )
 
 
 def _key(key: object, path: Path) -> str:
@@ -123,12 +127,10 @@ def _equal(plain: T, value: object, path: Path) -> T:
     raise _refusal(path, f"a {type(value).__name__} that does not equal its plain value")
 
 
-def _refusal(path: Path, what: str) -> CodecError:
+def _refusal(path: Path, what: str, remedy: str = "convert it first") -> CodecError:
     place = "$" + "".join(map(_step, path[:_SHOWN_STEPS]))
     more = "" if len(path) <= _SHOWN_STEPS else " and below"
-    return CodecError(
-        f"JSON cannot carry {what}, found at {place}{more} in the payload; convert it first"
-    )
+    return CodecError(f"JSON cannot carry {what}, found at {place}{more} in the payload; {remedy}")
 
 
 def _step(step: str | int) -> str:

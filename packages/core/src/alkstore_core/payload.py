@@ -10,30 +10,36 @@ import json
 import sys
 from collections.abc import Iterable
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
 
+from alkstore_core._codec.decoding import build_hooks
+from alkstore_core._codec.fields import difference, name_of
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.jsontree import MAX_DIGITS, is_plain, to_plain
-from alkstore_core.structuring import structure_value
+from alkstore_core.structuring import structure_value, unstructure
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 T = TypeVar("T")
 
+MAX_PAYLOAD_BYTES: Final = 2**30
+"""Postgres closes the connection when it receives a larger message."""
+
 
 def encode_payload(value: Any) -> bytes:
     """Encode to compact JSON: no spaces, keys in their order, non-ASCII characters as they are.
 
-    attrs and data class instances become objects, wherever they stand (cattrs' conventions for
-    JSON: enum members by value, datetimes in ISO 8601, tuples and sets of a declared field as
-    arrays). A subclass of str, int, float, list or dict that equals its plain value, such as a
-    `StrEnum` member or a defaultdict, is stored as that value.
+    Dataclasses, attrs instances and pydantic or SQLModel models become JSON objects. Their typed
+    fields may hold UUIDs, decimals, dates, times, durations, enums, bytes, tuples, sets and unions.
+    A subclass of str, int, float, list or dict that equals its plain value, such as a `StrEnum`
+    member or a defaultdict, is stored as that value.
 
     Raises:
-        CodecError: JSON cannot carry it unchanged: NaN and infinities, lone surrogates, keys
-            that are not strings, tuples, bytes, sets, Decimal, other objects, cycles, more than
-            500 levels, integers of more than 4,300 digits. The message gives the place.
+        CodecError: the value cannot be stored without loss: NaN, infinity, a lone surrogate, a
+            key that is not a string, a non-JSON value outside a typed field, a subclass instance
+            in a field declared as its base, an ambiguous union, a cycle, more than 500 levels, or
+            an integer of more than 4,300 digits.
 
     """
     try:
@@ -47,6 +53,25 @@ def encode_payload(value: Any) -> bytes:
         raise CodecError("cannot encode the payload: it is nested too deep") from None
     if len(data) > MAX_DIGITS and sys.get_int_max_str_digits() != MAX_DIGITS:
         to_plain(tree)
+    return data
+
+
+def encode_stored(value: Any) -> bytes:
+    """Encode the payload of a job, event or schedule.
+
+    Raises:
+        CodecError: as `encode_payload`.
+        InvalidArgument: it exceeds `MAX_PAYLOAD_BYTES`. The contract reserves `PayloadTooLarge`
+            for notifications.
+
+    """
+    data = encode_payload(value)
+    if len(data) > MAX_PAYLOAD_BYTES:
+        detail = (
+            f"the encoded payload is {len(data):,} bytes and the limit is {MAX_PAYLOAD_BYTES:,}; "
+            "store the data elsewhere and send its key"
+        )
+        raise InvalidArgument(detail) from ValueError(detail)
     return data
 
 
@@ -64,7 +89,7 @@ def encode_payloads(payloads: Iterable[Any]) -> list[bytes]:
     encoded: list[bytes] = []
     for index, payload in enumerate(payloads):
         try:
-            encoded.append(encode_payload(payload))
+            encoded.append(encode_stored(payload))
         except CodecError as error:
             raise CodecError(f"payload {index}: {error}") from error.__cause__
     return encoded
@@ -110,6 +135,49 @@ def structure(data: bytes, target: Any) -> Any:
 
     """
     return structure_value(decode_payload(data), target)
+
+
+def to_json(value: Any, annotation: Any) -> Any:
+    """Convert a value to JSON types, and verify that `from_json` restores it.
+
+    Raises:
+        CodecError: the value does not match the annotation, or would be decoded differently.
+
+    """
+    tree = to_plain(value if annotation is Any else unstructure(value, annotation))
+    problem = difference(value, from_json(tree, annotation))
+    if problem is not None:
+        raise CodecError(
+            f"cannot encode the value as {name_of(annotation)}: {problem}; convert the value or "
+            "annotate its exact type"
+        )
+    return tree
+
+
+def from_json(tree: Any, annotation: Any) -> Any:
+    """Build a value of the annotated type from decoded JSON.
+
+    Raises:
+        CodecError: the JSON does not match the annotation.
+
+    """
+    return structure_value(tree, annotation)
+
+
+def check_decodable(annotation: Any) -> None:
+    """Verify that payloads can be decoded as an annotation.
+
+    Raises:
+        TypeError: the annotation, or a part of it, is unsupported or cannot be resolved.
+
+    """
+    try:
+        build_hooks(annotation, [])
+    except Exception as error:
+        raise TypeError(
+            f"cannot decode a payload as {name_of(annotation)}: {error}; use JSON types, UUID, "
+            "Decimal, dates, enums, dataclasses, attrs classes or pydantic models"
+        ) from error
 
 
 class _NotFiniteError(ValueError):

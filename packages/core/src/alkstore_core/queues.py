@@ -13,7 +13,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.jobs import JobHandle
 from alkstore_core.names import check_label
-from alkstore_core.payload import encode_payload, encode_payloads
+from alkstore_core.payload import encode_payloads, encode_stored
 from alkstore_core.spi import Topic
 from alkstore_core.values import JobState
 from alkstore_core.wakes import WakeReceiver
@@ -301,7 +301,7 @@ class Queue(JobSource):
             CodecError: the payload is not JSON, or the headers are not storable.
 
         """
-        data = encode_payload(payload)
+        data = encode_stored(payload)
         runtime = self._runtime
         spec = self.spec(opts, runtime)
         if runtime.slot.taken:

@@ -13,7 +13,7 @@ from alkstore_core.errors import PayloadTooLarge
 from alkstore_core.headers import encode_headers
 from alkstore_core.integers import check_i64
 from alkstore_core.names import backing_queue, check_label, check_name
-from alkstore_core.payload import encode_payload, encode_payloads
+from alkstore_core.payload import encode_payload, encode_payloads, encode_stored
 from alkstore_core.policy.every import parse_every
 from alkstore_core.policy.options import OUTBOX, PLAIN
 from alkstore_core.queues import Queue, unwrapped
@@ -90,7 +90,7 @@ def enqueue(
 ) -> InsertJobs:
     """One job, with the options of the queue's handle, or with a plain queue's defaults."""
     name, spec = _stamped(queue, opts, runtime)
-    return InsertJobs(name, (encode_payload(payload),), spec, (Topic("queue", name),))
+    return InsertJobs(name, (encode_stored(payload),), spec, (Topic("queue", name),))
 
 
 def enqueue_many(
@@ -110,14 +110,14 @@ def _stamped(queue: str | Queue, opts: EnqueueOpts | None, runtime: Runtime) -> 
 def outbox_enqueue(outbox: str, payload: Any, opts: EnqueueOpts | None) -> InsertJobs:
     """One job of an outbox, with an outbox's defaults."""
     queue = backing_queue(check_name("outbox", outbox))
-    data = encode_payload(payload)
+    data = encode_stored(payload)
     return InsertJobs(queue, (data,), OUTBOX.resolve(opts), (Topic("queue", queue),))
 
 
 def publish(stream: str, payload: Any, headers: dict[str, str] | None) -> Append:
     """One event without a key."""
     name = check_name("stream", stream)
-    entry = Entry(encode_payload(payload), None, encode_headers(headers))
+    entry = Entry(encode_stored(payload), None, encode_headers(headers))
     return Append(name, (entry,), (Topic("stream", name),))
 
 
@@ -127,7 +127,7 @@ def publish_with_key(
     """One event with a key."""
     name = check_name("stream", stream)
     label = None if key is None else check_label("key", key)
-    entry = Entry(encode_payload(payload), label, encode_headers(headers))
+    entry = Entry(encode_stored(payload), label, encode_headers(headers))
     return Append(name, (entry,), (Topic("stream", name),))
 
 
@@ -192,7 +192,7 @@ def schedule(
     label = check_name("schedule", name)
     every = parse_every(spec)
     target = check_name("queue", queue)
-    data = encode_payload(payload)
+    data = encode_stored(payload)
     resolved = PLAIN.resolve_scheduled(opts)
     given = ScheduleOpts() if opts is None else opts
     return ScheduleEntry(

@@ -147,7 +147,10 @@ class TxOps(ABC):
             return await session.get_job(*request)
 
     async def get_offset_tx(self, stream: str, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """The consumer's saved offset, 0 when it never saved one.
+
+        Other transactions that read this consumer's offset wait until this one ends.
+        """
         request = requests.get_offset(stream, consumer)
         async with self._turn() as session:
             return await session.get_offset(*request)
@@ -161,7 +164,10 @@ class TxOps(ABC):
     async def read_from_consumer_tx(
         self, stream: str, consumer: str, limit: int
     ) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending."""
+        """Up to `limit` events above the consumer's saved offset, ascending.
+
+        Other transactions that read this consumer's offset wait until this one ends.
+        """
         request = requests.read_from_consumer(stream, consumer, limit)
         async with self._turn() as session:
             return await session.read_from(*request) if request.limit > 0 else []

@@ -91,9 +91,10 @@ class _Payload:
     @overload
     def payload_as(self, target: Any, /) -> Any: ...
     def payload_as(self, target: Any, /) -> Any:
-        """The payload as a `target`: a JSON type, attrs or data class, or `Any` as it is.
+        """Decode the payload as a `target`; `Any` and `object` return the plain JSON value.
 
         Types must match (`1` is no `str`, `"1"` no `int`); unknown fields are ignored.
+        A pydantic model applies its own validation rules instead.
 
         Raises:
             CodecError: the payload is not JSON or not a `target`.

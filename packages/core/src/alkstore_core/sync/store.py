@@ -17,6 +17,7 @@ from alkstore_core.transactions import TxHandle
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+    from datetime import timedelta
     from types import TracebackType
 
     from alkstore_core.locks import Lock
@@ -153,7 +154,7 @@ class SyncStore(Generic[S_co]):
         """
         return attached_wakes(self._bridge, self._store.listen(channel, stop))
 
-    def try_lock(self, name: str, owner: str, ttl: int) -> SyncLock | None:
+    def try_lock(self, name: str, owner: str, ttl: int | timedelta) -> SyncLock | None:
         """Take a lock for `ttl` seconds, or `None` when somebody else holds it.
 
         The current owner gets a handle on the lease it has, which is not refreshed: `renew` it.

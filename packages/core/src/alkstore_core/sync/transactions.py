@@ -83,7 +83,7 @@ class SyncTxHandle(Generic[H_co]):
         return self._bridge.call(self._tx.publish_tx, stream, payload, headers)
 
     def publish_with_key_tx(
-        self, stream: str, key: str, payload: Any, headers: dict[str, str] | None = None
+        self, stream: str, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
         """As `publish_tx`, with a key that readers get back."""
         return self._bridge.call(self._tx.publish_with_key_tx, stream, key, payload, headers)
@@ -100,9 +100,9 @@ class SyncTxHandle(Generic[H_co]):
         """The consumer stands at `offset` once the transaction commits, unless it is further."""
         self._bridge.call(self._tx.save_offset_tx, stream, consumer, offset)
 
-    def get_job_tx(self, queue: str, job_id: int) -> Job | None:
+    def get_job_tx(self, queue: str | SyncQueue, job_id: int) -> Job | None:
         """The job of this queue, live or dead."""
-        return self._bridge.call(self._tx.get_job_tx, queue, job_id)
+        return self._bridge.call(self._tx.get_job_tx, unwrapped(queue), job_id)
 
     def get_offset_tx(self, stream: str, consumer: str) -> int:
         """The consumer's saved offset, 0 when it never saved one."""

@@ -12,7 +12,7 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 from alkstore_core.jobs import JobHandle
-from alkstore_core.payload import decode_payload
+from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
@@ -212,6 +212,10 @@ class Callee:
         carrier = self._carrier
         if any(annotation is anything for anything in _ANYTHING):
             return lambda item: decode_payload(carrier(item).payload)
+        try:
+            check_decodable(annotation)
+        except TypeError as error:
+            raise TypeError(f"handler {self.name}: {error}") from error.__cause__
         return lambda item: carrier(item).payload_as(annotation)
 
 

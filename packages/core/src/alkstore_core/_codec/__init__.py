@@ -1,0 +1,1 @@
+"""Conversion between typed objects and JSON values. `structuring` is the entry point."""

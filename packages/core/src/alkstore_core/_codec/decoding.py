@@ -1,0 +1,201 @@
+"""Build typed objects from JSON values with cattrs, without coercing between JSON types."""
+
+from __future__ import annotations
+
+import collections.abc
+import contextlib
+import functools
+import threading
+from datetime import date, datetime
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Literal,
+    NoReturn,
+    TypeVar,
+    get_args,
+    get_origin,
+    get_type_hints,
+)
+
+import attrs
+from cattrs.errors import StructureHandlerNotFoundError
+from cattrs.gen import make_dict_structure_fn, override
+from cattrs.preconf.json import make_converter
+
+from alkstore_core._codec.fields import (
+    class_of,
+    fields_of,
+    has_fields,
+    is_choice,
+    is_model,
+    name_of,
+    unwrap,
+)
+from alkstore_core._codec.models import decode_model
+from alkstore_core._codec.text import FORMATS
+from alkstore_core._codec.unions import union_decoder
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+_ARRAYS = (collections.abc.Sequence, collections.abc.Set)
+
+
+class OtherTypeError(TypeError):
+    """What was decoded is of a type that does not become the wanted one."""
+
+    def __init__(self, value: Any, wanted: Any) -> None:
+        super().__init__()
+        self.found = type(value)
+        self.wanted = wanted
+
+
+def build_hooks(annotation: Any, seen: list[Any]) -> None:
+    """Build the hooks for an annotation and its parts, some of which cattrs defers to first use."""
+    target = unwrap(annotation)
+    if target is ... or isinstance(target, TypeVar) or target in seen:
+        return
+    seen.append(target)
+    decoder.get_structure_hook(target)
+    kind = class_of(target)
+    parts = [] if get_origin(target) is Literal else list(get_args(target))
+    if is_model(kind):
+        kind.model_rebuild()
+    elif has_fields(kind):
+        # Payloads may always omit a field that has a default; a converter does its own decoding.
+        names = [f.name for f in fields_of(kind) or () if f.init and f.required and not f.converter]
+        with contextlib.suppress(NameError):
+            parts += [
+                hint
+                for name, hint in get_type_hints(kind).items()
+                if name in names and not getattr(hint, "__parameters__", ())
+            ]
+    for part in parts:
+        build_hooks(part, seen)
+
+
+def _json_type(target: Any) -> tuple[type, ...]:
+    """Which decoded types may become a `target`; none given, cattrs may take any."""
+    kind = get_origin(target) or target
+    if not isinstance(kind, type):
+        return ()
+    if issubclass(kind, (str, bytes)):
+        return (str,)
+    if issubclass(kind, _ARRAYS):
+        return (list,)
+    if issubclass(kind, collections.abc.Mapping) or has_fields(kind):
+        return (dict,)
+    return ()
+
+
+class _Building(threading.local):
+    """The types for which this thread asks cattrs' own hook right now."""
+
+    def __init__(self) -> None:
+        self.ids: set[int] = set()
+
+
+_building = _Building()
+
+
+def _is_guarded(target: Any) -> bool:
+    return bool(_json_type(target)) and id(target) not in _building.ids
+
+
+def _guard(target: Any) -> Callable[[Any, Any], Any]:
+    """What cattrs would do, refusing what it would convert: a string is an iterable to it."""
+    wanted = _json_type(target)
+    _building.ids.add(id(target))
+    try:
+        inner = decoder.get_structure_hook(target, cache_result=False)
+    finally:
+        _building.ids.discard(id(target))
+
+    def hook(value: Any, _: Any) -> Any:
+        if type(value) not in wanted:
+            raise OtherTypeError(value, target)
+        return inner(value, target)
+
+    return hook
+
+
+def _exactly_none(value: Any, _: Any) -> None:
+    if value is not None:
+        raise OtherTypeError(value, None)
+
+
+def _exactly(*wanted: type) -> Callable[[Any, Any], Any]:
+    """A hook for a class and its subclasses, such as enums, that calls it with a `wanted`."""
+
+    def hook(value: Any, target: Any) -> Any:
+        if type(value) not in wanted:
+            raise OtherTypeError(value, target)
+        return target(value)
+
+    return hook
+
+
+def _float(value: Any, target: Any) -> Any:
+    if type(value) not in (float, int):
+        raise OtherTypeError(value, target)
+    number = target(value)
+    # Above 2**53 a float would round the integer.
+    return value if target is float and number != value else number
+
+
+def _date(value: Any, _: Any) -> date:
+    try:
+        return date.fromisoformat(value)
+    except ValueError:
+        # A datetime is a date too, and keeps its time.
+        return datetime.fromisoformat(value)
+
+
+def _text(value: Any, target: Any) -> Any:
+    if type(value) is not str:
+        raise OtherTypeError(value, target)
+    return FORMATS[target].parse(value)
+
+
+def _converted_fields(target: Any) -> list[Any]:
+    """List the attrs fields whose converter may expect the JSON value, as `converter=UUID` does."""
+    kind = class_of(target)
+    if not attrs.has(kind) or not any(field.converter for field in attrs.fields(kind)):
+        return []
+    fields = attrs.fields(attrs.resolve_types(kind))
+    return [f for f in fields if f.converter and (class_of(f.type) in FORMATS or is_model(f.type))]
+
+
+def _with_converters(target: Any) -> Callable[[Any, Any], Any]:
+    def argument(field: Any, value: Any, _: Any) -> Any:
+        with contextlib.suppress(Exception):
+            typed = decoder.structure(value, field.type)
+            field.converter(typed)
+            return typed
+        return value
+
+    overrides: dict[str, Any] = {
+        field.name: override(struct_hook=functools.partial(argument, field))
+        for field in _converted_fields(target)
+    }
+    return make_dict_structure_fn(target, decoder, **overrides)
+
+
+def _unsupported(target: Any) -> NoReturn:
+    raise StructureHandlerNotFoundError(f"{name_of(target)} is not a supported type", target)
+
+
+decoder = make_converter(structure_fallback_factory=_unsupported)
+decoder.register_structure_hook(str, _exactly(str))
+decoder.register_structure_hook(int, _exactly(int))
+decoder.register_structure_hook(bool, _exactly(bool))
+decoder.register_structure_hook(float, _float)
+decoder.register_structure_hook(date, _date)
+decoder.register_structure_hook(type(None), _exactly_none)
+decoder.register_structure_hook_func(lambda target: target is object, lambda value, _: value)
+decoder.register_structure_hook_func(lambda target: class_of(target) in FORMATS, _text)
+decoder.register_structure_hook_factory(is_choice, union_decoder)
+decoder.register_structure_hook_factory(lambda t: bool(_converted_fields(t)), _with_converters)
+decoder.register_structure_hook_factory(_is_guarded, _guard)
+decoder.register_structure_hook_func(is_model, decode_model)

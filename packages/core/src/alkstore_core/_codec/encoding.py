@@ -1,0 +1,241 @@
+"""Convert typed objects to JSON values with cattrs, raising where it would lose data.
+
+cattrs trusts annotations: it writes only the declared class's fields, iterates a string that is
+declared as a list, and so on. `Encoder` puts a check in front of each such conversion.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import functools
+import json
+from collections.abc import Callable, Mapping, Sequence, Sized
+from collections.abc import Set as AbstractSet
+from datetime import datetime
+from enum import Enum
+from pathlib import Path, PurePath
+from typing import Any, Final, Protocol
+
+from cattrs import Converter
+from cattrs.preconf.json import configure_converter
+
+from alkstore_core._codec.decoding import decoder
+from alkstore_core._codec.fields import (
+    SCALARS,
+    class_of,
+    difference,
+    fields_of,
+    has_fields,
+    is_choice,
+    is_data,
+    is_model,
+    members_of,
+    name_of,
+)
+from alkstore_core._codec.models import encode_model
+from alkstore_core._codec.text import FORMATS
+from alkstore_core._codec.unions import AmbiguousUnionError
+from alkstore_core.errors import CodecError
+
+Hook = Callable[[Any], Any]
+
+_NEED_ANNOTATION: Final = (bytes, *FORMATS)
+_ACCEPTED: Final[dict[type, tuple[type, ...]]] = {
+    bytes: (bytes, bytearray, memoryview),
+    datetime: (datetime,),
+    Path: (PurePath, str),
+}
+
+
+class _Inferred:
+    """Stands for the type argument of a generic class, which the reader will supply."""
+
+
+class Encoder(Converter):
+    """A cattrs converter whose hooks raise `CodecError` instead of losing data."""
+
+    def unstructure(self, obj: Any, unstructure_as: Any = None) -> Any:
+        """Convert a value; cattrs omits `unstructure_as` where no type is declared."""
+        if unstructure_as is not None:
+            return self.get_unstructure_hook(unstructure_as)(obj)
+        # `jsontree` rejects what is left unconverted, and reports its position.
+        if type(obj) in SCALARS or isinstance(obj, _NEED_ANNOTATION):
+            return obj
+        return _hook_for_class(obj.__class__)(obj)
+
+    def get_unstructure_hook(self, type: Any, cache_result: bool = True) -> Hook:  # noqa: A002 - cattrs' signature.
+        """Return the checked hook for an annotation."""
+        kind = class_of(type)
+        if kind is _Inferred:
+            return lambda value: _hook_for_class(value.__class__)(value)
+        if kind in FORMATS:
+            return lambda value: FORMATS[kind].write(value) if isinstance(value, kind) else value
+        if is_choice(type):
+            return _union_hook(type)
+        if has_fields(kind):
+            return _record_hook(type, kind)
+        return _checked(type, kind, super().get_unstructure_hook(type, cache_result))
+
+
+@functools.lru_cache(maxsize=1024)
+def _hook_for_class(kind: Any) -> Hook:
+    parameters = getattr(kind, "__parameters__", ())
+    if parameters and has_fields(kind) and not is_model(kind):
+        with contextlib.suppress(TypeError):
+            kind = kind[(_Inferred,) * len(parameters)]
+    return encoder.get_unstructure_hook(kind)
+
+
+def _mismatch(value: Any, declared: Any) -> CodecError:
+    return CodecError(
+        f"a value of type {type(value).__name__} is declared as {name_of(declared)} and would not "
+        "be decoded unchanged; convert it, or declare a union that includes its type"
+    )
+
+
+def _checked(declared: Any, kind: Any, hook: Hook) -> Hook:
+    accepted = _ACCEPTED.get(kind)
+    if issubclass(kind, Enum) and not issubclass(kind, str | int):
+        accepted = (kind,)
+
+    def scalar(value: Any) -> Any:
+        if not isinstance(value, accepted or ()):
+            raise _mismatch(value, declared)
+        return hook(value)
+
+    def collection(value: Any) -> Any:
+        if not is_mapping and isinstance(value, str | bytes | Mapping):
+            raise _mismatch(value, declared)
+        tree = hook(value)
+        # A tuple that is longer than declared, or two keys that have the same text.
+        if isinstance(value, Sized) and len(tree) != len(value):
+            raise CodecError(f"items would be lost from a value declared as {name_of(declared)}")
+        return list(tree) if isinstance(tree, tuple) else tree
+
+    if accepted:
+        return scalar
+    is_mapping = issubclass(kind, Mapping)
+    is_array = issubclass(kind, Sequence | AbstractSet) and not issubclass(kind, str | bytes)
+    return collection if is_mapping or is_array else hook
+
+
+@functools.lru_cache(maxsize=1024)
+def _record_hook(declared: Any, kind: Any) -> Hook:
+    fields = fields_of(kind) or ()
+    omitted = [field.name for field in fields if not field.init and field.compared]
+    model = is_model(kind)
+    undecorated = not model and not {"__dataclass_fields__", "__attrs_attrs__"} & vars(kind).keys()
+
+    # Built on first use, so that a class that refers to itself is checked at every level.
+    @functools.cache
+    def convert() -> Hook:
+        return encode_model if model else encoder.gen_unstructure_attrs_fromdict(declared)
+
+    def hook(value: Any) -> Any:
+        if value.__class__ is not kind:
+            if model and (value is None or type(value) is dict):
+                return value
+            if not _is_unparametrized(value, kind):
+                raise _mismatch(value, declared)
+        tree = convert()(value)
+        if undecorated:
+            _check_attributes(value, {field.name for field in fields})
+        if omitted:
+            _check_omitted(value, tree, declared, omitted)
+        return tree
+
+    return hook
+
+
+def _is_unparametrized(value: Any, kind: Any) -> bool:
+    # To pydantic, `Page[int]` is a subclass of `Page`.
+    return is_model(kind) and kind.__name__.endswith("]") and kind.__base__ is type(value)
+
+
+def _check_attributes(value: Any, fields: set[str]) -> None:
+    kind = type(value)
+    for name in getattr(value, "__dict__", {}).keys() - fields:
+        cached = isinstance(getattr(kind, name, None), functools.cached_property)
+        if not name.startswith("_") and not cached:
+            raise CodecError(
+                f"{kind.__name__}.{name} is not a field and would be lost; declare it, and "
+                "decorate the subclass like its base class"
+            )
+
+
+def _check_omitted(value: Any, tree: Any, declared: Any, names: list[str]) -> None:
+    """Verify that the constructor restores the `init=False` fields, which are not stored."""
+    copy = _decoded(tree, declared, value)
+    for name in names:
+        sent = getattr(value, name, None)
+        if is_data(sent) and difference(sent, getattr(copy, name, None)):
+            raise CodecError(
+                f"{type(value).__name__}.{name} has init=False and its value would be lost; make "
+                "it an init field, or exclude it from comparison"
+            )
+
+
+def _decoded(tree: Any, declared: Any, default: Any) -> Any:
+    """Decode for comparison. A failure is no silent change: the reader may use another type."""
+    try:
+        return decoder.structure(json.loads(json.dumps(tree)), declared)
+    except AmbiguousUnionError:
+        raise
+    except Exception:  # noqa: BLE001 - constructors and validators can raise anything.
+        return default
+
+
+def _union_hook(union: Any) -> Hook:
+    members = members_of(union)
+    member_hook = functools.cache(lambda index: encoder.get_unstructure_hook(members[index]))
+    classes = [_runtime_class(member) for member in members]
+
+    def hook(value: Any) -> Any:
+        if type(value) in SCALARS and type(value) in classes:
+            return value
+        hooks = [member_hook(i) for i, kind in enumerate(classes) if isinstance(value, kind)]
+        failures, undecodable = [], []
+        for convert in hooks or [encoder.unstructure]:
+            try:
+                tree = convert(value)
+                if _round_trips(value, tree, union):
+                    return tree
+                undecodable.append(tree)
+            except (CodecError, AttributeError, LookupError, TypeError) as error:
+                failures.append(error)
+        if failures:
+            raise failures[0]
+        return undecodable[0]
+
+    return hook
+
+
+def _runtime_class(member: Any) -> Any:
+    """Return what `isinstance` needs to select a member; `()` selects nothing."""
+    kind = class_of(member)
+    if issubclass(kind, dict):
+        return dict
+    return () if kind is object or Protocol in kind.__bases__ else kind
+
+
+def _round_trips(value: Any, tree: Any, union: Any) -> bool:
+    """Check whether the tree can be decoded; raise if it is decoded as another value."""
+    copy = _decoded(tree, union, NotImplemented)
+    if copy is NotImplemented:
+        return False
+    if has_fields(type(value)) and type(copy) is type(value):
+        return True
+    # A reader that gets the stored JSON, such as a datetime's ISO text, gets what `Any` gives.
+    if difference(value, copy) is None or copy == tree == encoder.unstructure(value):
+        return True
+    raise CodecError(
+        f"{name_of(union)} is ambiguous: {difference(value, copy)}; use members whose JSON "
+        "differs, such as classes with a Literal tag"
+    )
+
+
+encoder: Final = Encoder(
+    unstruct_collection_overrides={AbstractSet: list, collections.Counter: dict, tuple: list}
+)
+configure_converter(encoder)

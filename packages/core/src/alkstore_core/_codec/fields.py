@@ -1,0 +1,137 @@
+"""Inspect annotations and the fields of dataclasses, attrs classes and pydantic models."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import types
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from decimal import Decimal
+from enum import Enum
+from typing import Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
+
+import attrs
+
+SCALARS: Final = frozenset({str, int, float, bool, types.NoneType})
+
+
+class Field(NamedTuple):
+    """One field of a dataclass, attrs class or pydantic model."""
+
+    name: str
+    init: bool = True
+    compared: bool = True
+    required: bool = True
+    converter: Any = None
+
+
+def is_model(kind: Any) -> bool:
+    """Recognize a pydantic 2 or SQLModel class without importing pydantic."""
+    return isinstance(kind, type) and hasattr(kind, "model_validate_json")
+
+
+@functools.lru_cache(maxsize=1024)
+def fields_of(kind: Any) -> tuple[Field, ...] | None:
+    """Return the fields of a class, or `None` if it is not a record type."""
+    if is_model(kind):
+        return tuple(map(Field, kind.model_fields))
+    if attrs.has(kind):
+        return tuple(
+            Field(f.name, f.init, bool(f.eq), f.default is attrs.NOTHING, f.converter)
+            for f in attrs.fields(kind)
+        )
+    if dataclasses.is_dataclass(kind):
+        return tuple(
+            Field(f.name, f.init, f.compare, f.default is f.default_factory is dataclasses.MISSING)
+            for f in dataclasses.fields(kind)
+        )
+    return None
+
+
+def has_fields(kind: Any) -> bool:
+    """Check whether a class is a dataclass, an attrs class or a pydantic model."""
+    return fields_of(kind) is not None
+
+
+def unwrap(annotation: Any) -> Any:
+    """Strip `Annotated`, `NewType` and `type` aliases."""
+    if get_origin(annotation) is Annotated:
+        return unwrap(get_args(annotation)[0])
+    if type(annotation).__name__ == "TypeAliasType":
+        return unwrap(annotation.__value__)
+    if hasattr(annotation, "__supertype__"):
+        return unwrap(annotation.__supertype__)
+    return annotation
+
+
+def class_of(annotation: Any) -> Any:
+    """Return `list` for `list[int]`, and `object` if the annotation names no single class."""
+    kind = get_origin(annotation) or annotation
+    special = any(kind is form for form in (Any, Annotated, Union, types.UnionType))
+    return kind if isinstance(kind, type) and not special else object
+
+
+def is_union(annotation: Any) -> bool:
+    """Check for a union in either spelling."""
+    return get_origin(annotation) in (Union, types.UnionType)
+
+
+def members_of(annotation: Any) -> list[Any]:
+    """Flatten a union into its members."""
+    bare = unwrap(annotation)
+    if is_union(bare):
+        return [member for argument in get_args(bare) for member in members_of(argument)]
+    return [bare]
+
+
+def is_choice(annotation: Any) -> bool:
+    """Check for a union that has several members besides `None`."""
+    return is_union(annotation) and sum(a is not types.NoneType for a in get_args(annotation)) > 1
+
+
+def name_of(annotation: Any) -> str:
+    """Format an annotation for an error message."""
+    return annotation.__name__ if isinstance(annotation, type) else str(annotation)
+
+
+def difference(sent: Any, received: Any, path: str = "$") -> str | None:
+    """Describe the first place where a decoded value differs, without quoting any value.
+
+    Records are compared by field, because their `==` may compare identity or ORM state.
+    """
+    kind, other = type(sent), type(received)
+    if has_fields(kind) and kind is other:
+        sent, received = _state(sent), _state(received)
+    if isinstance(sent, Mapping) and isinstance(received, Mapping) and set(sent) == set(received):
+        parts = (difference(sent[key], received[key], f"{path}.{key}") for key in sent)
+    elif _is_array(sent) and _is_array(received) and len(sent) == len(received):
+        pairs = enumerate(zip(sent, received, strict=True))
+        parts = (difference(a, b, f"{path}[{index}]") for index, (a, b) in pairs)
+    # NaN, and a local time in the repeated hour of a DST change, do not equal their copies.
+    elif (
+        isinstance(sent, Decimal | datetime) and kind is other and str(sent) == str(received)
+    ) or (sent == received):
+        return None
+    else:
+        result = "a different value" if kind is other else other.__name__
+        return f"the {kind.__name__} at {path} would be decoded as {result}"
+    return next(filter(None, parts), None)
+
+
+def _is_array(value: Any) -> bool:
+    return isinstance(value, Sequence) and not isinstance(value, str | bytes)
+
+
+def _state(record: Any) -> dict[str, Any]:
+    state = dict(record.model_extra or {}) if is_model(record.__class__) else {}
+    for field in fields_of(record.__class__) or ():
+        value = getattr(record, field.name, None)
+        if field.init or (field.compared and is_data(value)):
+            state[field.name] = value
+    return state
+
+
+def is_data(value: Any) -> bool:
+    """Tell values from resources such as locks, which only compare by identity."""
+    return value is None or isinstance(value, Enum) or value.__class__.__eq__ is not object.__eq__

@@ -1,0 +1,113 @@
+"""Choose the member of a union that a JSON value belongs to."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import sys
+from collections.abc import Callable, Mapping
+from datetime import date
+from pathlib import PurePath
+from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin
+
+from cattrs.disambiguators import create_default_dis_func
+
+from alkstore_core._codec.fields import (
+    SCALARS,
+    class_of,
+    fields_of,
+    has_fields,
+    is_model,
+    members_of,
+    name_of,
+)
+from alkstore_core.errors import CodecError
+
+if TYPE_CHECKING:
+    from cattrs import Converter
+
+
+class AmbiguousUnionError(CodecError):
+    """A JSON object matches several classes of a union equally well."""
+
+
+def union_decoder(union: Any, converter: Converter) -> Callable[[Any, Any], Any]:
+    """Build the cattrs hook for a union.
+
+    A JSON scalar whose own type is a member stays as it is. An object becomes the class that its
+    `Literal` tag or its keys identify. Any other value becomes the first member that accepts it.
+    """
+    # `A | B` equals `B | A`, so caches make the declared order differ between processes.
+    members = sorted(members_of(union), key=lambda member: (_priority(member), name_of(member)))
+    literals = [(type(v), v) for m in members if get_origin(m) is Literal for v in get_args(m)]
+    native = {kind for kind in SCALARS if kind in members}
+    if int in native:
+        native.add(bool)
+    if float in native:
+        native.add(int)
+    records = [member for member in members if has_fields(class_of(member))]
+    others = [m for m in members if class_of(m) not in SCALARS and get_origin(m) is not Literal]
+
+    @functools.cache
+    def discriminator() -> Callable[[Any], Any] | None:
+        if records == others and not any(map(is_model, records)):
+            with contextlib.suppress(TypeError, ValueError):
+                return create_default_dis_func(converter, *records)
+        return None
+
+    def decode(value: Any, _: Any) -> Any:
+        if type(value) in native or (type(value), value) in literals:
+            return value
+        if type(value) is dict and records:
+            if (choose := discriminator()) is not None:
+                return converter.structure(value, choose(value))
+            return _decode_closest(value, others, converter)
+        for member in members:
+            with contextlib.suppress(Exception):
+                return converter.structure(value, member)
+        raise CodecError("no member of the union matches")
+
+    return decode
+
+
+def _priority(member: Any) -> int:
+    # `datetime` would read a date as midnight, and bytes and paths accept almost any text.
+    if member is date:
+        return 0
+    return 2 if member in (Any, object) or issubclass(class_of(member), bytes | PurePath) else 1
+
+
+def _decode_closest(value: dict[str, Any], members: list[Any], converter: Converter) -> Any:
+    """Decode an object as one of the members that ignore the fewest of its keys.
+
+    Trying the others could turn an invalid `PartialRefund` into a `Refund` without its amount.
+    """
+    scored = [(score, m) for m in members if (score := _distance(value, class_of(m))) is not None]
+    fewest = min(ignored for (ignored, _), _ in scored)
+    closest = [(absent, member) for (ignored, absent), member in scored if ignored == fewest]
+    if len(closest) == 1:
+        return converter.structure(value, closest[0][1])
+    matches: dict[int, list[Any]] = {}
+    for absent, member in closest:
+        with contextlib.suppress(Exception):
+            built = converter.structure(value, member)
+            matches.setdefault(absent, []).append(built)
+    if not matches:
+        raise CodecError("no member of the union matches")
+    best = matches[min(matches)]
+    if any(type(built) is not type(best[0]) for built in best):
+        names = " | ".join(type(built).__name__ for built in best)
+        raise AmbiguousUnionError(f"{names} is ambiguous; give each class a Literal tag")
+    return best[0]
+
+
+def _distance(value: dict[str, Any], kind: Any) -> tuple[int, int] | None:
+    """Count the ignored keys and the absent fields; `None` if the class takes no JSON object."""
+    fields = fields_of(kind)
+    if fields is None:
+        return (0, sys.maxsize) if kind is object or issubclass(kind, Mapping) else None
+    names = {field.name for field in fields}
+    if is_model(kind):
+        names.update(field.alias for field in kind.model_fields.values())
+    known = len(names & value.keys())
+    return len(value) - known, len(fields) - known
