@@ -126,3 +126,40 @@ def test_the_module_is_the_command(tmp_path):
     )
     assert done.returncode == 1
     assert done.stderr.startswith("error: BINDING_SETUP_FAILED")
+
+
+@pytest.mark.parametrize("value", [b"", b"\xef\xbb\xbf{}\r\n", "é\r\n".encode("utf-16")])
+def test_windows_files_are_stored_unchanged(run, tmp_path, value):
+    """Values are bytes, so no encoding or line ending is converted."""
+    assert 0 == run("kv", "put", "--data-dir", tmp_path, "k", "-", given=value)[0]
+    assert (0, value, "") == run("kv", "get", "--data-dir", tmp_path, "k")
+
+
+def test_a_script_with_crlf_creates_no_second_store(run, tmp_path):
+    """The error names the carriage return."""
+    status, _, error = run("kv", "put", "k", "v", "--data-dir", f"{tmp_path}/data\r")
+    assert 1 == status
+    assert "carriage return" in error
+    assert [] == list(tmp_path.iterdir())
+
+
+def test_output_survives_a_legacy_encoding(run, tmp_path, monkeypatch):
+    """Tables escape what the encoding lacks, and JSON stays valid."""
+    folder = tmp_path / "😀"
+    run("kv", "put", "--data-dir", folder, "k", "☃")
+    out = io.BytesIO()
+    with monkeypatch.context() as patch:
+        patch.setattr(sys, "stdout", io.TextIOWrapper(out, "cp1252"))
+        run("kv", "scan", "--data-dir", folder, "k")
+        run("inspect", folder / "localkv.sqlite", "--json")
+        _, row, report = out.getvalue().splitlines()
+    assert row.endswith(rb"\u2603")
+    assert str(folder / "localkv.sqlite") == json.loads(report)["file"]
+
+
+def test_a_closed_pipe_ends_quietly(tmp_path):
+    """Piping into `head` prints no traceback."""
+    command = [sys.executable, "-m", cli.__name__, "kv", "scan", "--data-dir", tmp_path, "k"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as child:
+        child.stdout.close()
+        assert (b"", 141) == (child.stderr.read(), child.wait())

@@ -54,7 +54,7 @@ def test_a_version_token_comes_back(key, backend, expires_at):
 @given(KEYS, KEYS)
 def test_a_cursor_comes_back(prefix, last_key):
     """What is written is read."""
-    assert last_key == read_cursor(cursor_after(prefix, last_key), prefix)
+    assert prefix + last_key == read_cursor(cursor_after(prefix, prefix + last_key), prefix)
 
 
 @given(KEYS, st.integers(0), st.characters())
@@ -174,3 +174,10 @@ def test_half_a_surrogate_pair_is_refused(read, text):
     with pytest.raises(LocalStoreError) as caught:
         read(encode(text))
     assert caught.value.code == "INVALID_INPUT"
+
+
+@pytest.mark.parametrize("last_key", ["", "a", "user", "zebra"])
+def test_a_cursor_outside_its_prefix_is_rejected(last_key):
+    """It would restart the scan or end it early."""
+    with pytest.raises(LocalStoreError, match=r"INVALID_INPUT.*outside the prefix"):
+        read_cursor(cursor_after("user:", last_key), "user:")

@@ -4,6 +4,7 @@ import asyncio
 import json
 import logging
 import uuid
+from datetime import timedelta
 
 import pytest
 import pytest_asyncio
@@ -642,3 +643,15 @@ async def test_huge_numbers_are_refused_as_others(queue, huge):
     """Python does not even write them."""
     assert await code_of(queue.receive(huge)) == "BINDING_SETUP_FAILED"
     assert await code_of(queue.renew("1:x", huge)) == "INVALID_INPUT"
+
+
+async def test_a_stale_receipt_is_a_retryable_failure(queue):
+    """This holds for ack, nack and renew."""
+    await queue.send(1)
+    [first] = await queue.receive()
+    await queue.nack(first.receipt_handle)
+    await queue.receive()
+    for call in (queue.ack, queue.nack, lambda receipt: queue.renew(receipt, timedelta(minutes=1))):
+        with pytest.raises(LocalStoreError) as caught:
+            await call(first.receipt_handle)
+        assert ("QUEUE_OPERATION_FAILED", True) == (caught.value.code, caught.value.retryable)

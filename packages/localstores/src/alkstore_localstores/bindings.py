@@ -100,7 +100,7 @@ def _read(name: str, environ: Mapping[str, str] | None, service: str) -> tuple[s
             hint=f"set {where} to the binding's JSON",
         )
     try:
-        fields = json.loads(text)
+        fields = json.loads(text.removeprefix("\ufeff"))
     except (ValueError, RecursionError):
         # Without the parser's words and its context, which would repeat the text.
         fields = None

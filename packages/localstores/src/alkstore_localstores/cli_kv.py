@@ -7,6 +7,7 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from alkstore_localstores.cli_output import show_json, show_table
+from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
 from alkstore_localstores.kv import LocalKv
 
 if TYPE_CHECKING:
@@ -101,6 +102,8 @@ def _store(options: argparse.Namespace) -> LocalKv:
 
 def _value(options: argparse.Namespace) -> bytes:
     if options.value == "-":
+        if not sys.stdin:
+            raise LocalStoreError(INVALID_INPUT, "the value is - but standard input is closed")
         return sys.stdin.buffer.read()
     return str(options.value).encode("utf-8", "surrogateescape")
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import codecs
 import json
 import sys
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TextIO
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -14,7 +15,7 @@ if TYPE_CHECKING:
 
 def show_json(value: Any) -> None:
     """Print a value as one line of JSON."""
-    sys.stdout.write(f"{json.dumps(value, ensure_ascii=False)}\n")
+    sys.stdout.write(f"{_json(value, sys.stdout)}\n")
 
 
 def show_fields(fields: Mapping[str, Any], *, as_json: bool) -> None:
@@ -38,8 +39,13 @@ def show_table(columns: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
 
 def show_error(error: LocalStoreError, *, as_json: bool) -> None:
     """Print an error to where errors go."""
-    text = json.dumps(error.envelope(), ensure_ascii=False) if as_json else f"error: {error}"
+    text = _json(error.envelope(), sys.stderr) if as_json else f"error: {error}"
     sys.stderr.write(f"{text}\n")
+
+
+def _json(value: Any, stream: TextIO) -> str:
+    is_utf8 = codecs.lookup(stream.encoding or "utf-8").name == "utf-8"
+    return json.dumps(value, ensure_ascii=not is_utf8)
 
 
 def _shown(value: Any) -> str:

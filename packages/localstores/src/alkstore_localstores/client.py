@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, Self, TypeVar
 import aiohttp
 from yarl import URL
 
+from alkstore_core._durations import to_seconds
 from alkstore_localstores import protocol
 from alkstore_localstores.bindings import QueueBinding, check_queue_binding, queue_binding
 from alkstore_localstores.errors import (
@@ -23,6 +24,7 @@ from alkstore_localstores.jsontext import parse
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
+    from datetime import timedelta
 
     from alkstore_localstores.messages import (
         AckOutcome,
@@ -53,7 +55,9 @@ class LocalHttpQueue(Queue):
     may have been carried out or not, and the error says that this is unknown.
     """
 
-    def __init__(self, endpoint: str, token: str, *, timeout: float = TIMEOUT_SECONDS) -> None:
+    def __init__(
+        self, endpoint: str, token: str, *, timeout: float | timedelta = TIMEOUT_SECONDS
+    ) -> None:
         """`timeout` is in seconds and covers the whole call.
 
         Raises:
@@ -70,7 +74,7 @@ class LocalHttpQueue(Queue):
                 f"{what} cannot be used: {error}",
             ) from error
         self.endpoint = binding.endpoint
-        self._timeout = timeout
+        self._timeout = to_seconds(timeout)
         self._headers = {
             "Authorization": f"Bearer {binding.token}",
             "Content-Type": "application/json",

@@ -6,6 +6,7 @@ import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
 
+from alkstore_core.sql._sqlite_wal import pragmas
 from alkstore_core.sql.dbapi import Fault, retry_pause
 from alkstore_localstores.errors import BINDING_SETUP_FAILED, INVALID_INPUT, LocalStoreError, shown
 
@@ -89,7 +90,8 @@ class SqliteDbapi:
             (mode,) = patiently(
                 lambda: connection.execute("PRAGMA journal_mode=WAL").fetchone(), self
             )
-            connection.execute("PRAGMA synchronous=FULL")
+            for setting in pragmas("FULL"):
+                connection.execute(setting)
         except BaseException:
             connection.close()
             raise

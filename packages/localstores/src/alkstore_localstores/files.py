@@ -78,8 +78,10 @@ class StoreFile:
         self._opening: asyncio.Task[None] | None = None
         self._closing: asyncio.Task[None] | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
-        self._writer = self._runner("BEGIN IMMEDIATE", gives_way=format_.multiprocess)
-        self._reader = self._runner("BEGIN", gives_way=False) if format_.multiprocess else None
+        self._writer = self._runner(
+            "BEGIN IMMEDIATE", gives_way=format_.multiprocess, checkpoint=self._opener.checkpoint
+        )
+        self._reader = self._runner("BEGIN") if format_.multiprocess else None
 
     async def open(self) -> None:
         """Make or check the file and connect; after an error nothing is left open.
@@ -183,7 +185,7 @@ class StoreFile:
             )
         return self.failed(str(error), context=context)
 
-    def _runner(self, begin: str, *, gives_way: bool) -> Runner:
+    def _runner(self, begin: str, **extra: Any) -> Runner:
         return Runner(
             self._opener.connect,
             COMPILER,
@@ -193,6 +195,6 @@ class StoreFile:
             busy_timeout=BUSY_SECONDS,
             judge=self._opener.dbapi.judge,
             describe=self.path,
-            gives_way=gives_way,
             merges=self._merges,
+            **extra,
         )

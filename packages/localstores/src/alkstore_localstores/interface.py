@@ -5,6 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Any, Self
 
+from alkstore_core._durations import whole_seconds
 from alkstore_localstores.batches import ack_in_requests, send_in_requests
 from alkstore_localstores.messages import (
     AckOutcome,
@@ -22,6 +23,7 @@ from alkstore_localstores.messages import (
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import timedelta
     from types import TracebackType
 
 
@@ -139,7 +141,7 @@ class Queue(ABC):
         check_receipt(receipt)
         await self._nack(receipt)
 
-    async def renew(self, receipt: str, duration_seconds: int) -> None:
+    async def renew(self, receipt: str, duration_seconds: int | timedelta) -> None:
         """Let the lease end `duration_seconds` (1 to 600) from now, earlier or later than before.
 
         Raises:
@@ -148,6 +150,7 @@ class Queue(ABC):
 
         """
         check_receipt(receipt)
+        duration_seconds = whole_seconds(duration_seconds)
         check_duration(duration_seconds)
         await self._renew(receipt, duration_seconds)
 

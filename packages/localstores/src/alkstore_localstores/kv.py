@@ -75,14 +75,24 @@ class LocalKv:
         *,
         driver: DriverName = "sqlite3",
         clock: Callable[[], int] | None = None,
+        multiprocess: bool = True,
     ) -> None:
-        """Prepare; `clock` gives unix milliseconds in place of the host's time.
+        """Prepare the store; nothing is opened before `open` or `async with`.
+
+        Args:
+            data_dir: the directory of `localkv.sqlite`; created if missing.
+            driver: `"sqlite3"` or `"turso"`.
+            clock: returns unix milliseconds in place of the host's time.
+            multiprocess: pass False when one process owns the store. The store then uses one
+                connection, and Turso runs in single-process mode, which locks out other
+                processes. The file format is the same.
 
         Raises:
             LocalStoreError: there is no such driver, or `data_dir` is no path.
 
         """
-        self._file = StoreFile(data_dir, KV, driver=driver, clock=clock)
+        format_ = attrs.evolve(KV, multiprocess=multiprocess)
+        self._file = StoreFile(data_dir, format_, driver=driver, clock=clock)
 
     @classmethod
     def from_binding(

@@ -77,6 +77,8 @@ def read_cursor(given: Any, prefix: str) -> str:
         _refuse("cursor", "lacks a prefix or a key")
     if fields["prefix"] != prefix:
         _refuse("cursor", f"belongs to another prefix than {prefix!r}")
+    if not last_key.startswith(prefix):
+        _refuse("cursor", f"points to a key outside the prefix {prefix!r}")
     return last_key
 
 

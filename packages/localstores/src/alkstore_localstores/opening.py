@@ -9,6 +9,7 @@ import sqlite3
 import uuid
 from typing import TYPE_CHECKING
 
+from alkstore_core.sql._sqlite_wal import Checkpointer, check_version
 from alkstore_localstores import guard, registry
 from alkstore_localstores.drivers import find, patiently
 from alkstore_localstores.errors import (
@@ -39,10 +40,14 @@ class Opener:
     def __init__(self, path: str, format_: Format, driver: DriverName) -> None:
         """`path` is absolute."""
         self.dbapi: Dbapi = find(driver)
+        # Turso's two modes ignore each other's locks, so they must not share a file.
+        exclusive = self.dbapi.is_turso and not format_.multiprocess
+        self._mode = f"{driver} (single-process)" if exclusive else driver
         self._given = path
         self._path = path
         self._format = format_
         self._key: registry.Key | None = None
+        self._checkpointer = Checkpointer(path)
 
     def forget(self) -> None:
         """Take the next connection for the first one, which makes what is missing."""
@@ -64,6 +69,11 @@ class Opener:
                 retryable=False,
             )
 
+    def checkpoint(self) -> None:
+        """Checkpoint the log if it is due. Turso does that by itself."""
+        if not self.dbapi.is_turso:
+            self._checkpointer.run_if_due()
+
     def connect(self) -> Connection:
         """Connect; the first time make the directory, the file and its tables if need be.
 
@@ -72,6 +82,8 @@ class Opener:
 
         """
         with _as_setup_errors(self._path):
+            if not self.dbapi.is_turso:
+                check_version()
             release = self._acquire()
             try:
                 self.check()
@@ -97,13 +109,13 @@ class Opener:
         if create:
             make_directory(os.path.dirname(path))  # noqa: PTH120
         with registry.OPENING:
-            if not registry.is_open(path, format_.marker, dbapi.name):
+            if not registry.is_open(path, format_.marker, self._mode):
                 self._look()
             held = None if dbapi.is_turso else guard.Guard(path, patience=5)
             try:
                 if create:
                     create_file(path, format_)
-                key = registry.opened(path, format_.marker, dbapi.name)
+                key = registry.opened(path, format_.marker, self._mode)
             except BaseException:
                 if held is not None:
                     held.release()

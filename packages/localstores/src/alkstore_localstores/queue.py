@@ -129,7 +129,6 @@ class LocalQueue(Queue):
                 f"receipt {receipt!r} has no lease to renew: it has ended, or never began",
                 context={"receipt": receipt},
                 hint="receive the message again",
-                retryable=False,
             )
 
     async def _settle(self, op: Callable[[Handle], Any], receipt: str) -> None:
@@ -145,7 +144,6 @@ class LocalQueue(Queue):
             f"receipt {receipt!r} is stale: its message is there, and not under this receipt",
             context={"receipt": receipt},
             hint="whoever has received it since answers for it now",
-            retryable=False,
         )
 
     def _report(self, row: Broken) -> None:

@@ -284,5 +284,7 @@ def _decode(kind: bytes, data: bytes, attempt: int | None) -> Payload:
     return Payload(kind.decode(), data.decode())
 
 
-MERGES: Mapping[Callable[..., Op[Any]], Merge] = {send: Merge(lambda _: None, _send_each)}
+MERGES: Mapping[Callable[..., Op[Any]], Merge] = {
+    send: Merge(lambda _: None, _send_each, lambda call: len(call[0].data))
+}
 """Sends of one turn are one op; when it fails they are sent one by one."""

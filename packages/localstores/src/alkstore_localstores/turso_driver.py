@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import turso
@@ -145,6 +146,9 @@ class TursoDbapi:
         try:
             connection.execute(f"PRAGMA busy_timeout={int(BUSY_SECONDS * 1000)}")
             connection.execute("PRAGMA synchronous=FULL")
+            if sys.platform == "darwin":
+                # A plain fsync leaves the data in the drive's cache there.
+                connection.execute("PRAGMA fullfsync=ON")
         except BaseException:
             connection.close()
             raise
