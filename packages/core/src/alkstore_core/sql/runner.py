@@ -21,7 +21,7 @@ import time
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core.errors import AlkstoreError, DatabaseError
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.sql.compile import drive
 from alkstore_core.sql.dbapi import Fault, retry_pause
 from alkstore_core.sql.faults import commit_failed, locked, refused
@@ -77,6 +77,10 @@ class _Unit:
     def __init__(self, call: _Call, size: int = 0) -> None:
         self.calls = [call]
         self.size = size
+
+
+class _ClosedError(Closed, DatabaseError):
+    """`Closed`, as the engine interface promises, for callers that catch `DatabaseError` too."""
 
 
 class _BusyError(Exception):
@@ -160,11 +164,11 @@ class Runner(Driver):
         """Queue an op; the future ends when its transaction has.
 
         Raises:
-            DatabaseError: the runner is closed.
+            Closed: the runner is closed.
 
         """
         if self._thread is None:
-            raise DatabaseError(f"{self._describe} is closed")
+            raise _ClosedError(f"{self._describe} is closed")
         future: asyncio.Future[T] = self._loop.create_future()
         if not self._gathered:
             # One hand-over per loop turn: what the other tasks of this turn add rides along.
