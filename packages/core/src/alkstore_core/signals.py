@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import os
 import signal
 import threading
 from typing import TYPE_CHECKING, Any, Final
@@ -14,6 +16,9 @@ if TYPE_CHECKING:
 ENDS: Final = (signal.SIGTERM, signal.SIGINT)
 """Those by which a process is asked to end, by its supervisor or at its terminal."""
 
+_used: set[signal.Signals] = set()
+_forking = threading.local()
+
 
 @contextlib.contextmanager
 def on_signals(
@@ -23,7 +28,8 @@ def on_signals(
 
     It is called between two steps of whatever the main thread does: it may raise there, and must
     not wait. In another thread, to which Python gives no signals, nothing changes.
-    A handler that somebody else has set meanwhile stays.
+    A handler that somebody else has set meanwhile stays. A forked child gets the previous
+    handlers back, so that `multiprocessing` can terminate it.
     """
     if threading.current_thread() is not threading.main_thread():
         yield
@@ -48,6 +54,7 @@ class _Handler:
         self._act = act
         self.ended = False
         self.before: Any = None
+        _used.add(number)
         self.before = signal.signal(number, self)
 
     def __call__(self, number: int, _: FrameType | None) -> None:
@@ -61,3 +68,35 @@ class _Handler:
         # None stands for a handler that was not set by Python and cannot be set by it.
         if stands and self.before is not None:
             signal.signal(self._number, self.before)
+
+
+def _handled() -> set[signal.Signals]:
+    return {number for number in tuple(_used) if isinstance(signal.getsignal(number), _Handler)}
+
+
+def _before_fork() -> None:
+    # Python discards a signal that reaches the child before its handlers are restored.
+    ours = _handled()
+    _forking.blocked = ours - signal.pthread_sigmask(signal.SIG_BLOCK, ours)
+
+
+def _unblock() -> None:
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, getattr(_forking, "blocked", ()))
+
+
+def _restore_in_child() -> None:
+    try:
+        for number in _handled():
+            handler: Any = signal.getsignal(number)
+            while isinstance(handler, _Handler):
+                handler = handler.before
+            # The SIGINT handler of `asyncio.run` cancels a task that runs only in the parent.
+            owner = getattr(getattr(handler, "func", None), "__self__", None)
+            if isinstance(owner, asyncio.Runner):
+                handler = signal.default_int_handler
+            signal.signal(number, signal.SIG_DFL if handler is None else handler)
+    finally:
+        _unblock()
+
+
+os.register_at_fork(before=_before_fork, after_in_parent=_unblock, after_in_child=_restore_in_child)

@@ -53,6 +53,14 @@ APART: Final[ContextVar[bool]] = ContextVar("alkstore_apart", default=False)
 An engine whose callers share a number of connections serves it from one of its own.
 """
 
+CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", default=None)
+"""The payload bytes (> 0) that a worker wants from `Session.claim`; `None` for other callers.
+
+An engine may stop after the job that brings the total to this number or above, and no earlier:
+a worker takes a batch that reaches neither limit to mean that the queue is empty. An engine that
+ignores it is still correct.
+"""
+
 
 class Topic(NamedTuple):
     """What a wake is about. A channel, a queue and a stream of one name are three topics."""
@@ -135,7 +143,7 @@ class Session(ABC):
         `visibility_timeout_s` from now (saturating) and adds one to `attempts`. It is live while
         now <= `claim_expires_at`.
 
-        The cost must not grow with the number of jobs that wait.
+        The cost must not grow with the number of jobs that wait. See also `CLAIM_BYTES`.
         """
 
     @abstractmethod

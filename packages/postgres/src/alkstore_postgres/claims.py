@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import case, delete, func, insert, not_, null, or_, select, update
 
+from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.sql._dialect import FOREVER, NOW, Elements, later, unindexed
 from alkstore_core.sql._jobs import (
     ONE,
@@ -88,15 +89,23 @@ _claimed: dict[str, ColumnElement[Any]] = {
 }
 
 
-def _take(*conditions: ColumnElement[bool], mark: ColumnElement[Any]) -> Update:
+def _take(*conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False) -> Update:
     best = up_to(
         "limit",
         select(jobs.c.id)
         .where(jobs.c.state == READY, of_queue, _unexpired, *conditions)
         .order_by(*claim_order),
     )
+    best = best.with_for_update(of=jobs, skip_locked=True)
+    if sized:
+        # The length of a TOASTed value is in its pointer, so this reads no large payload.
+        size = func.octet_length(jobs.c.payload).label("size")
+        rows = best.add_columns(jobs.c.priority, jobs.c.run_at, size).subquery("candidates").c
+        total = func.sum(rows.size).over(order_by=(rows.priority.desc(), rows.run_at, rows.id))
+        totals = select(rows.id, (total - rows.size).label("ahead")).subquery("totals").c
+        best = select(totals.id).where(totals.ahead < argument("max_bytes"))
     # Materialised: joined into the change, the choice could be made again and take more.
-    taken = materialized(best.with_for_update(of=jobs, skip_locked=True), "best")
+    taken = materialized(best, "best")
     return (
         update(jobs).where(among(jobs.c.id, taken)).values(_claimed).returning(*job_columns, mark)
     )
@@ -121,6 +130,10 @@ _newcomer = (
 CLAIM = _take(*_nothing_due, mark=MARK_IF_SLOW)
 CLAIM_ANYWAY = _take(mark=null())
 CLAIM_BEHIND = _take(*_nothing_due, _newcomer.is_(None), behind, mark=MARK)
+
+CLAIM_SIZED = _take(*_nothing_due, mark=MARK_IF_SLOW, sized=True)
+CLAIM_ANYWAY_SIZED = _take(mark=null(), sized=True)
+CLAIM_BEHIND_SIZED = _take(*_nothing_due, _newcomer.is_(None), behind, mark=MARK, sized=True)
 
 
 def _locked(
@@ -193,18 +206,25 @@ def claim(
     They are put into `found` as soon as they are claimed: what one step took is taken, also when
     a later one fails. When the op runs again it goes on from there.
     """
-    row = {"queue": queue, "worker_id": worker_id}
-    if len(found) < limit:
-        rest = {**row, "limit": limit - len(found)}
+    max_bytes = CLAIM_BYTES.get() if limit > 1 else None
+
+    def remaining() -> dict[str, Any] | None:
+        """Return the parameters that claim the rest of the batch, or `None` if it is full."""
+        room = {"limit": limit - len(found)}
+        if max_bytes is not None and room["limit"]:
+            room["max_bytes"] = max_bytes - sum(len(job.payload) for job in found)
+        return {"queue": queue, "worker_id": worker_id, **room} if min(room.values()) > 0 else None
+
+    if rest := remaining():
         found += yield from _claim_behind(fronts, rest)
-    if len(found) < limit:
-        rest = {**row, "limit": limit - len(found)}
+    if rest := remaining():
         found += yield from _claim_from_the_beginning(fronts, rest)
     while spent := [job.id for job in found if is_spent(job)]:
         # Pending without an attempt left: only a job loaded from elsewhere stands like that.
         yield BURY_OVERDRAWN, {"ids": as_json(sorted(spent)), "last_error": EXHAUSTED}
         found[:] = [job for job in found if not is_spent(job)]
-        found += _jobs((yield CLAIM_ANYWAY, {**row, "limit": limit - len(found)}).rows)
+        if rest := remaining():
+            found += yield from _claim_anyway(rest)
     found.sort(key=claim_order_of)
     return found
 
@@ -214,7 +234,8 @@ def _claim_behind(fronts: Fronts, row: Mapping[str, Any]) -> Op[list[Job]]:
     front = fronts.get(row["queue"])
     if front is None:
         return []
-    rows = (yield CLAIM_BEHIND, {**row, **front.parameters}).rows
+    statement = CLAIM_BEHIND_SIZED if "max_bytes" in row else CLAIM_BEHIND
+    rows = (yield statement, {**row, **front.parameters}).rows
     marked = _marked(rows)
     if len(marked) == row["limit"]:
         fronts.put(row["queue"], marked, moved=front)
@@ -225,7 +246,8 @@ def _claim_behind(fronts: Fronts, row: Mapping[str, Any]) -> Op[list[Job]]:
 
 def _claim_from_the_beginning(fronts: Fronts, row: Mapping[str, Any]) -> Op[list[Job]]:
     queue: str = row["queue"]
-    rows = (yield CLAIM, {**row, "slow": SLOW_SECONDS}).rows
+    statement = CLAIM_SIZED if "max_bytes" in row else CLAIM
+    rows = (yield statement, {**row, "slow": SLOW_SECONDS}).rows
     if rows:
         if rows[0][-1] is None:
             return _jobs(rows)
@@ -236,7 +258,12 @@ def _claim_from_the_beginning(fronts: Fronts, row: Mapping[str, Any]) -> Op[list
     if not any(flags):
         return []
     yield from _promote(queue, max(row["limit"], CHUNK), *flags[:3])
-    return _jobs((yield CLAIM_ANYWAY, row).rows)
+    return (yield from _claim_anyway(row))
+
+
+def _claim_anyway(row: Mapping[str, Any]) -> Op[list[Job]]:
+    statement = CLAIM_ANYWAY_SIZED if "max_bytes" in row else CLAIM_ANYWAY
+    return _jobs((yield statement, row).rows)
 
 
 def _jobs(rows: Sequence[Sequence[Any]]) -> list[Job]:

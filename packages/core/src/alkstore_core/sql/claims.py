@@ -11,9 +11,11 @@ left then stands behind `CHUNK` jobs that are ready, and a claim takes no more t
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from itertools import accumulate
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import and_, case, exists, or_, select, update
+from sqlalchemy import and_, case, exists, func, or_, select, update
 
 from alkstore_core.sql._dialect import NOW, Elements, later
 from alkstore_core.sql._jobs import (
@@ -107,12 +109,17 @@ BEST = up_to(
     .where(jobs.c.state == READY, of_queue, unexpired)
     .order_by(*claim_order),
 )
+# SQLite takes the length of a blob from the row header, without reading the blob.
+SIZES = BEST.with_only_columns(func.length(jobs.c.payload))
 CLAIM = update(jobs).where(jobs.c.id == argument("id")).values(_claimed)
 CLAIM_MANY = update(jobs).where(jobs.c.id.in_(select(Elements("ids").integer))).values(_claimed)
 
 
-def claim(queue: str, worker_id: str, limit: int) -> Op[list[Job]]:
-    """Hand out up to `limit` jobs in claim order, each to exactly one caller."""
+def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) -> Op[list[Job]]:
+    """Hand out up to `limit` jobs in claim order, each to exactly one caller.
+
+    Stop after the job that brings the payloads to `max_bytes`.
+    """
     ((due, lapsed_, expired_),) = (yield PROBE, {"queue": queue}).rows
     chunk = {"queue": queue, "chunk": max(limit, CHUNK)}
     if expired_:
@@ -122,7 +129,14 @@ def claim(queue: str, worker_id: str, limit: int) -> Op[list[Job]]:
     if due and (yield PROMOTE, chunk).count == chunk["chunk"]:
         yield PROMOTE_BEST, chunk
     while True:
-        rows = (yield BEST, {"queue": queue, "limit": limit}).rows
+        count = limit
+        if max_bytes is not None and limit > 1:
+            sizes = (yield SIZES, {"queue": queue, "limit": limit}).rows
+            if not sizes:
+                return []
+            totals = list(accumulate([size for (size,) in sizes]))
+            count = min(limit, bisect_left(totals, max_bytes) + 1)
+        rows = (yield BEST, {"queue": queue, "limit": count}).rows
         found = [claimed_from_row(row, queue, worker_id) for row in rows]
         spent = [job.id for job in found if job.attempts > job.max_attempts]
         if not spent:

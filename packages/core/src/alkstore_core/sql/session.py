@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core.spi import Session, TxSession
+from alkstore_core.spi import CLAIM_BYTES, Session, TxSession
 from alkstore_core.sql import (
     claims,
     dead_letters,
@@ -112,7 +112,8 @@ class SqlSession(Session):
         return await self._change(wake, queues.insert_jobs, queue, payloads, spec)
 
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
-        return await self._driver.run(Mode.WRITE, claims.claim, queue, worker_id, limit)
+        max_bytes = CLAIM_BYTES.get()
+        return await self._driver.run(Mode.WRITE, claims.claim, queue, worker_id, limit, max_bytes)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, queues.ack, queue, claims)

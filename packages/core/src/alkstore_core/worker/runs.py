@@ -40,13 +40,15 @@ class Run:
 
     __slots__ = (
         *("_heard_at", "beat_at", "began_at", "begun", "cause", "cut_at", "ends_at", "finished"),
-        *("handle", "seconds", "task", "until"),
+        *("handle", "overdue", "seconds", "size", "task", "until"),
     )
 
     def __init__(self, handle: JobHandle, mark: float, timeout: float | None) -> None:
         self.handle: JobHandle = handle
         self.task: asyncio.Task[None] | None = None
         self.cause: Cause | None = None
+        self.size: int = len(handle.job.payload)
+        self.overdue: bool = False
         self.begun: bool = False
         self.finished: bool = False
         self.began_at: float = mark

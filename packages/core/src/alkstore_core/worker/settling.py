@@ -153,7 +153,7 @@ class Settling:
         if acks:
             works.append(self._ack(acks))
         if releases:
-            works.append(self._release(releases))
+            works.append(self.release_now(releases))
         works += [self._settle(run, settle) for run, settle in others]
         answers = await asyncio.gather(*works, return_exceptions=True)
         errors = [answer for answer in answers if isinstance(answer, BaseException)]
@@ -189,7 +189,8 @@ class Settling:
         if acked < len(runs):
             self._late(len(runs) - acked)
 
-    async def _release(self, runs: list[Run]) -> None:
+    async def release_now(self, runs: list[Run]) -> None:
+        """Release jobs and wait for the database to answer."""
         ids = [run.handle.job.id for run in runs]
         try:
             released = await self._queue.release_batch(run.handle for run in runs)

@@ -13,6 +13,9 @@ from alkstore_core.jobs import JobHandle
 from alkstore_core.names import check_label
 from alkstore_core.policy.errortext import storable_error
 from alkstore_core.values import Job
+from alkstore_core.worker._intake import Intake
+from alkstore_core.worker._isolation import Isolation
+from alkstore_core.worker._slots import Slots
 from alkstore_core.worker.alarm import Backoff
 from alkstore_core.worker.checks import (
     check_options,
@@ -23,7 +26,7 @@ from alkstore_core.worker.checks import (
 from alkstore_core.worker.endings import Attempt, Outcome, attempt_under_way, ends_the_loop
 from alkstore_core.worker.handlers import Callee, wrapped
 from alkstore_core.worker.logs import Events, job_event, source
-from alkstore_core.worker.outcomes import ClaimLost
+from alkstore_core.worker.outcomes import ClaimLost, Retry
 from alkstore_core.worker.pulse import Pulse
 from alkstore_core.worker.runner import Runner, own_id, wakes_ended
 from alkstore_core.worker.runs import Cause, Run
@@ -54,7 +57,7 @@ class Worker(Runner):
       the annotated type: dead at once;
     * it takes longer than `timeout` seconds: cancelled and retried with a text that says so.
       A plain function cannot be cancelled: it loses its heartbeat, and the job is retried when
-      it returns, or when its claim lapses;
+      it returns, or when its claim expires, which also frees its slot;
     * it settles the `JobHandle` itself: left alone.
 
     That a handler returns after it was cancelled is no answer: its job is retried, or given back.
@@ -62,6 +65,9 @@ class Worker(Runner):
     Heartbeats keep the claims of whatever runs. A handler whose claim is lost is cancelled (see
     `ClaimLost`) before anybody else can have the job. Jobs are handed out at least once, so
     handlers are idempotent.
+
+    Jobs that return from repeated crashes run one at a time, so that a job that kills the process
+    does not use up the attempts of the others.
 
     Once stopped it claims nothing any more, and what runs has `grace` seconds to end. Then async
     handlers are cancelled and their jobs given back at once, with their attempt restored. A
@@ -105,10 +111,9 @@ class Worker(Runner):
         around = checked_middlewares(middlewares)
         self._asks = bool(around)
         self._call = wrapped(callee.call(self._threads), around)
-        self._concurrency = concurrency
+        self._slots = Slots(concurrency)
         self._timeout = timeout
-        self._running = 0
-        self._maybe = self._debugs = False
+        self._debugs = False
         self._threads_left: set[Run] = set()
         self._listening: asyncio.Task[None] | None = None
         self._name = self._queue.name
@@ -118,7 +123,10 @@ class Worker(Runner):
         self._settling = Settling(
             self._queue, self._worker_id, self._pulse.remove, self._alarm.ring
         )
-        self._claim_backoff = Backoff()
+        self._isolation = Isolation(self._held, self._alarm.ring)
+        self._intake = Intake(
+            self._queue, self._worker_id, self._slots, self._settling, self._isolation
+        )
 
     @property
     def name(self) -> str:
@@ -133,45 +141,43 @@ class Worker(Runner):
     @property
     def running(self) -> int:
         """How many handlers are under way."""
-        return self._running
+        return self._slots.running
 
     # -- the loop -------------------------------------------------------------------------
 
     async def _work(self) -> None:
         self._listening = self._help(self._listen())
         self._help(self._pulse.run())
-        # What is there already need not wait until wakes can be heard.
-        self._maybe = True
         try:
-            while not self._is_over():
-                if self._settling.due or self._wants_jobs():
-                    await self._round()
-                else:
-                    await self._alarm.wait()
+            with self._isolation.joined():
+                while not self._is_over():
+                    self._isolation.progressed()
+                    if self._settling.due or self._wants_jobs():
+                        await self._round()
+                    else:
+                        await self._alarm.wait()
         finally:
             self._leave_behind()
 
     def _is_over(self) -> bool:
-        idle = self._running == len(self._threads_left) and not self._settling.waiting
+        idle = self._slots.running == len(self._threads_left) and not self._settling.waiting
         return self._stopping and (idle or self._leaving)
 
-    def _free(self) -> int:
-        # Outcomes that the database does not take count too: else an outage that refuses no
-        # claims would pile them up.
-        return self._concurrency - self._running - self._settling.refused
+    def _held(self) -> list[JobHandle]:
+        return [run.handle for run in self._pulse.runs if run not in self._slots.hung]
 
     def _wants_jobs(self) -> bool:
-        return self._maybe and not self._stopping and self._free() > 0
+        return not self._stopping and self._intake.wanted() > 0
 
     async def _round(self) -> None:
         """Tell what has ended and claim what can start, at once: they may share a commit."""
         if not self._settling.due:
             # Alone it needs no task, which would begin a turn of the loop later.
-            await self._claim(self._free())
+            await self._claim()
             return
         claiming = None
         if self._wants_jobs():
-            claiming = asyncio.get_running_loop().create_task(self._claim(self._free()))
+            claiming = asyncio.get_running_loop().create_task(self._claim())
         try:
             try:
                 await self._settling.tell()
@@ -184,35 +190,22 @@ class Worker(Runner):
                 # Cancelled, it gives back what it gets: nobody would tell of it here.
                 claiming.cancel()
 
-    async def _claim(self, count: int) -> None:
+    async def _claim(self) -> None:
         try:
-            await self._claim_up_to(count)
+            mark = self._store.mark()
+            handles = await self._intake.claim(mark)
+            if self._stopping:
+                for handle in handles:
+                    self._settling.release(Run(handle, mark, None))
+            elif handles:
+                self._start(handles, mark)
         except Exception as error:  # noqa: BLE001 - raised once everything has ended.
             self._break(error)
-
-    async def _claim_up_to(self, count: int) -> None:
-        self._maybe = False
-        mark = self._store.mark()
-        try:
-            handles = await self._queue.claim_batch(self._worker_id, count)
-        except DatabaseError as error:
-            told = self._event("claim.refused")
-            _log.warning("%s: no claim, trying again: %s", self._label, error, extra=told)
-            asyncio.get_running_loop().call_later(self._claim_backoff.take(), self._look)
-            return
-        self._claim_backoff.reset()
-        if len(handles) == count:
-            self._maybe = True
-        if self._stopping:
-            for handle in handles:
-                self._settling.release(Run(handle, mark, None))
-        elif handles:
-            self._start(handles, mark)
 
     def _start(self, handles: list[JobHandle], mark: float) -> None:
         loop = asyncio.get_running_loop()
         runs = [Run(handle, mark, self._timeout) for handle in handles]
-        self._running += len(runs)
+        self._slots.take(runs)
         self._debugs = _log.isEnabledFor(logging.DEBUG)
         for run in runs:
             run.handle.on_heartbeat(self._pulse.extended)
@@ -233,6 +226,9 @@ class Worker(Runner):
             )
             self._ended(run, None)
             return
+        if self._slots.hung and self._slots.keeps_hanging(run.handle.job.id):
+            self._ended(run, Retry("earlier attempts timed out and their threads are still running"))
+            return
         if self._asks:
             attempt_under_way.set(Attempt(run.handle.job.attempts, None, run.ending))
         try:
@@ -247,7 +243,7 @@ class Worker(Runner):
     def _ended(self, run: Run, error: BaseException | None) -> None:
         run.finished = True
         run.ends_at = math.inf
-        self._running -= 1
+        self._slots.release(run)
         if self._threads_left:
             self._threads_left.discard(run)
         # Most end so, and are judged without a call.
@@ -264,6 +260,8 @@ class Worker(Runner):
                 )
         elif outcome in {Outcome.LOST, Outcome.SETTLED}:
             self._pulse.remove((run,))
+            if outcome is Outcome.SETTLED:
+                self._isolation.silent_retries = True
             if error is not None and not isinstance(error, asyncio.CancelledError):
                 told = {"outcome": str(outcome), "duration_s": self._seconds(run)}
                 _log.warning(
@@ -279,6 +277,8 @@ class Worker(Runner):
     def _failed(self, run: Run, error: BaseException) -> None:
         seconds = self._seconds(run)
         try:
+            if isinstance(error, Retry) and error.reason is None:
+                self._isolation.silent_retries = True
             self._settling.raised(run, error, self._timeout, seconds)
         except Exception as fault:  # noqa: BLE001 - an error of the application's own make.
             # Not told of, its job would be kept by heartbeats for as long as the process lives.
@@ -315,6 +315,12 @@ class Worker(Runner):
     def _cut_thread(self, run: Run, cause: Cause, why: str) -> None:
         """A thread cannot be told to end. Its job is nobody else's before the claim lapses."""
         run.leave()
+        if cause is Cause.TIMEOUT:
+            if run.overdue:
+                self._abandon(run)
+                return
+            # The second timeout comes when the claim expires.
+            run.overdue, run.ends_at = True, run.until
         if cause is Cause.SHUTDOWN:
             self._threads_left.add(run)
         elif run.cause is None or cause is Cause.LOST:
@@ -324,6 +330,23 @@ class Worker(Runner):
             *(self._label, run.handle.job.id, why),
             extra=job_event("job.left_running", run, reason=why),
         )
+
+    def _abandon(self, run: Run) -> None:
+        self._slots.abandon(run)
+        count = len(self._slots.hung)
+        _log.error(
+            "%s: job %d has outlived its timeout and its claim; abandoning its thread (%d hung)",
+            *(self._label, run.handle.job.id, count),
+            extra=job_event("job.hung", run, count=count),
+        )
+        if self._slots.exhausted:
+            self._break(
+                RuntimeError(
+                    f"{self._label}: {count} handler threads are hung and cannot be stopped; "
+                    "restart the process and add timeouts to the handler's blocking calls"
+                )
+            )
+        self._alarm.ring()
 
     def _cut_all(self) -> None:
         for run in tuple(self._pulse.runs):
@@ -361,19 +384,15 @@ class Worker(Runner):
             try:
                 async with self._queue.wakes() as wakes:
                     backoff.reset()
-                    self._look()
+                    self._intake.poll()
                     while await wakes.recv() is not None:
-                        self._look()
+                        self._intake.poll()
             except DatabaseError as error:
                 told = self._event("wakes.refused")
                 _log.warning("%s: no wakes, trying again: %s", self._label, error, extra=told)
                 await asyncio.sleep(backoff.take())
             else:
                 raise wakes_ended(self._label)
-
-    def _look(self) -> None:
-        self._maybe = True
-        self._alarm.ring()
 
 
 class OutboxWorker(Worker):
