@@ -76,6 +76,15 @@ class Claim(NamedTuple):
     attempt: int
 
 
+class Progress(NamedTuple):
+    """What a subscriber remembers: an offset it knows was saved, and an event it has read."""
+
+    stream: str
+    consumer: str
+    saved: int
+    event: StreamEvent | None
+
+
 class Entry(NamedTuple):
     """An event on its way into a stream. `headers` is encoded JSON text."""
 
@@ -192,7 +201,7 @@ class Session(ABC):
         """Give jobs back as if never claimed: pending, attempt restored; return how many.
 
         Live claims only, except `unseen` ones, which no caller got to see: those also after
-        they lapsed, as long as nobody else claimed the job since.
+        they lapsed, unless a later `claim` on the queue has requeued or claimed the job.
         """
 
     @abstractmethod
@@ -286,6 +295,34 @@ class Session(ABC):
     async def bounds(self, stream: str) -> StreamBounds:
         """First and last stored offset and the count; zeros for an empty stream."""
 
+    async def read_page(
+        self,
+        stream: str,
+        after: int,
+        limit: int,
+        max_bytes: int,  # noqa: ARG002
+    ) -> list[StreamEvent]:
+        """Like `read`, but may stop after the event that brings the payloads to `max_bytes`."""
+        return await self.read(stream, after, limit)
+
+    async def lock_offset(self, stream: str, consumer: str) -> int:
+        """Return a consumer's offset and keep others from saving it until the transaction ends."""
+        await self.save_offset(stream, consumer, 0)
+        return await self.get_offset(stream, consumer)
+
+    async def has_lost(self, progress: Progress) -> bool:  # noqa: ARG002
+        """Check whether a failover or restore has lost the saved offset or the event.
+
+        A trimmed event is not lost. Override this and `save_progress` if the database can lose
+        commits while a store stays open.
+        """
+        return False
+
+    async def save_progress(self, progress: Progress, offset: int) -> bool:
+        """Save `offset` unless `has_lost(progress)`, atomically; return `False` if it has."""
+        await self.save_offset(progress.stream, progress.consumer, offset)
+        return True
+
     # -- locks ----------------------------------------------------------------------------
 
     @abstractmethod
@@ -311,6 +348,14 @@ class Session(ABC):
     @abstractmethod
     async def list_locks(self) -> list[LockInfo]:
         """Every live lease, by name."""
+
+    async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:  # noqa: ARG002
+        """Like `renew`. An engine that can reissue a token after a failover also checks `owner`."""
+        return await self.renew(name, token, ttl)
+
+    async def release_lock_as(self, name: str, owner: str, token: int) -> bool:  # noqa: ARG002
+        """Like `release_lock`, with the same check as `renew_as`."""
+        return await self.release_lock(name, token)
 
     # -- schedules ------------------------------------------------------------------------
 

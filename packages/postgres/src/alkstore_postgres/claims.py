@@ -89,7 +89,9 @@ _claimed: dict[str, ColumnElement[Any]] = {
 }
 
 
-def _take(*conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False) -> Update:
+def _take(
+    *conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False
+) -> Update:
     best = up_to(
         "limit",
         select(jobs.c.id)
@@ -289,6 +291,17 @@ def _promote(queue: str, chunk: int, due: bool, lapses: bool, expiries: bool) ->
             yield TURN_BEST_BACK, row
     if due and (yield PROMOTE, row).count == chunk:
         yield PROMOTE_BEST, row
+
+
+def stopped_at_byte_limit(found: Sequence[Job], limit: int) -> bool:
+    """Return whether a claim may have locked jobs that it then left in the queue.
+
+    Concurrent claims skipped those jobs, so their workers need another wake.
+    """
+    max_bytes = CLAIM_BYTES.get()
+    if max_bytes is None or len(found) == limit:
+        return False
+    return sum(len(job.payload) for job in found) >= max_bytes
 
 
 def is_spent(job: Job) -> bool:

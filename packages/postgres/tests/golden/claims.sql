@@ -70,6 +70,69 @@ WHERE (alkstore.__alkstore_jobs.queue || '') = $3::VARCHAR AND alkstore.__alksto
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at, CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END AS anon_1;
 
+-- CLAIM_SIZED
+WITH best AS MATERIALIZED
+(SELECT totals.id AS id
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+ LIMIT 1 OFFSET 0) IS NULL ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+ LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $5::BIGINT)
+ UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
+FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at, CASE WHEN (extract(epoch FROM clock_timestamp() - statement_timestamp()) > $6::FLOAT) THEN CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END END AS anon_1;
+
+-- CLAIM_ANYWAY_SIZED
+WITH best AS MATERIALIZED
+(SELECT totals.id AS id
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+ LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $5::BIGINT)
+ UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
+FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at, NULL AS anon_1;
+
+-- CLAIM_BEHIND_SIZED
+WITH best AS MATERIALIZED
+(SELECT totals.id AS id
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+ LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs
+WHERE (alkstore.__alkstore_jobs.queue || '') = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND $4::BIGINT <= made_ready AND (alkstore.__alkstore_jobs.priority + 0 > $5::BIGINT OR alkstore.__alkstore_jobs.priority + 0 = $5::BIGINT AND (alkstore.__alkstore_jobs.run_at + 0, alkstore.__alkstore_jobs.id) <= ($6::BIGINT, $7::BIGINT)) ORDER BY made_ready
+ LIMIT 1 OFFSET 0) IS NULL AND alkstore.__alkstore_jobs.priority = $5::BIGINT AND (alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id) > ($6::BIGINT, $7::BIGINT) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+ LIMIT $8::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $9::BIGINT)
+ UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
+FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at, CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END AS anon_1;
+
 -- SET_READY_ASIDE
 WITH chosen AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id

@@ -191,6 +191,14 @@ class SqlSession(Session):
     async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
         return await self._reads.run(Mode.READ, streams.read, stream, after, limit)
 
+    async def read_page(
+        self, stream: str, after: int, limit: int, max_bytes: int
+    ) -> list[StreamEvent]:
+        if type(self).read is not SqlSession.read:
+            # The engine has its own visibility rules, which the shared statement would bypass.
+            return await self.read(stream, after, limit)
+        return await self._reads.run(Mode.READ, streams.read_page, stream, after, limit, max_bytes)
+
     async def read_from(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
         return await self._reads.run(Mode.READ, streams.read_from, stream, consumer, limit)
 

@@ -10,6 +10,7 @@ import uuid
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._durations import to_seconds
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import Closed
 from alkstore_core.stop import StopToken
@@ -19,6 +20,7 @@ from alkstore_core.worker.logs import event
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
+    from datetime import timedelta
     from typing import Any
 
     from alkstore_core.store import Store
@@ -43,10 +45,10 @@ class Runner(ABC):
     def __str__(self) -> str:
         return self._label
 
-    def __init__(self, store: Store, grace: float) -> None:
+    def __init__(self, store: Store, grace: float | timedelta) -> None:
         check_options(grace=grace)
         self._store = store
-        self._grace = grace
+        self._grace = to_seconds(grace)
         self._started = False
         self._stopping = False
         self._leaving = False

@@ -8,6 +8,7 @@ import math
 import operator
 from typing import TYPE_CHECKING
 
+from alkstore_core._durations import optional_seconds
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.jobs import JobHandle
 from alkstore_core.names import check_label
@@ -35,6 +36,7 @@ from alkstore_core.worker.threads import Threads
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import timedelta
 
     from alkstore_core.outboxes import Outbox
     from alkstore_core.queues import JobSource
@@ -90,8 +92,8 @@ class Worker(Runner):
         handler: Handler,
         *,
         concurrency: int = 10,
-        timeout: float | None = None,
-        grace: float = 30.0,
+        timeout: float | timedelta | None = None,
+        grace: float | timedelta = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> None:
@@ -111,8 +113,9 @@ class Worker(Runner):
         around = checked_middlewares(middlewares)
         self._asks = bool(around)
         self._call = wrapped(callee.call(self._threads), around)
-        self._slots = Slots(concurrency)
-        self._timeout = timeout
+        self._concurrency = concurrency
+        self._slots = Slots(self._concurrency)
+        self._timeout = optional_seconds(timeout)
         self._debugs = False
         self._threads_left: set[Run] = set()
         self._listening: asyncio.Task[None] | None = None
@@ -227,7 +230,9 @@ class Worker(Runner):
             self._ended(run, None)
             return
         if self._slots.hung and self._slots.keeps_hanging(run.handle.job.id):
-            self._ended(run, Retry("earlier attempts timed out and their threads are still running"))
+            self._ended(
+                run, Retry("earlier attempts timed out and their threads are still running")
+            )
             return
         if self._asks:
             attempt_under_way.set(Attempt(run.handle.job.attempts, None, run.ending))
@@ -409,8 +414,8 @@ class OutboxWorker(Worker):
         handler: Handler,
         *,
         concurrency: int = 10,
-        timeout: float | None = None,
-        grace: float = 30.0,
+        timeout: float | timedelta | None = None,
+        grace: float | timedelta = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> None:
