@@ -5,9 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from alkstore_core.sql.merging import Merge
 from alkstore_postgres import coalescing
-from alkstore_postgres.coalescing import SHARED, SWIFT, Coalescer
+from alkstore_postgres.coalescing import SHARED, SWIFT, Batching, Coalescer
 
 MANY = 2 * SHARED
 
@@ -35,7 +34,7 @@ class Server:
         monkeypatch.setattr(coalescing, "time", SimpleNamespace(perf_counter=lambda: self.now))
         self.under_way = []
         self.coalescer = Coalescer(
-            {op: Merge(lambda args: args[0], together)},
+            {op: Batching(lambda args: args[0], together, lambda _: 1)},
             self.take,
             self.perform,
             asyncio.ensure_future,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from sqlalchemy import delete, insert, select, union_all
 
@@ -10,10 +10,11 @@ from alkstore_core.sql import dead_letters
 from alkstore_core.sql._jobs import expired, live_claim, of_queue, one_claim, up_to
 from alkstore_core.sql.dead_letters import as_dead, as_fresh, one_dead
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, dead_jobs, jobs
-from alkstore_postgres.forms import Wake, adapted, among, locked, materialized, waking
+from alkstore_postgres._notifying import notifying
+from alkstore_postgres.forms import among, locked, materialized
 
 if TYPE_CHECKING:
-    from sqlalchemy import Delete, Executable, Insert, Select
+    from sqlalchemy import Delete, Insert, Select
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import Claim
@@ -43,7 +44,6 @@ SWEEP = _move(delete(jobs).where(among(jobs.c.id, _swept)))
 _redriven = delete(dead_jobs).where(one_dead).returning(*dead_jobs.c).cte("gone")
 _fresh = as_fresh(_redriven)
 REDRIVE = insert(jobs).from_select(list(_fresh), select(*_fresh.values())).returning(jobs.c.id)
-REDRIVE_WAKING = waking(REDRIVE)
 
 
 def _purge(chosen: Select[int]) -> Delete:
@@ -56,32 +56,29 @@ def _purge(chosen: Select[int]) -> Delete:
 PURGE_RETIRED = _purge(dead_letters.retired_ids)
 PURGE_DEAD = _purge(dead_letters.purged_ids)
 
-_FORMS: dict[Any, Executable] = {
-    dead_letters.PURGE_RETIRED: PURGE_RETIRED,
-    dead_letters.PURGE_DEAD: PURGE_DEAD,
-}
 
-_adapted = adapted(_FORMS)
-
-purge_retired = _adapted(dead_letters.purge_retired)
-purge_dead = _adapted(dead_letters.purge_dead)
+def purge_retired(queue: str, limit: int) -> Op[int]:
+    """Delete up to `limit` dead jobs whose retention has ended."""
+    return (yield PURGE_RETIRED, {"queue": queue, "limit": limit}).count
 
 
-def bury(wake: Wake, queue: str, claim: Claim, error: str) -> Op[bool]:  # noqa: ARG001
+def purge_dead(queue: str, before: int | None, limit: int) -> Op[int]:
+    """Delete up to `limit` dead jobs that died before `before` (all, when `None`)."""
+    return (yield PURGE_DEAD, {"queue": queue, "before": before, "limit": limit}).count
+
+
+def bury(queue: str, claim: Claim, error: str) -> Op[bool]:
     """Move a live claim's job to the dead ones."""
     return (yield BURY, {**one_claim(queue, claim), "last_error": error}).count == 1
 
 
-def sweep(wake: Wake, queue: str, limit: int) -> Op[int]:  # noqa: ARG001
+def sweep(queue: str, limit: int) -> Op[int]:
     """Bury up to `limit` jobs past their expiry, whatever their state."""
     return (yield SWEEP, {"queue": queue, "limit": limit, "last_error": "expired"}).count
 
 
-def redrive(wake: Wake, queue: str, job_id: int) -> Op[int | None]:
+@notifying
+def redrive(queue: str, job_id: int) -> Op[int | None]:
     """Replace a dead job by a fresh one; return the new id."""
-    row = {"queue": queue, "id": job_id}
-    if wake is None:
-        rows = (yield REDRIVE, row).rows
-    else:
-        rows = (yield REDRIVE_WAKING, {**row, "wake": wake}).rows
+    rows = (yield REDRIVE, {"queue": queue, "id": job_id}).rows
     return int(rows[0][0]) if rows else None

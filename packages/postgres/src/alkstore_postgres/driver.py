@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Generator, Mapping, Sequence
 
     from alkstore_core.sql.compile import Compiler, Request
-    from alkstore_core.sql.merging import Merge
+    from alkstore_postgres.coalescing import Batching
     from alkstore_postgres.connections import Connections, Lease
 
 T = TypeVar("T")
@@ -50,7 +50,7 @@ class AutoDriver(Driver):
         now: Callable[[], int | None],
         *,
         stepwise: frozenset[Callable[..., Op[Any]]],
-        merges: Mapping[Callable[..., Op[Any]], Merge],
+        merges: Mapping[Callable[..., Op[Any]], Batching],
         timeout: float,
         describe: str,
     ) -> None:
@@ -85,6 +85,13 @@ class AutoDriver(Driver):
         answer: asyncio.Future[T] = asyncio.get_running_loop().create_future()
         self._start(self._answer(answer, mode, op, *args))
         return answer
+
+    async def run_inline(self, op: Callable[..., Op[T]], *args: Any) -> T:
+        """Run a repeatable op in the caller's task, even after `close`. Cancelling aborts it."""
+        try:
+            return await self._perform(None, Mode.READ, op, *args)
+        except (LostError, RefusedError) as error:
+            raise self._translate(error) from error.__cause__
 
     async def close(self) -> None:
         """Finish what was accepted. Idempotent."""
@@ -180,7 +187,8 @@ class AutoDriver(Driver):
 
     async def _recover(self, lease: Lease, error: BaseException) -> None:
         """After an error: keep the connection if it is as good as before."""
-        if isinstance(error, LostError) or judge(error) is Fault.CONNECTION or forgot(error):
+        interrupted = isinstance(error, LostError | asyncio.CancelledError)
+        if interrupted or judge(error) is Fault.CONNECTION or forgot(error):
             await lease.discard()
             return
         try:

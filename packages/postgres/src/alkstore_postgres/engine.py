@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import select
@@ -12,6 +13,10 @@ from alkstore_core.sql._dialect import NOW
 from alkstore_core.sql.compile import Compiler
 from alkstore_core.sql.op import Mode, Op
 from alkstore_core.sql.store import SqlEngine
+from alkstore_postgres._adapters import adapt
+from alkstore_postgres._batches import BATCHING
+from alkstore_postgres._catch_up import CatchUp
+from alkstore_postgres._notifier import Notifier, notify_committed
 from alkstore_postgres.connections import GRACE, NAME, Connections, own_engine
 from alkstore_postgres.diagnosis import diagnose
 from alkstore_postgres.driver import AutoDriver
@@ -21,9 +26,8 @@ from alkstore_postgres.polling import PollingSignals, look
 from alkstore_postgres.rechecks import Rechecks
 from alkstore_postgres.schema import ensure_schema
 from alkstore_postgres.servers import Servers, check_server
-from alkstore_postgres.session import MERGES, STEPWISE, PostgresSession
+from alkstore_postgres.session import STEPWISE, PostgresSession
 from alkstore_postgres.signals import PostgresSignals
-from alkstore_postgres.streams import Publishing
 from alkstore_postgres.transactions import Transactions
 from alkstore_postgres.urls import application_name, describe, places
 
@@ -36,6 +40,7 @@ if TYPE_CHECKING:
 
     from alkstore_core import Clock, Finding
     from alkstore_core.spi import Topic, TxSession
+    from alkstore_core.sql._joining.adapters import Adapter
     from alkstore_core.sql.op import Driver
     from alkstore_postgres.opts import PostgresOpts
     from alkstore_postgres.polling import Seen
@@ -72,6 +77,7 @@ class PostgresEngine(SqlEngine):
         self.signals: PostgresSignals | PollingSignals = self._wakes()
         self._connections: Connections
         self._driver: AutoDriver
+        self._notifier: Notifier
         self._transactions: Transactions | None = None
         self._home: Home
         self._rechecks = Rechecks(self.signals)
@@ -103,6 +109,7 @@ class PostgresEngine(SqlEngine):
         self._rechecks.close()
         if self._transactions is not None:
             await self._driver.close()
+            await self._notifier.close()
             self._transactions.close()
             self._transactions = None
             await self._connections.close()
@@ -116,7 +123,9 @@ class PostgresEngine(SqlEngine):
         """
         if self._transactions is None:
             raise DatabaseError("the store is not open")
-        return await self._transactions.begin()
+        session = await self._transactions.begin()
+        session.defer = self._notifier.defer
+        return session
 
     async def now(self) -> int:
         """The database's time, or the injected clock's."""
@@ -131,9 +140,18 @@ class PostgresEngine(SqlEngine):
         """Refuse connections to anything but this store's tables."""
         self._home.check(connection)
 
+    def adapt_connection(self, raw: object, managed: Connection | None) -> Adapter | None:
+        """Return the adapter for an application's connection, if its driver is supported."""
+        return adapt(raw, managed, self._home)
+
     def joined_session(self, driver: Driver) -> PostgresSession:
-        """A session whose wakes are notified by the caller's own commit."""
-        return PostgresSession(self._opts.schema, driver, _wake_nobody, publishing=Publishing())
+        """Return a session whose wakes are sent with or after the caller's commit."""
+        return PostgresSession(
+            self._opts.schema,
+            driver,
+            _wake_nobody,
+            defer=self._notifier.defer,
+        )
 
     async def diagnose(self) -> Iterable[Finding]:
         """What an operator should know about this database."""
@@ -149,8 +167,8 @@ class PostgresEngine(SqlEngine):
             self._connections,
             self._compiler,
             self.read_clock,
-            stepwise=STEPWISE | {diagnose, look, read_now},
-            merges=MERGES,
+            stepwise=STEPWISE | {diagnose, look, notify_committed, read_now},
+            merges=BATCHING,
             **options,
         )
         engine, patience = self._connections.engine, self._connections.patience
@@ -159,8 +177,14 @@ class PostgresEngine(SqlEngine):
         await check_server(engine, self._describe, patience)
         await ensure_schema(engine, opts.schema, migrate=opts.migrate, patience=patience)
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
+        self._notifier = Notifier(partial(self._driver.run_inline, notify_committed))
         self.auto = PostgresSession(
-            opts.schema, self._driver, self.signals.fire, on_cut=self._rechecks.after_cut
+            opts.schema,
+            self._driver,
+            self.signals.fire,
+            in_transaction=False,
+            on_cut=self._rechecks.after_cut,
+            defer=self._notifier.defer,
         )
         self._transactions = Transactions(
             self._connections,
@@ -178,6 +202,7 @@ class PostgresEngine(SqlEngine):
         return PostgresSignals(
             opts.schema,
             self._connect_listener,
+            catch_up=CatchUp(self._compiler),
             describe=self._describe,
             connect_timeout=opts.connect_timeout * self._servers_to_try(opts.listen_url),
             name=f"{self._name()} listener",

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any, Concatenate, Final, ParamSpec, TypeVar
 
 from sqlalchemy import ARRAY, CTE, BigInteger, Text, any_, bindparam, func, literal_column, select
 
-from alkstore_core.sql._dialect import Elements
 from alkstore_core.sql.op import Op, Result
 
 if TYPE_CHECKING:
@@ -30,10 +29,6 @@ _NOTHING: ColumnElement[str] = literal_column("''", Text)
 
 # Once, with the first row that the statement changed.
 NOTIFIED: Final = select(func.pg_notify(bindparam("wake", type_=Text), _NOTHING)).scalar_subquery()
-
-_channels = Elements("channels")
-
-NOTIFY_ALL = select(func.pg_notify(_channels.text, _NOTHING)).select_from(_channels.table)
 
 
 def materialized(chosen: Select[Any], name: str) -> CTE:
@@ -115,8 +110,3 @@ class _Loud(dict[Any, "Executable"]):
 
 def _without_last(rows: Sequence[tuple[Any, ...]]) -> Result:
     return Result([row[:-1] for row in rows], len(rows))
-
-
-def notify_all(channels: str) -> Op[None]:
-    """Notify channels, a JSON array of names, when the transaction commits."""
-    yield NOTIFY_ALL, {"channels": channels}

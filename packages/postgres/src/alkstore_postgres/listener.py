@@ -22,6 +22,9 @@ _log = logging.getLogger(__name__)
 LIVENESS: Final = 20.0
 """Seconds without a word from the server until it is asked whether it is there."""
 
+POLL_INTERVAL: Final = 0.75
+"""Seconds between polls for work whose notification was lost."""
+
 PATIENCE: Final = 10.0
 """Seconds that it may take to answer. Together under a minute: so long a silent peer may pass
 for one with nothing to say."""
@@ -47,8 +50,8 @@ class Listener:
     """One connection outside of the pool, and a task that has it to itself.
 
     Both live only while somebody waits for something, and are made again whatever ends the
-    connection. Nothing but LISTEN, UNLISTEN and the question whether the server is there is said
-    on it, each a transaction of its own.
+    connection. It runs only LISTEN, UNLISTEN, a liveness check and the catch-up poll, each
+    statement in its own transaction.
     """
 
     def __init__(
@@ -57,6 +60,7 @@ class Listener:
         wanted: Callable[[], Iterable[str]],
         heard: Callable[[str], None],
         back: Callable[[], None],
+        poll: Callable[[asyncpg.Connection], Awaitable[None]],
         *,
         describe: str,
         connect_timeout: float = PATIENCE,
@@ -68,12 +72,13 @@ class Listener:
 
         `wanted` gives the channels somebody waits for, `heard` gets each that was notified, and
         `back` is called when all are listened on again after an outage. The session is called
-        `name`.
+        `name`. `poll` runs at intervals, and before each `listen` returns.
         """
         self._connect = connect
         self._wanted = wanted
         self._heard = heard
         self._back = back
+        self._poll = poll
         self._describe = describe
         self._connect_timeout = connect_timeout
         self._name = name
@@ -165,10 +170,17 @@ class Listener:
 
     async def _serve(self, connection: asyncpg.Connection) -> None:
         listening: set[str] = set()
+        now = asyncio.get_running_loop().time
+        next_poll = now()
         while not self._closed:
             self._bell.clear()
             waiting = len(self._requests)
-            await self._catch_up(connection, listening)
+            await self._update_channels(connection, listening)
+            # A new subscriber must not be woken later for what was committed before it came.
+            if waiting or now() >= next_poll:
+                async with asyncio.timeout(self._patience):
+                    await self._poll(connection)
+                next_poll = now() + POLL_INTERVAL
             self._up = True
             if self._failures:
                 _log.info("listening to the %s again", self._describe)
@@ -177,18 +189,19 @@ class Listener:
                 self._missed = False
                 self._back()
             self._settle(waiting, None)
-            try:
-                async with asyncio.timeout_at(self._last_word + self._liveness):
+            next_check = self._last_word + self._liveness
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout_at(min(next_poll, next_check)):
                     await self._bell.wait()
-            except TimeoutError:
+            if now() >= next_check and not self._bell.is_set():
                 if not self._requests and not any(self._wanted()):
                     return
                 if not await self._ask(connection.fetchval(ALIVE)):
-                    raise LostError("the server is a standby now") from None
+                    raise LostError("the server is a standby now")
             if connection.is_closed():
                 raise LostError("the server closed the connection")
 
-    async def _catch_up(self, connection: asyncpg.Connection, listening: set[str]) -> None:
+    async def _update_channels(self, connection: asyncpg.Connection, listening: set[str]) -> None:
         """Listen on what is wanted and on nothing else; have heard what was notified before."""
         asked = bool(self._requests)
         wanted = set(self._wanted())

@@ -71,7 +71,7 @@ class PollingSignals(Hub):
         self._interval = interval
         self._describe = describe
         self._task: asyncio.Task[None] | None = None
-        self._schedules: Seen = {}
+        self._last: Seen = {}
 
     async def subscribe(self, topic: Topic) -> Subscription:
         """Attach to a topic; events that are visible by now are old news.
@@ -83,9 +83,10 @@ class PollingSignals(Hub):
         if topic.kind == "channel":
             raise DatabaseError(NO_CHANNELS)
         seen = await self._look((topic,))
-        if topic.kind == "schedules":
-            self._schedules.setdefault(topic, seen[topic])
-        subscription = self.attach(topic, seen.get(topic) or 0 if topic.kind == "stream" else 0)
+        if topic.kind != "queue":
+            # Only earlier subscribers are woken for what is already there.
+            self._tell(seen)
+        subscription = self.attach(topic)
         if self._task is None and topic in self.topics:
             self._task = asyncio.get_running_loop().create_task(self._run())
         return subscription
@@ -122,12 +123,11 @@ class PollingSignals(Hub):
                 _log.info("looking for news in the %s again", self._describe)
                 self.fire_all(Fired.RECONNECTED)
             self._tell(seen)
+            self._last = {topic: self._last.get(topic) for topic in self.topics}
 
     def _tell(self, seen: Seen) -> None:
         for topic, what in seen.items():
-            if topic.kind == "stream":
-                self.fire(topic, what)
-            elif topic.kind == "queue" or self._schedules.get(topic) != what:
+            # Any difference counts: offsets go back after a failover that lost commits.
+            if topic.kind == "queue" or self._last.get(topic) != what:
                 self.fire(topic)
-            if topic.kind == "schedules":
-                self._schedules[topic] = what
+            self._last[topic] = what

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import chain, islice
-from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
@@ -11,9 +9,11 @@ from sqlalchemy import (
     BigInteger,
     any_,
     bindparam,
+    case,
     column,
     delete,
     func,
+    insert,
     select,
     true,
     tuple_,
@@ -21,16 +21,17 @@ from sqlalchemy import (
 )
 
 from alkstore_core.sql import queues
-from alkstore_core.sql._dialect import Elements, unindexed
-from alkstore_core.sql._jobs import argument, of_queue, one_claim, unlapsed
-from alkstore_core.sql.merging import Merge
-from alkstore_core.sql.tables import PROCESSING, jobs
-from alkstore_postgres.forms import Wake, adapted, among, locked
+from alkstore_core.sql._dialect import NOW, Elements, later, unindexed
+from alkstore_core.sql._jobs import ZERO, argument, as_json, of_queue, one_claim, unlapsed
+from alkstore_core.sql.rows import ascending
+from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, jobs
+from alkstore_postgres._notifying import notifying
+from alkstore_postgres.forms import among, locked
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Sequence
+    from collections.abc import Sequence
 
-    from sqlalchemy import CTE, Executable, Update
+    from sqlalchemy import CTE, Update
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.jobspec import JobSpec
@@ -83,65 +84,86 @@ EXTEND_MANY = _change(_live, queues.extended).returning(jobs.c.id)
 RELEASE = _change(_live, queues.given_back)
 RELEASE_UNSEEN = _change(_claimed, queues.given_back)
 
-_FORMS: dict[Any, Executable] = {
-    queues.ACK_IDS: ACK_IDS,
-    queues.EXTEND_MANY: EXTEND_MANY,
-    queues.RELEASE: RELEASE,
-    queues.RELEASE_UNSEEN: RELEASE_UNSEEN,
+_TIMING = ("delay", "run_at", "expires")
+_COPIED = (
+    "headers",
+    "priority",
+    "max_attempts",
+    "visibility_timeout_s",
+    "backoff_base_s",
+    "dead_letter_retention_s",
+)
+_fields = [
+    *(column(name, jobs.c[name].type) for name in ("queue", "payload", *_COPIED)),
+    *(column(name, BigInteger) for name in _TIMING),
+]
+_new = (
+    func.unnest(*(bindparam(f"each_{field.name}", type_=ARRAY(field.type)) for field in _fields))
+    .table_valued(*_fields, with_ordinality="ordinal")
+    .render_derived(name="given")
+).c
+_new_job: dict[str, ColumnElement[Any]] = {
+    **{name: _new[name] for name in ("queue", "payload", *_COPIED)},
+    "state": case((_new.delay > ZERO, DELAYED), (_new.run_at > NOW, DELAYED), else_=READY),
+    "run_at": func.coalesce(later(_new.delay), _new.run_at, NOW),
+    "created_at": NOW,
+    "expires_at": later(_new.expires),
+    "attempts": ZERO,
 }
+INSERT_MIXED = (
+    insert(jobs)
+    .from_select(list(_new_job), select(*_new_job.values()).order_by(_new.ordinal))
+    .returning(jobs.c.id)
+)
 
-_adapted = adapted(_FORMS)
-
-insert_jobs = _adapted(queues.insert_jobs)
-ack_ids = _adapted(queues.ack_ids)
-extend = _adapted(queues.extend)
-requeue = _adapted(queues.requeue)
-release = _adapted(queues.release)
-release_unseen = _adapted(queues.release_unseen)
+insert_jobs = notifying(queues.insert_jobs)
+requeue = notifying(queues.requeue)
 
 
-def ack(_: Wake, queue: str, claims: Sequence[Claim]) -> Op[int]:
-    """Delete the jobs under live claims; return how many. It wakes nobody."""
+@notifying
+def insert_mixed(rows: Sequence[tuple[str, bytes, JobSpec]]) -> Op[list[int]]:
+    """Insert jobs that each have their own queue and options; return their ids in order."""
+    given = {
+        f"each_{name}": [getattr(spec, name) for _, _, spec in rows]
+        for name in (*_COPIED, *_TIMING)
+    }
+    given["each_queue"] = [queue for queue, _, _ in rows]
+    given["each_payload"] = [payload for _, payload, _ in rows]
+    return ascending((yield INSERT_MIXED, given), len(rows))
+
+
+def ack(queue: str, claims: Sequence[Claim]) -> Op[int]:
+    """Delete the jobs under live claims; return how many."""
     if len(claims) == 1:
         return (yield queues.ACK, one_claim(queue, claims[0])).count
     return (yield ACK_MANY, _given_as_arrays(queue, claims)).count
 
 
-_InsertCall = tuple[Wake, str, "Sequence[bytes]", "JobSpec"]
-_AckCall = tuple[Wake, str, "Sequence[Claim]"]
+def ack_each(queue: str, claims: Sequence[Claim]) -> Op[set[tuple[int, int]]]:
+    """Delete the jobs under live claims; return those claims."""
+    return set((yield ACK_EACH, _given_as_arrays(queue, claims)).rows)
 
 
-def _insert_key(arguments: tuple[Any, ...]) -> Hashable:
-    wake, queue, _, spec = arguments
-    # Handles share their default spec, so identity finds what is worth merging.
-    return wake, queue, id(spec)
+def ack_ids(queue: str, ids: Sequence[int], worker_id: str) -> Op[int]:
+    """Delete the jobs on which `worker_id` holds a live claim; return how many."""
+    return (yield ACK_IDS, {"queue": queue, "ids": as_json(ids), "worker_id": worker_id}).count
 
 
-def insert_together(calls: Sequence[_InsertCall]) -> Op[list[list[int]]]:
-    """Many enqueues into one queue."""
-    wake, queue, _, spec = calls[0]
-    payloads = list(chain.from_iterable(call[2] for call in calls))
-    ids = iter((yield from insert_jobs(wake, queue, payloads, spec)))
-    return [list(islice(ids, len(call[2]))) for call in calls]
+def extend(queue: str, claims: Sequence[Claim], seconds: int) -> Op[list[int]]:
+    """Extend live claims to `seconds` from now; return their job ids."""
+    if len(claims) == 1:
+        return (yield from queues.extend(queue, claims, seconds))
+    row = {"queue": queue, "claims": as_json(claims), "seconds": seconds}
+    return sorted(id_ for (id_,) in (yield EXTEND_MANY, row).rows)
 
 
-def ack_together(calls: Sequence[_AckCall]) -> Op[list[int]]:
-    """Many acks in one queue."""
-    claims = {claim for call in calls for claim in call[2]}
-    acked = set((yield ACK_EACH, _given_as_arrays(calls[0][1], sorted(claims))).rows)
-    # Of two calls with one claim the first has acked it, as if they had run one by one.
-    counts: list[int] = []
-    for _, _, wanted in calls:
-        mine = acked.intersection(wanted)
-        acked -= mine
-        counts.append(len(mine))
-    return counts
+@notifying
+def release(queue: str, claims: Sequence[Claim], unseen: bool) -> Op[int]:
+    """Undo claims; return how many. Claims that no caller has seen may already have expired."""
+    row = {"queue": queue, "claims": as_json(claims)}
+    return (yield RELEASE_UNSEEN if unseen else RELEASE, row).count
 
 
 def _given_as_arrays(queue: str, claims: Sequence[Claim]) -> dict[str, Any]:
     ids, attempts = map(list, zip(*claims, strict=True))
     return {"queue": queue, "claim_ids": ids, "claim_attempts": attempts}
-
-
-INSERTS = Merge(_insert_key, insert_together)
-ACKS = Merge(itemgetter(1), ack_together)

@@ -1,5 +1,5 @@
 # ruff: noqa: D102 - `spi` says what each primitive promises.
-"""The seam's sessions on Postgres: the shared ones, with the ops that differ here."""
+"""Sessions on Postgres. A method that is not overridden here runs the shared SQL unchanged."""
 
 from __future__ import annotations
 
@@ -9,67 +9,55 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core import DatabaseError
 from alkstore_core.sql import dead_letters, inspection, locks, queues, schedules, transfer
 from alkstore_core.sql import streams as core_streams
-from alkstore_core.sql._jobs import as_json
 from alkstore_core.sql.op import Driver, Mode, Op
-from alkstore_core.sql.session import SqlSession, SqlTxSession
+from alkstore_core.sql.session import SqlTxSession
+from alkstore_postgres import _batches, streams
 from alkstore_postgres import claims as my_claims
 from alkstore_postgres import dead_letters as my_dead_letters
 from alkstore_postgres import locks as my_locks
 from alkstore_postgres import queues as my_queues
-from alkstore_postgres import streams
+from alkstore_postgres._consuming import CONSUMING_OPS, ConsumingSession
+from alkstore_postgres._notifying import Wake, notify_all, notifying
 from alkstore_postgres.channels import channel_of
-from alkstore_postgres.forms import adapted, notify_all
+from alkstore_postgres.coalescing import MAX_BYTES
 from alkstore_postgres.fronts import Fronts
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Mapping, Sequence
+    from collections.abc import Callable, Sequence
 
-    from alkstore_core.spi import Entry, Topic, TopicKind
-    from alkstore_core.sql.merging import Merge
-    from alkstore_core.sql.signals import Marks
-    from alkstore_core.values import Job, StreamEvent
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi import Claim, Entry, ScheduleEntry, Topic
+    from alkstore_core.values import Job, Schedule
+    from alkstore_postgres._notifying import Defer
 
 T = TypeVar("T")
 
 _log = logging.getLogger(__name__)
 
-_same = adapted({})
-
-OPS: Mapping[Callable[..., Op[Any]], Callable[..., Op[Any]]] = {
-    dead_letters.bury: my_dead_letters.bury,
-    dead_letters.purge_dead: my_dead_letters.purge_dead,
-    dead_letters.purge_retired: my_dead_letters.purge_retired,
-    dead_letters.redrive: my_dead_letters.redrive,
-    dead_letters.sweep: my_dead_letters.sweep,
-    locks.acquire: my_locks.acquire,
-    locks.release_lock: my_locks.release_lock,
-    queues.ack: my_queues.ack,
-    queues.ack_ids: my_queues.ack_ids,
-    queues.extend: my_queues.extend,
-    queues.insert_jobs: my_queues.insert_jobs,
-    queues.release: my_queues.release,
-    queues.release_unseen: my_queues.release_unseen,
-    queues.requeue: my_queues.requeue,
-    schedules.delete_schedule: _same(schedules.delete_schedule),
-    schedules.put_schedule: _same(schedules.put_schedule),
-    core_streams.trim: streams.trim,
-}
-"""What an op of the shared SQL is here; each takes a channel to notify before its arguments."""
-
-MERGES: Mapping[Callable[..., Op[Any]], Merge] = {
-    my_queues.insert_jobs: my_queues.INSERTS,
-    my_queues.ack: my_queues.ACKS,
-    streams.append: streams.APPENDS,
-}
+_release_lock = notifying(locks.release_lock)
+_put_schedule = notifying(schedules.put_schedule)
+_delete_schedule = notifying(schedules.delete_schedule)
 
 STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
     {
+        *_batches.BATCHING,
+        *(batching.run for batching in _batches.BATCHING.values()),
+        _delete_schedule,
+        _put_schedule,
+        _release_lock,
         my_claims.claim,
-        *OPS.values(),
-        *(merge.run for merge in MERGES.values()),
-        streams.append,
-        streams.read,
-        streams.read_from,
+        my_dead_letters.bury,
+        my_dead_letters.purge_dead,
+        my_dead_letters.purge_retired,
+        my_dead_letters.redrive,
+        my_dead_letters.sweep,
+        my_locks.acquire_lock,
+        my_queues.ack_ids,
+        my_queues.extend,
+        my_queues.release,
+        my_queues.requeue,
+        streams.trim_events,
+        *CONSUMING_OPS,
         core_streams.bounds,
         core_streams.get_offset,
         core_streams.list_consumers,
@@ -93,33 +81,11 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
 """Ops of one statement, and those whose statements may each commit alone."""
 
 
-class _Adapting(Driver):
-    """Runs the Postgres form of an op that has one."""
+class PostgresSession(ConsumingSession):
+    """The operations whose SQL differs on Postgres, or that wake other processes.
 
-    def __init__(self, driver: Driver) -> None:
-        self._driver = driver
-
-    def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> Awaitable[T]:
-        mine = OPS.get(op)
-        if mine is None:
-            return self._driver.run(mode, op, *args)
-        return self._driver.run(mode, mine, None, *args)
-
-    def run_waking(
-        self, mode: Mode, channel: str | None, op: Callable[..., Op[T]], *args: Any
-    ) -> Awaitable[T]:
-        """Run the Postgres form of an op, which notifies `channel` if it does something."""
-        return self._driver.run(mode, OPS[op], channel, *args)
-
-
-class PostgresSession(SqlSession):
-    """Every primitive; a wake travels in the statement that it is about.
-
-    `publishing` belongs to a transaction; without it each call is one of its own. `on_cut` hears
-    of streams that held something back.
+    `on_cut` is called with each stream whose read had to hold events back.
     """
-
-    announced_kinds: frozenset[TopicKind] = frozenset({"channel", "queue", "stream", "schedules"})
 
     def __init__(
         self,
@@ -127,43 +93,52 @@ class PostgresSession(SqlSession):
         driver: Driver,
         fire: Callable[[Topic, int | None], None],
         *rest: Any,
-        publishing: streams.Publishing | None = None,
+        publishing: object = None,  # noqa: ARG002
+        in_transaction: bool = True,
         on_cut: Callable[[str], None] | None = None,
+        defer: Defer | None = None,
     ) -> None:
-        self._adapting = _Adapting(driver)
-        super().__init__(self._adapting, fire, *rest)
+        super().__init__(driver, fire, *rest)
         self._schema = schema
-        self._publishing = publishing
+        self._in_transaction = in_transaction
         self._on_cut = on_cut
         self._fronts = Fronts()
-
-    def announce(self, topics: Sequence[Topic]) -> Op[Marks]:
-        names = sorted({channel_of(self._schema, topic) for topic in topics})
-        yield from notify_all(as_json(names))
-        return {}
+        self.defer = defer
+        """Takes the wakes that are sent after the commit. Without it every write notifies."""
 
     async def signal(self, topics: Sequence[Topic]) -> None:
-        names = sorted({channel_of(self._schema, topic) for topic in topics})
-        await self._driver.run(Mode.WRITE, notify_all, as_json(names))
+        await self._driver.run(Mode.WRITE, notify_all, self._wake(topics).channels)
         for topic in topics:
             self._woke(topic, None)
 
-    async def _change(
-        self,
-        wake: Sequence[Topic],
-        op: Callable[..., Op[T]],
-        *args: Any,
-        mode: Mode = Mode.WRITE,
-        mark: Callable[[T], int] | None = None,
+    def _wake(self, topics: Sequence[Topic]) -> Wake:
+        channels, defer = [], self.defer
+        for topic in topics:
+            channels.append(channel_of(self._schema, topic))
+            if topic.kind not in {"queue", "stream"}:
+                # The catch-up poll could not recover this wake, so it must not be deferred.
+                defer = None
+        return Wake(tuple(channels), defer)
+
+    async def _write(
+        self, wake: Sequence[Topic], op: Callable[..., Op[T]], *args: Any, mode: Mode = Mode.WRITE
     ) -> T:
-        if len(wake) > 1:
-            return await super()._change(wake, op, *args, mode=mode, mark=mark)
-        channel = channel_of(self._schema, wake[0]) if wake else None
-        value = await self._adapting.run_waking(mode, channel, op, *args)
+        """Run a `notifying` op, and wake this store's receivers if it changed anything."""
+        value = await self._driver.run(mode, op, self._wake(wake), *args)
         if value:
             for topic in wake:
+                # Without a mark: offsets do not commit in their order.
                 self._woke(topic, None)
         return value
+
+    # -- queues ---------------------------------------------------------------------------
+
+    async def insert_jobs(
+        self, queue: str, payloads: Sequence[bytes], spec: JobSpec, *, wake: Sequence[Topic] = ()
+    ) -> list[int]:
+        if len(payloads) > 1 and sum(map(len, payloads)) > MAX_BYTES:
+            return await self._write(wake, _batches.insert_in_parts, queue, payloads, spec)
+        return await self._write(wake, my_queues.insert_jobs, queue, payloads, spec)
 
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
         found: list[Job] = []
@@ -178,31 +153,71 @@ class PostgresSession(SqlSession):
             _log.warning("a claim got %d of %d jobs: %s", len(taken), limit, error)
             return sorted(taken, key=my_claims.claim_order_of)
 
+    async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
+        return await self._driver.run(Mode.WRITE, my_queues.ack, queue, claims)
+
+    async def ack_ids(self, queue: str, ids: Sequence[int], worker_id: str) -> int:
+        return await self._driver.run(Mode.WRITE, my_queues.ack_ids, queue, ids, worker_id)
+
+    async def requeue(
+        self, queue: str, claim: Claim, delay: int, error: str | None, *, wake: Sequence[Topic] = ()
+    ) -> bool:
+        return await self._write(wake, my_queues.requeue, queue, claim, delay, error)
+
+    async def bury(self, queue: str, claim: Claim, error: str) -> bool:
+        return await self._driver.run(Mode.WRITE, my_dead_letters.bury, queue, claim, error)
+
+    async def extend(self, queue: str, claims: Sequence[Claim], seconds: int) -> list[int]:
+        return await self._driver.run(Mode.URGENT, my_queues.extend, queue, claims, seconds)
+
+    async def release(
+        self,
+        queue: str,
+        claims: Sequence[Claim],
+        *,
+        unseen: bool = False,
+        wake: Sequence[Topic] = (),
+    ) -> int:
+        return await self._write(wake, my_queues.release, queue, claims, unseen, mode=Mode.URGENT)
+
+    async def sweep(self, queue: str, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, my_dead_letters.sweep, queue, limit)
+
+    async def purge_retired(self, queue: str, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, my_dead_letters.purge_retired, queue, limit)
+
+    async def redrive(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> int | None:
+        return await self._write(wake, my_dead_letters.redrive, queue, job_id)
+
+    async def purge_dead(self, queue: str, before: int | None, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, my_dead_letters.purge_dead, queue, before, limit)
+
+    # -- streams --------------------------------------------------------------------------
+
     async def append(
         self, stream: str, entries: Sequence[Entry], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        arguments = (self._schema, stream, entries, self._publishing)
-        channel = channel_of(self._schema, wake[0]) if wake else None
-        offsets = await self._driver.run(Mode.WRITE, streams.append, channel, *arguments)
-        for topic in wake:
-            # Without a mark: offsets do not commit in their order.
-            self._woke(topic, None)
-        return offsets
+        arguments = (self._schema, stream, entries)
+        if len(entries) > 1 and sum(map(_batches.entry_size, entries)) > MAX_BYTES:
+            return await self._write(wake, _batches.append_in_parts, *arguments)
+        return await self._write(wake, _batches.append_events, *arguments)
 
-    async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
-        arguments = (self._schema, stream, after, limit, self._publishing)
-        found, cut = await self._driver.run(Mode.READ, streams.read, *arguments)
-        return self._seen(stream, found, cut=cut)
+    async def trim(self, stream: str, horizon: int, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, streams.trim_events, stream, horizon, limit)
 
-    async def read_from(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
-        arguments = (self._schema, stream, consumer, limit)
-        found, cut = await self._driver.run(Mode.READ, streams.read_from, *arguments)
-        return self._seen(stream, found, cut=cut)
+    # -- locks and schedules --------------------------------------------------------------
 
-    def _seen(self, stream: str, found: list[StreamEvent], *, cut: bool) -> list[StreamEvent]:
-        if cut and self._on_cut is not None:
-            self._on_cut(stream)
-        return found
+    async def acquire(self, name: str, owner: str, ttl: int) -> int | None:
+        return await self._driver.run(Mode.WRITE, my_locks.acquire_lock, name, owner, ttl)
+
+    async def release_lock(self, name: str, token: int, *, wake: Sequence[Topic] = ()) -> bool:
+        return await self._write(wake, _release_lock, name, token, mode=Mode.URGENT)
+
+    async def put_schedule(self, entry: ScheduleEntry, *, wake: Sequence[Topic] = ()) -> Schedule:
+        return await self._write(wake, _put_schedule, entry)
+
+    async def delete_schedule(self, name: str, *, wake: Sequence[Topic] = ()) -> bool:
+        return await self._write(wake, _delete_schedule, name)
 
 
 class PostgresTxSession(PostgresSession, SqlTxSession):

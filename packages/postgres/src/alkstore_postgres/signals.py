@@ -15,13 +15,15 @@ if TYPE_CHECKING:
     import asyncpg
 
     from alkstore_core.spi import Subscription, Topic
+    from alkstore_postgres._catch_up import CatchUp
 
 
 class PostgresSignals(Hub):
     """A hub whose topics are also listened to in the database.
 
     What this store commits may wake twice, directly and by its notification. After a connection
-    was lost everybody wakes, because nobody knows what was missed.
+    was lost everybody wakes, because nobody knows what was missed. `catch_up` finds queue and
+    stream writes whose notification was never sent.
     """
 
     def __init__(
@@ -30,14 +32,22 @@ class PostgresSignals(Hub):
         connect: Callable[[], Awaitable[asyncpg.Connection]],
         *,
         describe: str,
+        catch_up: CatchUp | None = None,
         **bounds: Any,
     ) -> None:
         """Prepare; nothing is opened before the first subscription."""
         super().__init__()
         self._schema = schema
+        self._catch_up = catch_up
         self._by_channel: dict[str, Topic] = {}
         self._listener = Listener(
-            connect, self._wanted, self._on_notified, self._on_back, describe=describe, **bounds
+            connect,
+            self._wanted,
+            self._on_notified,
+            self._on_back,
+            self._poll,
+            describe=describe,
+            **bounds,
         )
 
     async def subscribe(self, topic: Topic) -> Subscription:
@@ -72,6 +82,11 @@ class PostgresSignals(Hub):
         topic = self._by_channel.get(channel)
         if topic is not None:
             self.fire(topic)
+
+    async def _poll(self, connection: asyncpg.Connection) -> None:
+        if self._catch_up is not None:
+            for topic in await self._catch_up.poll(connection, self.topics):
+                self.fire(topic)
 
     def _on_back(self) -> None:
         self.fire_all(Fired.RECONNECTED)

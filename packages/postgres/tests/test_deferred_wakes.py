@@ -1,0 +1,228 @@
+"""Only one transaction notifies at a time, and the others' wakes still arrive."""
+
+import asyncio
+import contextlib
+import random
+
+import asyncpg
+import pytest
+from sqlalchemy import create_engine
+from sqlalchemy.ext.asyncio import create_async_engine
+
+from alkstore_core.spi import Fired, Topic
+from alkstore_postgres import PostgresOpts, PostgresStore, listener
+from alkstore_postgres._catch_up import CatchUp, ended_between
+from alkstore_postgres._notifier import Notifier
+from alkstore_postgres.channels import channel_of
+
+QUEUE, STREAM = Topic("queue", "q"), Topic("stream", "s")
+
+
+@pytest.fixture
+async def gate_holder(store):
+    """An open transaction that holds the notify gate."""
+    async with store.begin_tx() as tx:
+        await tx.enqueue_tx("unrelated", 0)
+        yield tx
+
+
+@pytest.fixture
+async def heard(sql):
+    """Return a function for the next notified topic. Like a 0.1 worker, it only uses LISTEN."""
+    topics = asyncio.Queue()
+    for topic in (QUEUE, STREAM, Topic("queue", "r"), Topic("channel", "c")):
+        await sql.add_listener(
+            channel_of("alkstore", topic), lambda *_, topic=topic: topics.put_nowait(topic)
+        )
+    return lambda: asyncio.wait_for(topics.get(), 20)
+
+
+@pytest.fixture
+def dead_notifier(monkeypatch):
+    """Lose every deferred wake, as a producer does that dies right after its commit."""
+
+    async def lose(self):
+        self._scheduled = False
+
+    monkeypatch.setattr(Notifier, "_flush", lose)
+
+
+@pytest.fixture
+def poll(store, sql):
+    """Return a function that runs one catch-up poll."""
+    catch_up = CatchUp(store._runtime.engine._compiler)
+    return lambda *topics: catch_up.poll(sql, topics or (QUEUE, STREAM))
+
+
+@contextlib.asynccontextmanager
+async def joined(store, url):
+    """Join an application's transaction and commit it."""
+    engine = create_async_engine(url.replace("://", "+asyncpg://", 1))
+    try:
+        async with engine.begin() as connection:
+            yield store.join(connection)
+    finally:
+        await engine.dispose()
+
+
+@pytest.mark.usefixtures("dead_notifier")
+async def test_only_the_gate_holder_notifies(store, postgres_url, gate_holder, heard):
+    """Other writes do not run NOTIFY in their transaction, except for `notify_tx`."""
+    await store.queue("q").enqueue(1)
+    await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
+    for transaction in (store.transaction(), joined(store, postgres_url)):
+        async with transaction as tx:
+            await tx.enqueue_tx("q", 1)
+            await tx.publish_tx("s", 1)
+            await tx.notify_tx("c")
+        assert "c" == (await heard()).name
+    await gate_holder.publish_tx("s", 1)
+    await gate_holder.commit()
+    assert STREAM == await heard()
+    await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
+    assert {"q", "r"} == {(await heard()).name, (await heard()).name}
+
+
+@pytest.mark.usefixtures("gate_holder")
+async def test_deferred_wakes_reach_a_plain_listener(store, postgres_url, heard):
+    """Auto-commit, own and joined writes are notified while the gate holder stays open."""
+    await asyncio.gather(store.queue("q").enqueue(1), store.queue("r").enqueue(1))
+    assert {"q", "r"} == {(await heard()).name, (await heard()).name}
+    assert await (await store.queue("q").claim_one("w")).release()
+    assert QUEUE == await heard()
+    for transaction in (store.transaction(), joined(store, postgres_url)):
+        async with transaction as tx:
+            await tx.publish_tx("s", 1)
+        assert STREAM == await heard()
+
+    def in_a_thread():
+        engine = create_engine(postgres_url.replace("://", "+psycopg://", 1))
+        with engine.begin() as connection:
+            store.join(connection).enqueue_tx("q", 1)
+        engine.dispose()
+
+    await asyncio.to_thread(in_a_thread)
+    assert QUEUE == await heard()
+
+
+@pytest.mark.usefixtures("gate_holder")
+async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
+    """A deferred wake waits for its commit, and does not hold later ones back."""
+    async with store.begin_tx() as slow:
+        await slow.enqueue_tx("q", 1)
+        async with store.begin_tx() as rolled_back:
+            await rolled_back.publish_tx("s", 1)
+        for _ in range(2):
+            await store.queue("r").enqueue(1)
+            assert "r" == (await heard()).name
+        await slow.commit()
+    assert QUEUE == await heard()
+
+
+@pytest.mark.usefixtures("gate_holder")
+async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
+    """A script that enqueues and exits still notifies."""
+    monkeypatch.setattr(Notifier, "_start", lambda _: None)
+    monkeypatch.setattr("alkstore_postgres._notifier.CLOSE_TIMEOUT", 20)
+    async with PostgresStore(postgres_url) as script:
+        await script.queue("q").enqueue(1)
+    assert QUEUE == await heard()
+
+
+async def test_a_failed_notification_is_retried(caplog):
+    """Wakes outlast an outage, which is logged once."""
+    attempts, sent = [], asyncio.Event()
+
+    async def send(wakes):
+        attempts.append(wakes)
+        if len(attempts) < 3:
+            raise OSError
+        sent.set()
+        return {7}
+
+    notifier = Notifier(send)
+    notifier.defer(7, ["a"])
+    await asyncio.wait_for(sent.wait(), 20)
+    await notifier.close()
+    assert [[(7, "a")]] * 3 == attempts
+    assert 1 == caplog.text.count("cannot notify")
+
+
+@pytest.mark.usefixtures("dead_notifier", "gate_holder")
+async def test_lost_wakes_are_recovered(store, postgres_url, monkeypatch):
+    """A receiver finds work that was never notified, even while its pool is exhausted."""
+    monkeypatch.setattr(listener, "POLL_INTERVAL", 0.02)
+    other = PostgresStore(postgres_url, opts=PostgresOpts(pool_size=1))
+    async with other, other.begin_tx(), asyncio.timeout(20):
+        for topic, write in (
+            (QUEUE, store.queue("q").enqueue),
+            (STREAM, store.stream("s").publish),
+        ):
+            subscription = await other._runtime.engine.signals.subscribe(topic)
+            await write(1)
+            assert Fired.SIGNALLED is await subscription.wait()
+
+
+async def test_the_poll_reports_each_commit_once(store, poll):
+    """Old work is not reported again, and a commit that was overtaken is not missed."""
+    await poll()
+    async with store.transaction() as slow:
+        await slow.enqueue_tx("q", 1)
+        await store.queue("q").enqueue(2)
+        await store.stream("s").publish(1)
+        assert [QUEUE, STREAM] == await poll()
+        await store.stream("t").publish(1)
+        assert [] == await poll()
+    assert [QUEUE] == await poll()
+    handle = await store.queue("q").claim_one("w")
+    assert [] == await poll()
+    await handle.release()
+    assert [QUEUE] == await poll()
+
+
+async def test_the_poll_survives_a_locked_or_missing_table(store, postgres_url, poll):
+    """A lock only postpones the report. If the tables cannot be read, everything wakes."""
+    await poll()
+    await store.queue("q").enqueue(1)
+    admin = await asyncpg.connect(postgres_url)
+    async with admin.transaction():
+        await admin.execute("LOCK TABLE alkstore.__alkstore_events")
+        assert [] == await poll()
+    assert [QUEUE] == await poll()
+    await admin.execute("DROP TABLE alkstore.__alkstore_events")
+    await admin.close()
+    assert [QUEUE, STREAM] == await poll()
+
+
+async def test_the_poll_does_not_read_the_backlog(store, sql, poll):
+    """With 300 watched queues it reads only the new job and the stream's last event."""
+    topics = [STREAM, *(Topic("queue", f"q{n}") for n in range(300))]
+    await store.stream("s").publish_many(range(1000))
+    await store.stream("t").publish_many(range(1000))
+    await store.queue("q0").enqueue_many(range(2000))
+    await sql.execute("ANALYZE alkstore.__alkstore_jobs, alkstore.__alkstore_events")
+    await poll(*topics)
+    await store.queue("q7").enqueue(1)
+    read = (
+        "SELECT sum(pg_stat_get_xact_tuples_returned(oid)) FROM pg_class "
+        "WHERE relnamespace = 'alkstore'::regnamespace"
+    )
+    async with sql.transaction():
+        before = await sql.fetchval(read)
+        assert [Topic("queue", "q7")] == await poll(*topics)
+        assert 2 <= await sql.fetchval(read) - before <= 10
+
+
+def test_ended_between():
+    """The ranges hold exactly the ids that the later snapshot sees and the earlier does not."""
+    rng = random.Random(1)
+
+    def snapshot(ended):
+        xmax = max(ended) + 1
+        return f"0:{xmax}:{','.join(str(xid) for xid in range(xmax) if xid not in ended)}"
+
+    for _ in range(500):
+        earlier = {0, *rng.sample(range(12), rng.randrange(12))}
+        later = earlier | set(rng.sample(range(20), rng.randrange(20)))
+        ranges = ended_between(snapshot(earlier), snapshot(later))
+        assert sorted(later - earlier) == [x for low, high in ranges for x in range(low, high + 1)]
