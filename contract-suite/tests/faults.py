@@ -12,6 +12,12 @@ if TYPE_CHECKING:
 MOST_ALSO = 5
 MOST_TOLD = 10
 
+CROSS_CUTTING = ("sizes.", "spi.", "widths.")
+"""Families that call every engine method, with values that the model does not generate.
+
+They overlap with all other properties by design, so each runs against its own mutant only.
+"""
+
 
 def faults_of_tables(table: Mapping[str, Saboteur], properties: Collection[str]) -> list[str]:
     """What can be said without running anything."""
@@ -35,10 +41,11 @@ def faults_of_tables(table: Mapping[str, Saboteur], properties: Collection[str])
         twin = declared.setdefault(failing, id_)
         if twin != id_:
             faults.append(f"{id_}: fails exactly what the saboteur of {twin} fails")
-    stateful = sum(saboteur.stateful for saboteur in table.values())
-    if 2 * stateful < len(table):
+    counted = [saboteur for id_, saboteur in table.items() if not id_.startswith(CROSS_CUTTING)]
+    stateful = sum(saboteur.stateful for saboteur in counted)
+    if 2 * stateful < len(counted):
         faults.append(
-            f"{stateful} of {len(table)} saboteurs are stateful, at least half have to be"
+            f"{stateful} of {len(counted)} saboteurs are stateful, at least half have to be"
         )
     return faults
 

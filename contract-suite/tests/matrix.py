@@ -23,7 +23,7 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from attrs import define, field
-from faults import MOST_TOLD, faults_of_model, faults_of_saboteur, faults_of_tables
+from faults import CROSS_CUTTING, MOST_TOLD, faults_of_model, faults_of_saboteur, faults_of_tables
 from patches import Trail
 from sabotage import TABLES
 from workers import Task, run_tasks
@@ -176,6 +176,8 @@ class Matrix:
         return [id_ for id_ in ids if id_ in self.properties][::every]
 
     def _candidates(self, id_: str, *, full: bool) -> list[str]:
+        if id_.startswith(CROSS_CUTTING):
+            return [id_]
         family = self._family(id_)
         also = self.table[id_].also
         return [
@@ -183,7 +185,11 @@ class Matrix:
             for other, prop in self.properties.items()
             if other == id_
             or other in also
-            or (prop.group == "quick" and (full or other.startswith(family)))
+            or (
+                prop.group == "quick"
+                and not other.startswith(CROSS_CUTTING)
+                and (full or other.startswith(family))
+            )
         ]
 
     def _family(self, id_: str) -> str:
@@ -206,7 +212,8 @@ class Matrix:
     def _cut(self, base: str, other: str) -> float:
         # A traced run is slower than any other, so this is generous.
         group, taken = self.properties[other].group, self._footprints[base, other].seconds
-        return max(self._cut_seconds[group], 10 * taken if group == "process" else taken)
+        variable = group == "process" or other.startswith(CROSS_CUTTING)
+        return max(self._cut_seconds[group], 10 * taken if variable else taken)
 
     def _trace(self, pairs: Iterable[tuple[str, str]]) -> None:
         def tell(task: Task, answer: dict[str, Any]) -> None:

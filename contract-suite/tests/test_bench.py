@@ -6,12 +6,13 @@ import contextlib
 import json
 import statistics
 from importlib.metadata import version
+from types import SimpleNamespace
 
 import pytest
-from patches import claimed, core, nothing, result
+from patches import claimed, core, nothing, primitive, result
 from sabotage import SabotagedHarness, Saboteur
 
-from alkstore_contract import bench, bench_rounds, bench_wakes, cli
+from alkstore_contract import _bench_backlog, bench, bench_rounds, bench_wakes, cli
 from alkstore_contract.bench_rounds import WORKLOADS, Pace, sample
 from alkstore_contract.bench_work import UnmeasuredError
 from alkstore_contract.harness import Harness, load_harness
@@ -27,6 +28,7 @@ WITH_RAW = [
     "read",
     "transaction",
 ]
+BACKLOGS = ["claim-ready", "claim-delayed", "claim-claimed"]
 BY_NAME = {workload.name: workload for workload in WORKLOADS}
 
 
@@ -34,6 +36,7 @@ BY_NAME = {workload.name: workload for workload in WORKLOADS}
 def _tiny(monkeypatch):
     """Nothing here depends on how long is measured."""
     monkeypatch.setattr(bench, "QUICK", TINY)
+    monkeypatch.setattr(_bench_backlog, "LARGE", 300)
 
 
 @pytest.fixture
@@ -99,7 +102,7 @@ def test_every_workload_of_an_engine_is_measured(written, capsys):
     found = json.loads(written.read_text())
     said = capsys.readouterr().out
     rows = {row["name"]: row for row in found["workloads"]}
-    assert [*WITH_RAW, "wake"] == list(rows)
+    assert [*WITH_RAW, *BACKLOGS, "wake"] == list(rows)
     for name, row in rows.items():
         assert name in said
         assert len(row["rounds"]) == TINY.rounds
@@ -185,6 +188,8 @@ def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
         (nothing("ack", 1), "drain-1", "of 1 jobs that were drained, 1 are still there"),
         (result("ack", lambda acked: 0), "drain-4", "4 of 4 live claims could not be acked"),
         (claimed(id=lambda job: 7), "drain-4", "3 of 4 claims gave out a job a second time"),
+        (nothing("claim", []), "claim-ready", "could not be claimed"),
+        (nothing("claim", []), "claim-claimed", "has 0 claimed jobs instead of 100"),
         (nothing("append", [1]), "publish", "1 events were published and 0 are there"),
         (result("read", lambda events: events[1:]), "read", "of 100 operations were done"),
         (nothing("append", [1], where="tx"), "transaction", "1 events were published and 0"),
@@ -259,4 +264,21 @@ def test_the_workloads_are_listed(capsys):
     """Each with what it does, and no engine is needed."""
     assert run("--list") == 0
     names = [line.split()[0] for line in capsys.readouterr().out.splitlines()]
-    assert [*WITH_RAW, "wake", "wake-process"] == names
+    assert [*WITH_RAW, *BACKLOGS, "wake", "wake-process"] == names
+
+
+@pytest.mark.parametrize(
+    ("workload", "verdict"),
+    [("claim-delayed", "GROWS with the backlog: 2.00"), ("claim-ready", "is flat: 1.00")],
+)
+def test_claim_cost_that_grows_is_reported(workload, verdict, monkeypatch):
+    """On a simulated timer, an engine that scans delayed jobs is slow for that backlog only."""
+    costs = []
+
+    async def scanning(real, queue, *args):
+        costs.append(100 + (await real.stats(queue)).delayed)
+        return await real.claim(queue, *args)
+
+    monkeypatch.setattr(_bench_backlog, "time", SimpleNamespace(perf_counter=lambda: sum(costs)))
+    measured = _spoiled(primitive("claim", scanning), workload)
+    assert verdict in _bench_backlog.verdict(measured.engine)

@@ -16,6 +16,18 @@ def test_the_tables_are_whole():
     assert not faults, "\n".join(faults)
 
 
+def test_every_mutant_applies():
+    """Each function that a mutant replaces by name still exists."""
+    missing = []
+    for id_, saboteur in Matrix().table.items():
+        try:
+            with saboteur.patch.installed():
+                pass
+        except (AttributeError, ImportError) as error:
+            missing.append(f"{id_}: {error}")
+    assert not missing, "\n".join(missing)
+
+
 @pytest.mark.alone
 @pytest.mark.timeout(600)
 def test_each_saboteur_fails_its_property_and_no_relative_unlisted():

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Final
 from attrs import evolve
 from rich import progress as bars
 
-from alkstore_contract import bench_report
+from alkstore_contract import _bench_backlog, bench_report
 from alkstore_contract.bench_rounds import FULL, QUICK, WORKLOADS, sample
 from alkstore_contract.bench_work import UnmeasuredError
 from alkstore_contract.console import Console, UsageError, clear
@@ -140,6 +140,9 @@ def _print(console: Console, harness: Harness, pace: Pace, rows: Sequence[Row]) 
     if rows:
         title = f"{harness.distribution} {bench_report.engine_version(harness) or ''}".strip()
         console.print(bench_report.table(rows, title))
+    for row in rows:
+        if row.unit == _bench_backlog.UNIT:
+            console.print(f"{row.name}: {bench_report.gist(row)}", highlight=False)
     if any(row.raw is None for row in rows):
         said = f"{bench_report.ABSENT}: there is no plain driver to compare with"
         console.print(said, highlight=False)

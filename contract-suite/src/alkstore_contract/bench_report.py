@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from attrs import asdict, frozen
 from rich.table import Table
 
+from alkstore_contract import _bench_backlog
 from alkstore_contract.distributions import KIT
 
 if TYPE_CHECKING:
@@ -80,6 +81,8 @@ def table(rows: Sequence[Row], title: str) -> Table:
 
 def gist(row: Row) -> str:
     """A row in a few words."""
+    if row.unit == _bench_backlog.UNIT:
+        return _bench_backlog.verdict(row.engine)
     ratio = "" if row.ratio is None else f", {_number(row.ratio)} × the raw driver"
     return f"{_number(row.engine)} {row.unit}{ratio}"
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from attrs import frozen
 
+from alkstore_contract import _bench_backlog
 from alkstore_contract.bench_wakes import wake_elsewhere, wake_here
 from alkstore_contract.bench_work import WORK, UnmeasuredError, Work
 
@@ -149,6 +150,18 @@ async def _take_turns(sides: list[_Side], pace: Pace) -> list[float]:
     return [pace.slices * c / e for c, e in zip(counts, elapsed, strict=True)]
 
 
+def _backlog(kind: str) -> Workload:
+    async def measured(harness: Harness, pace: Pace) -> Sample:
+        return Sample(engine=await _bench_backlog.claim_growth(harness, kind, 20 * pace.slices))
+
+    return Workload(
+        name=f"claim-{kind}",
+        what=f"claim_one with {_bench_backlog.LARGE:,} {kind} jobs against {_bench_backlog.SMALL}",
+        unit=_bench_backlog.UNIT,
+        round=measured,
+    )
+
+
 async def _wake_here(harness: Harness, pace: Pace) -> Sample:
     return Sample(engine=await wake_here(harness, pace.wakes))
 
@@ -159,6 +172,7 @@ async def _wake_elsewhere(harness: Harness, pace: Pace) -> Sample:
 
 WORKLOADS: tuple[Workload, ...] = (
     *(_versus(work) for work in WORK),
+    *(_backlog(kind) for kind in _bench_backlog.KINDS),
     Workload(
         name="wake",
         what="from the call of notify to the wake of another client's receiver",

@@ -5,22 +5,13 @@ import weakref
 
 from sabotage import Saboteur, code, core, harness, op
 
-from alkstore_core import Closed, CodecError, DatabaseError
+from alkstore_core import CodecError, DatabaseError
 from alkstore_core.sql.session import SqlSession
 
 
 def joins(patch, **options):
     """A saboteur of SQLite."""
     return Saboteur(patch, base="sqlite", **options)
-
-
-def _open_or_not(real, self, owner):
-    with contextlib.suppress(Closed):
-        real(self, owner)
-
-
-def _always_the_same(real, self, owner):
-    self._runtime.check_open()
 
 
 _joined = weakref.WeakKeyDictionary()
@@ -65,7 +56,7 @@ async def _refusal_rolls_back(real, self, *args):
     try:
         return await real(self, *args)
     except CodecError:
-        target = getattr(self, "_target", None)
+        target = getattr(getattr(self, "_owner", None), "_target", None)
         if target is not None:
             undone = target.rollback()
             if undone is not None:
@@ -91,7 +82,7 @@ def _too_early(real, self, driver):
 
 
 SABOTEURS = {
-    "joins.closed": joins(op("join:_OneTransaction.check", _open_or_not)),
+    "joins.closed": joins(op("_joining.calls:JoinedCall.check_open", lambda real, self: None)),
     "joins.commit": joins(
         op("store:SqlStore.join", _joined_once),
         also={
@@ -105,7 +96,9 @@ SABOTEURS = {
     ),
     "joins.methods": joins(op("join:JoinedSyncTx.publish_many_tx", _first_only)),
     "joins.not_ours": joins(op("store:SqlStore.join", _with_commit)),
-    "joins.one_each": joins(op("join:_OneTransaction.check", _always_the_same)),
+    "joins.one_each": joins(
+        op("_joining.owners:SqlAlchemyOwner.check", lambda real, self, target: None)
+    ),
     "joins.others": joins(op("store:SqlStore.join", _takes_anything)),
     "joins.refused": joins(core("txops:TxOps.publish_tx", _refusal_rolls_back)),
     "joins.rollback": joins(

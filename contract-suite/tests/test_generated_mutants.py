@@ -1,0 +1,142 @@
+"""Damage each number, text and list that crosses the engine interface; a property must notice.
+
+A first run records the values that each `Session` method takes and returns. Every argument and
+result field then gets one mutant for each kind of damage that applies to its type.
+"""
+
+import collections
+import functools
+import inspect
+import re
+
+import attrs
+import pytest
+from faults import CROSS_CUTTING
+from patches import Patch, primitive
+from sabotage import SabotagedHarness, Saboteur
+
+from alkstore_contract import manifest
+from alkstore_contract.running import run
+from alkstore_core.spi import Session
+
+pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.timeout(900)]
+
+DAMAGE = {
+    int: {
+        "32 bits": lambda number: (number + 2**31) % 2**32 - 2**31,
+        "double": lambda number: min(int(float(number)), 2**63 - 1),
+    },
+    str: {"254 characters": lambda text: text[:254]},
+    bytes: {"1 MiB": lambda data: data[: 2**20]},
+    list: {"999 items": lambda items: items[:999]},
+}
+
+UNDETECTABLE = (
+    # The engine assigns ids, event offsets and tokens, so a property cannot make them large.
+    r"\w+\.result\.(id|first|last|token|position): (32 bits|double)",
+    r"(acquire|append|extend|insert_jobs|load|redrive)\.result: (32 bits|double)",
+    r"read(_from)?\.result\.offset: (32 bits|double)",
+    r".*\.(id|ids|job_id|token|after|after_id|horizon): double",
+    # These would need billions of rows.
+    r"(ack|ack_ids|purge_\w+|release|sweep|trim)\.result: (32 bits|double)",
+    r"\w+\.result\.(count|dead|delayed|expired|lapsed|processing|ready): (32 bits|double)",
+    r"\w+\.limit: double",
+    # These texts are always short.
+    r".*\.(kind|spec|state): 254 characters",
+    # `load` ignores positions, and `dump` may return a short page.
+    r"load\.records\.position: .*",
+    r"dump\.result: 999 items",
+)
+
+METHODS = {
+    name: inspect.signature(method)
+    for name, method in inspect.getmembers(Session, inspect.iscoroutinefunction)
+    if name in Session.__abstractmethods__
+}
+
+
+def rewrite(value, path, change, only=""):
+    """Return `value` with `change(path, part)` applied to its parts, or just towards `only`."""
+    if only and not f"{only}.".startswith(f"{path}."):
+        return value
+
+    def fields(items):
+        return {key: rewrite(item, f"{path}.{key}", change, only) for key, item in items.items()}
+
+    if attrs.has(type(value)):
+        return type(value)(**fields(attrs.asdict(value, recurse=False)))
+    if hasattr(value, "_asdict"):
+        return type(value)(**fields(value._asdict()))
+    if isinstance(value, dict):
+        if path.endswith(".fields"):
+            return fields(value)
+        return {key: rewrite(item, path, change, only) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        # The rows of a long list are alike, so its first ones are enough.
+        head = [rewrite(item, path, change, only) for item in value[:20]]
+        value = type(value)([*head, *value[20:]])
+    return change(path, value)
+
+
+class Intercept(Patch):
+    """Pass the arguments and results of the engine's methods through `change`."""
+
+    def __init__(self, change, only=""):
+        super().__init__("Session")
+        self._rewrite = functools.partial(rewrite, change=change, only=only)
+
+    def seize(self, engine, notes):
+        for name in METHODS:
+            primitive(name, functools.partial(self._call, name)).seize(engine, notes)
+
+    async def _call(self, name, real, *args, **kwargs):
+        _, *parameters = METHODS[name].parameters
+        args = [self._rewrite(a, f"{name}.{p}") for p, a in zip(parameters, args, strict=False)]
+        return self._rewrite(await getattr(real, name)(*args, **kwargs), f"{name}.result")
+
+
+def record():
+    """Map each mutant to the properties whose values it would change, with their durations."""
+    mutants = collections.defaultdict(dict)
+    changed = set()
+
+    def note(path, value):
+        for damage, apply in DAMAGE.get(type(value), {}).items():
+            mutants.setdefault((path, damage), {})
+            if apply(value) != value:
+                changed.add((path, damage))
+        return value
+
+    for id_, prop in manifest().items():
+        if id_.startswith(CROSS_CUTTING):
+            outcome = run(SabotagedHarness(Saboteur(Intercept(note))), prop)
+            assert outcome.error is None
+            while changed:
+                mutants[changed.pop()][id_] = outcome.seconds
+    return mutants
+
+
+def is_caught(path, damage, seconds):
+    """Run the properties against one mutant, quickest first, until one fails."""
+
+    def change(where, value):
+        apply = DAMAGE.get(type(value), {}).get(damage)
+        return apply(value) if apply and where == path else value
+
+    harness = SabotagedHarness(Saboteur(Intercept(change, only=path)))
+    return any(
+        run(harness, attrs.evolve(manifest()[id_], seconds=2 + 5 * seconds[id_])).error
+        for id_ in sorted(seconds, key=seconds.get)
+    )
+
+
+def test_every_generated_mutant_is_caught():
+    """No argument or result of a required engine method can be narrowed or cut unnoticed."""
+    mutants = record()
+    assert set(METHODS) == {path.partition(".")[0] for path, _ in mutants}
+    survivors = [
+        f"{path}: {damage}"
+        for (path, damage), seconds in sorted(mutants.items())
+        if not is_caught(path, damage, seconds)
+    ]
+    assert [] == [name for name in survivors if not re.fullmatch("|".join(UNDETECTABLE), name)]
