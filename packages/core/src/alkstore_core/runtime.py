@@ -206,6 +206,19 @@ class Runtime:
         self._state = "forked"
         self._loop = None
 
+    def reset_after_fork(self) -> bool:
+        """Become an unopened store in a forked child; return whether the engine allows it."""
+        inherited = (dict(vars(self)), dict(vars(self.engine)))
+        if self._state != "forked" or not self.engine.reset_after_fork():
+            return False
+        tap = self._tap
+        Runtime.__init__(self, self.engine)
+        self._tap = tap
+        # Collecting these would close connections that the parent still uses.
+        self._inherited = inherited
+        _opened.discard(self)
+        return True
+
     async def _close(self) -> None:
         for receiver in tuple(self.receivers):
             receiver.end()
@@ -231,7 +244,8 @@ class Runtime:
         if self._state == "forked":
             return DatabaseError(
                 "this store was opened before the process forked; its connections are the "
-                "parent's: start processes by spawn or exec and open a store there"
+                "parent's: start processes by spawn or exec and open a store there; under "
+                "gunicorn, open it in the first request or remove --preload"
             )
         if self._state == "new":
             return Closed(

@@ -540,6 +540,14 @@ class Engine(ABC):
         else:
             await self.clock.sleep_until(self.clock.now() + seconds)
 
+    def reset_after_fork(self) -> bool:
+        """Return to the unopened state in a forked child, or return `False` if that is unsafe.
+
+        Replace attributes without using or closing them: the connections are the parent's. Core
+        keeps the old values alive and then calls `open` on a new event loop.
+        """
+        return False
+
     async def diagnose(self) -> Iterable[Finding]:
         """What an operator should know about this database; nothing when all is well."""
         return ()

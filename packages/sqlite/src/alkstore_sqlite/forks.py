@@ -30,7 +30,8 @@ def refuse_inherited(path: str) -> None:
     if key in _inherited:
         raise DatabaseError(
             f"{path} was open when this process was forked, and SQLite's locks do not survive "
-            "that: start processes by spawn or exec, or fork before the file is opened"
+            "that: start processes by spawn or exec, or fork before the file is opened; under "
+            "gunicorn, close it before the import ends or remove --preload"
         )
 
 

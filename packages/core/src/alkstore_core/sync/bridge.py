@@ -7,7 +7,7 @@ import warnings
 import weakref
 from typing import TYPE_CHECKING, ParamSpec, TypeVar
 
-from alkstore_core.errors import Closed
+from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.runtime import quietly
 from alkstore_core.sync.calls import Call
 from alkstore_core.sync.portal import Portal, attach, detach, exclusively
@@ -32,6 +32,7 @@ class Bridge:
         self._store = store
         self._portal: Portal | None = None
         self._begun = False
+        self._reopens = False
         self._lost: weakref.finalize[..., Bridge] | None = None
 
     def call(self, function: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
@@ -84,6 +85,7 @@ class Bridge:
 
     def open(self) -> None:
         """Open the store; on an open one nothing happens."""
+        self._leave_parent()
         if self._portal is not None:
             self.call(self._store.open)
             return
@@ -96,6 +98,8 @@ class Bridge:
 
     def close(self) -> None:
         """Close the store; whoever calls it meanwhile waits for the same end."""
+        self._leave_parent()
+        self._reopens = False
         if self._portal is None and self._begun:
             return
         if self._portal is not None and self._portal.forked:
@@ -107,7 +111,31 @@ class Bridge:
             self._begun = True
             self._settle(portal)
 
+    def reopen_after_fork(self) -> None:
+        """In a forked child, open the store again if its engine allows that."""
+        self._leave_parent()
+        if self._reopens and self._portal is None:
+            self.open()
+
+    def pinned(self) -> Bridge:
+        """Return a bridge for a transaction, claim, lock or receiver: no child may use those."""
+        return _Pinned(self, self._portal)
+
+    def _leave_parent(self) -> None:
+        portal = self._portal
+        if portal is None or not portal.forked:
+            return
+        with exclusively():
+            runtime = self._store._runtime  # noqa: SLF001 # pyright: ignore[reportPrivateUsage]
+            if self._portal is portal and runtime.reset_after_fork():
+                self._reopens, self._begun = True, False
+                self._portal = None
+
     def _reach(self) -> Portal:
+        portal = self._portal
+        if portal is not None and not portal.forked:
+            return portal
+        self.reopen_after_fork()
         portal = self._portal
         if portal is not None and not portal.forked:
             return portal
@@ -133,6 +161,23 @@ class Bridge:
                     self._lost.detach()
         for portal in surplus:
             detach(portal, self._store)
+
+
+class _Pinned(Bridge):
+    """Forwards calls to a bridge, but only in the process that created it."""
+
+    def __init__(self, bridge: Bridge, portal: Portal | None) -> None:
+        super().__init__(bridge._store)
+        self._bridge = bridge
+        self._portal = portal
+
+    def _reach(self) -> Portal:
+        if self._portal is not None and self._portal.forked:
+            raise DatabaseError(
+                "this handle was created before the process forked and belongs to the parent; "
+                "get a new one from a store in this process"
+            )
+        return self._bridge._reach()  # noqa: SLF001
 
 
 def _lost(portal: Portal, store: Store) -> None:

@@ -9,6 +9,7 @@ import threading
 from threading import Lock
 from typing import TYPE_CHECKING, Generic, Protocol, TypeVar
 
+from alkstore_core._gevent import Latch, is_patched
 from alkstore_core.errors import Closed
 from alkstore_core.slot import Thread, act_for
 
@@ -30,18 +31,26 @@ class Submit(Protocol):
         """Do so, or raise `Closed`."""
 
 
-class _ThisThread(threading.local):
-    """The calling thread, as the writer's slot knows it."""
-
-    def __init__(self) -> None:
-        self.renew()
-
-    def renew(self) -> None:
-        """From now on this thread counts as another one."""
-        self.caller: Thread = Thread(threading.current_thread().name)
+# One per class: gevent may replace `threading.local` after this module was imported.
+_locals: dict[type, threading.local] = {}
 
 
-_this = _ThisThread()
+def _caller(*, renew: bool = False) -> Thread:
+    """Return the write lock's identity for this thread or greenlet, or give it a new one."""
+    kind = threading.local
+    local = _locals.get(kind) or _locals.setdefault(kind, kind())
+    caller: Thread | None = getattr(local, "caller", None)
+    if caller is None or renew:
+        caller = local.caller = Thread(threading.current_thread().name)
+    return caller
+
+
+def _held_lock() -> Lock | Latch:
+    if is_patched():
+        return Latch()
+    lock = Lock()
+    lock.acquire()
+    return lock
 
 
 class Call(Generic[T]):
@@ -61,13 +70,12 @@ class Call(Generic[T]):
         self._work: Callable[[], Awaitable[T]] | None = work
         self._unseen = unseen
         self._after = after
-        self._thread = _this.caller
+        self._thread = _caller()
         self._task: asyncio.Task[None] | None = None
         self._value: list[T] = []
         self._error: BaseException | None = None
         # Half as dear as an event; a signal interrupts the wait for either.
-        self._running = Lock()
-        self._running.acquire()
+        self._running = _held_lock()
 
     def make(self, submit: Submit) -> T:
         """Wait for the end; return or raise what the work did.
@@ -121,8 +129,7 @@ class Call(Generic[T]):
 
     def _interrupted(self, submit: Submit) -> None:
         # Not an event: that does not bear an interruption of its own wait.
-        over = Lock()
-        over.acquire()
+        over = _held_lock()
         try:
             submit(lambda: self._abandon(over), contextvars.copy_context())
             over.acquire()
@@ -130,10 +137,10 @@ class Call(Generic[T]):
             return
         except BaseException:
             # What ends without this thread is its own no more: the next call waits for it.
-            _this.renew()
+            _caller(renew=True)
             raise
 
-    def _abandon(self, over: Lock) -> None:
+    def _abandon(self, over: Lock | Latch) -> None:
         # A task that has not begun never will; one that was not even made finds no work.
         self._work = None
         if self._task is not None:

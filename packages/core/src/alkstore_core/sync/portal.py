@@ -7,10 +7,10 @@ import atexit
 import contextlib
 import logging
 import os
-import threading
 from collections import Counter
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from alkstore_core._gevent import native, start_native_thread
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.runtime import quietly
 
@@ -41,14 +41,21 @@ class Portal:
     def __init__(self) -> None:
         self.stores: Counter[Store] = Counter()
         self.forked: bool = False
-        self._loop = asyncio.new_event_loop()
+        self._loop: asyncio.AbstractEventLoop
         # Reentrant: a signal's handler may call in the midst of a call.
-        self._gate = threading.RLock()
+        self._gate = native("RLock")()
         self._ending = False
         # asyncio itself holds tasks weakly: one that nobody else holds may be collected midway.
         self._spawned: set[asyncio.Task[None]] = set()
-        self._thread = threading.Thread(target=self._serve, name="alkstore-sync", daemon=True)
-        self._thread.start()
+        self._get_ident: Callable[[], int] = native("get_ident")
+        self._ident: int | None = None
+        self._failure: BaseException | None = None
+        self._starting = native("allocate_lock")()
+        self._starting.acquire()
+        self._join = start_native_thread(self._serve, "alkstore-sync")
+        self._starting.acquire()
+        if self._failure is not None:
+            raise self._failure
 
     def make(self, call: Call[T]) -> T:
         """Have a call's work done on the loop and wait for its end; see `Call`.
@@ -58,7 +65,7 @@ class Portal:
             DatabaseError: called on the loop itself, which would wait for ever.
 
         """
-        if threading.current_thread() is self._thread:
+        if self._get_ident() == self._ident:
             raise DatabaseError(
                 "this blocking call was made on the event loop that would have to serve it, and "
                 "would wait for itself for ever: there await the store's own calls, or make this "
@@ -77,19 +84,18 @@ class Portal:
             if not self._ending:
                 self._ending = True
                 self._loop.call_soon_threadsafe(self._loop.stop)
-        if threading.current_thread() is not self._thread:
-            self._thread.join(within)
+        if self._get_ident() != self._ident:
+            self._join(within)
 
     def close_all(self, within: float) -> None:
         """Close what is open, as far as that can be done in time, and end."""
-        closed = threading.Event()
 
         async def close() -> None:
             await asyncio.gather(*(quietly(store.close()) for store in tuple(self.stores)))
-            closed.set()
+            self.end()
 
         self.spawn(close)
-        closed.wait(within)
+        self._join(within)
         self.end(within)
 
     def _start(self, work: Callable[[], Awaitable[object]]) -> None:
@@ -105,6 +111,15 @@ class Portal:
             self._loop.call_soon_threadsafe(callback, context=context)
 
     def _serve(self) -> None:
+        try:
+            # Under gevent the loop's sockets belong to the thread that creates them.
+            self._loop = asyncio.new_event_loop()
+            self._ident = self._get_ident()
+        except BaseException as error:  # noqa: BLE001 - raised by the constructor.
+            self._failure = error
+            return
+        finally:
+            self._starting.release()
         while not self._ending:
             try:
                 self._loop.run_forever()
@@ -116,6 +131,8 @@ class Portal:
             self._loop.run_until_complete(self._loop.shutdown_asyncgens())
         finally:
             self._loop.close()
+            # A later thread may get the same identifier.
+            self._ident = None
 
 
 async def _await(work: Callable[[], Awaitable[object]]) -> None:
@@ -141,7 +158,7 @@ class _Process:
     """The portal of this process, if any store is open on it."""
 
     def __init__(self) -> None:
-        self.lock = threading.RLock()
+        self.lock: contextlib.AbstractContextManager[object] = native("RLock")()
         self.portal: Portal | None = None
         self.parents: list[Portal] = []
 
@@ -181,7 +198,7 @@ def _after_fork() -> None:
     if _process.portal is not None:
         _process.portal.forked = True
         _process.parents.append(_process.portal)
-    _process.lock = threading.RLock()
+    _process.lock = native("RLock")()
     _process.portal = None
 
 

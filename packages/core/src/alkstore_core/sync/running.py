@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 from typing import TYPE_CHECKING
 
+from alkstore_core._gevent import SPAWN, spawner
 from alkstore_core.stop import StopToken
 from alkstore_core.worker.apps import App
 from alkstore_core.worker.running import check_runners, hearing, run_together
@@ -33,6 +34,7 @@ def run_until_stopped(
     asked = StopToken() if stop is None else stop
     ending, abort = StopToken(), StopToken()
     apps: list[App] = []
+    spawn = spawner()
 
     async def prepare() -> tuple[list[Runner], asyncio.AbstractEventLoop]:
         # Made on the loop: runners are of the loop on which they are made.
@@ -47,6 +49,7 @@ def run_until_stopped(
         return runners, asyncio.get_running_loop()
 
     async def run_all() -> None:
+        SPAWN.set(spawn)
         leaving, failures = StopToken(), list[BaseException]()
         # The signals are ours, so it is on us that what an application opens cannot hold them up.
         async with _given_up_at(leaving, abort), contextlib.AsyncExitStack() as stack:

@@ -10,6 +10,7 @@ import queue
 import threading
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core._gevent import SPAWN
 from alkstore_core.worker.logs import event
 
 if TYPE_CHECKING:
@@ -48,10 +49,14 @@ class Threads:
         loop = asyncio.get_running_loop()
         context = contextvars.copy_context()
         future: asyncio.Future[T] = loop.create_future()
-        if self._busy == self._started:
-            self._start(loop)
+        call = (future, lambda: context.run(function, *args, **kwargs))
+        if (spawn := SPAWN.get()) is not None:
+            spawn(lambda: self._execute(loop, call))
+        else:
+            if self._busy == self._started:
+                self._start(loop)
+            self._calls.put(call)
         self._busy += 1
-        self._calls.put((future, lambda: context.run(function, *args, **kwargs)))
         return await future
 
     def close(self) -> None:
@@ -66,22 +71,26 @@ class Threads:
 
     def _serve(self, loop: asyncio.AbstractEventLoop) -> None:
         while (call := self._calls.get()) is not None:
-            future, work = call
-            value: Any = None
-            error: BaseException | None = None
-            try:
-                value = work()
-            except (StopIteration, KeyboardInterrupt) as caught:
-                # No future carries the first: it would end the coroutine that awaits it. The
-                # other one is no Ctrl-C in a thread, for which the waiter would take it.
-                error = RuntimeError(f"the handler raised {type(caught).__name__}")
-                error.__cause__ = caught
-            except BaseException as caught:  # noqa: BLE001 - it is the waiter's to judge.
-                error = caught
-            # The loop may be gone; then nobody waits for the answer.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._answer, future, value, error)
-            del call, future, work, value, error
+            self._execute(loop, call)
+            del call
+
+    def _execute(self, loop: asyncio.AbstractEventLoop, call: _Call) -> None:
+        future, work = call
+        value: Any = None
+        error: BaseException | None = None
+        try:
+            value = work()
+        except (StopIteration, KeyboardInterrupt) as caught:
+            # No future carries the first: it would end the coroutine that awaits it. The
+            # other one is no Ctrl-C in a thread, for which the waiter would take it.
+            error = RuntimeError(f"the handler raised {type(caught).__name__}")
+            error.__cause__ = caught
+        except BaseException as caught:  # noqa: BLE001 - it is the waiter's to judge.
+            error = caught
+        # The loop may be gone; then nobody waits for the answer.
+        with contextlib.suppress(RuntimeError):
+            loop.call_soon_threadsafe(self._answer, future, value, error)
+        del call, future, work, value, error
 
     def _answer(self, future: asyncio.Future[Any], value: Any, error: BaseException | None) -> None:
         self._busy -= 1

@@ -1,0 +1,98 @@
+"""Thread primitives that work with and without gevent's monkey patching.
+
+asyncio tracks the running loop per operating system thread. A loop in a patched thread, which is
+a greenlet, would make every request look asynchronous, and Django would reject its queries. So the
+loop of the sync API gets a native thread, and greenlets wait for it through their own hub.
+
+Patching is checked on each use: `gunicorn --preload` patches after importing the application.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib
+import sys
+import threading
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    Spawn = Callable[[Callable[[], None]], None]
+
+SPAWN: Final[ContextVar[Spawn | None]] = ContextVar("alkstore_spawn", default=None)
+"""Starts a synchronous handler in the application's thread, to which its gevent sockets belong."""
+
+
+def is_patched() -> bool:
+    """Return whether gevent has replaced threads with greenlets."""
+    monkey = sys.modules.get("gevent.monkey")
+    # Another thread may be in the middle of importing it.
+    check = getattr(monkey, "is_module_patched", None)
+    return check is not None and bool(check("threading"))
+
+
+def native(name: str) -> Any:
+    """Return an attribute of `_thread` as it was before any patching."""
+    if is_patched():
+        return sys.modules["gevent.monkey"].get_original("_thread", name)
+    return getattr(sys.modules["_thread"], name)
+
+
+def spawner() -> Spawn | None:
+    """Return a thread-safe function that starts a greenlet in this thread, if gevent is in use."""
+    if not is_patched():
+        return None
+    gevent = sys.modules["gevent"]
+    return functools.partial(gevent.get_hub().loop.run_callback_threadsafe, gevent.spawn)
+
+
+class Latch:
+    """Blocks the greenlet that created it, and no other, until any thread releases it."""
+
+    def __init__(self) -> None:
+        self._loop = sys.modules["gevent"].get_hub().loop
+        self._event = importlib.import_module("gevent.event").Event()
+
+    def acquire(self) -> None:
+        """Wait for `release`."""
+        # A hub without an active watcher raises LoopExit instead of waiting.
+        with self._loop.async_() as watcher:
+            watcher.start(lambda: None)
+            try:
+                self._event.wait()
+            finally:
+                watcher.stop()
+
+    def release(self) -> None:
+        """End the wait."""
+        self._loop.run_callback_threadsafe(self._event.set)
+
+
+def start_native_thread(target: Callable[[], None], name: str) -> Callable[[float | None], None]:
+    """Start a daemon thread of the operating system and return its `join` function."""
+    if not is_patched():
+        thread = threading.Thread(target=target, name=name, daemon=True)
+        thread.start()
+        return thread.join
+    gevent = sys.modules["gevent"]
+    ended = False
+
+    def run() -> None:
+        nonlocal ended
+        try:
+            target()
+            # Threads started from this one are greenlets of its hub: let them finish.
+            gevent.wait(timeout=1)
+            gevent.get_hub().destroy(destroy_loop=True)
+        finally:
+            ended = True
+
+    def join(timeout: float | None) -> None:
+        with gevent.Timeout(timeout, exception=False):
+            while not ended:
+                gevent.sleep(0.002)
+
+    native("start_new_thread")(run, ())
+    return join
