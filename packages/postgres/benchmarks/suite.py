@@ -21,6 +21,7 @@ import psycopg
 
 import backlog
 import handling
+import joining
 import wakes
 import workloads
 from scene import ServerScene
@@ -31,7 +32,7 @@ import server
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-ALL = [*workloads.ALL, *wakes.ALL, *backlog.ALL, *handling.ALL]
+ALL = [*workloads.ALL, *wakes.ALL, *backlog.ALL, *handling.ALL, *joining.POSTGRES]
 
 MEMORY = "128MB"
 """The server's default; the tests' servers have less."""

@@ -12,6 +12,7 @@ import backlog
 import fairness
 import handling
 import hop
+import joining
 import wakes
 import workloads
 from scene import FileScene
@@ -19,7 +20,7 @@ from scene import FileScene
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-ALL = [*workloads.ALL, *backlog.ALL, *wakes.ALL, *fairness.ALL, *handling.ALL]
+ALL = [*workloads.ALL, *backlog.ALL, *wakes.ALL, *fairness.ALL, *handling.ALL, *joining.SQLITE]
 
 
 @contextmanager

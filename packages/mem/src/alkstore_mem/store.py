@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core import DatabaseError, Store
+from alkstore_core import InvalidArgument, Store
 from alkstore_core.integers import check_class
 from alkstore_mem.database import MemDatabase
 from alkstore_mem.engine import MemEngine
@@ -33,11 +33,11 @@ def engine_from_url(url: str, *, clock: Clock | None = None) -> MemStore:
     """An unopened store with a database of its own; `url` is `mem:` and nothing else.
 
     Raises:
-        DatabaseError: the URL has another shape.
+        InvalidArgument: the URL has another shape.
 
     """
     if url.lower() != "mem:":
-        raise DatabaseError(
+        raise InvalidArgument(
             "a memory store's URL is mem: and nothing after it; stores that are to share a "
             "database are constructed as MemStore(database=...)"
         )

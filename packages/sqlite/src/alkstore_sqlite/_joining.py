@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
+import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 import aiosqlite
@@ -88,7 +89,6 @@ class _SqliteAdapter(Adapter):
         self._raw = raw
         self._managed = managed
         self._identity = identity
-        self._was_in_transaction = False
         self.state = state_of(raw, None if self.is_async else self._attach)
 
     def _attach(self, state: object) -> None:
@@ -121,7 +121,7 @@ class _SqliteAdapter(Adapter):
             return False
         # If SQLAlchemy is in a transaction, SQLite has either not begun it yet or has lost it.
         expected = self._managed is not None and self.in_transaction
-        if expected and (self._was_in_transaction or not self._begins_implicitly()):
+        if expected and (self._was_begun() or not self._begins_implicitly()):
             raise no_transaction()
         if mode is Mode.READ and not (op in _LOCKING_READS and self.in_transaction):
             return False
@@ -129,12 +129,23 @@ class _SqliteAdapter(Adapter):
             # Let the driver begin. aiosqlite hides `autocommit=True`, under which the
             # application's `commit()` would never end a BEGIN of ours.
             await self.command(_EMPTY_WRITE)
-            self._was_in_transaction = self._raw.in_transaction
-            if self._was_in_transaction:
+            if self._raw.in_transaction:
+                self._record_begun()
                 return False
+            if expected:
+                raise no_transaction()
             self.state.cache["autocommit"] = True
         await self.command("BEGIN IMMEDIATE")
         return True
+
+    def _record_begun(self) -> None:
+        if self._managed is not None:
+            self.state.cache["begun"] = weakref.ref(self._managed.get_transaction())
+
+    def _was_begun(self) -> bool:
+        """Return whether an earlier call found SQLite inside SQLAlchemy's current transaction."""
+        begun = self.state.cache.get("begun")
+        return bool(begun and self._managed and begun() is self._managed.get_transaction())
 
     def _check_savepoint(self, mode: Mode) -> None:
         managed = self._managed
@@ -142,9 +153,9 @@ class _SqliteAdapter(Adapter):
             managed is None
             or not managed.in_nested_transaction()
             or managed.info.get(_SAVEPOINT_AFTER_BEGIN)
-            or is_autocommit(managed)
+            or not self._begins_implicitly()
         ):
-            self._was_in_transaction = True
+            self._record_begun()
         elif mode is not Mode.READ:
             raise DatabaseError(
                 "cannot write in a savepoint that was opened before the driver's BEGIN: releasing "

@@ -7,12 +7,17 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar, final, overload
 
 from alkstore_core import Job, JobState, Store, StreamEvent, decode_payload
+from alkstore_core._durations import unix_time, whole_seconds
+from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.sync import SyncStore
+from alkstore_mem.testing._joined import store_of
+from alkstore_mem.testing.at_once import at_once
 from alkstore_mem.testing.counting import check_number
 from alkstore_mem.testing.likeness import ANYTHING, Anything, alike, pattern
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
+    from datetime import datetime, timedelta
 
     from alkstore_core import JobSource
 
@@ -36,36 +41,36 @@ UNKNOWN: Final = _Unknown()
 
 @overload
 def assert_enqueued(
-    store: Store,
+    store: Store | JoinedTx,
     queue: str | None = None,
     payload: Any = ANYTHING,
     *,
     outbox: str | None = None,
     count: int | None = None,
     priority: int = ANYTHING,
-    delay: int = ANYTHING,
-    run_at: int = ANYTHING,
+    delay: int | timedelta = ANYTHING,
+    run_at: int | datetime = ANYTHING,
     max_attempts: int = ANYTHING,
-    expires: int | None = ANYTHING,
+    expires: int | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> Coroutine[Any, Any, list[Job]]: ...
 @overload
 def assert_enqueued(
-    store: SyncStore[Any],
+    store: SyncStore[Any] | JoinedSyncTx,
     queue: str | None = None,
     payload: Any = ANYTHING,
     *,
     outbox: str | None = None,
     count: int | None = None,
     priority: int = ANYTHING,
-    delay: int = ANYTHING,
-    run_at: int = ANYTHING,
+    delay: int | timedelta = ANYTHING,
+    run_at: int | datetime = ANYTHING,
     max_attempts: int = ANYTHING,
-    expires: int | None = ANYTHING,
+    expires: int | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> list[Job]: ...
 def assert_enqueued(
-    store: Store | SyncStore[Any],
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
     queue: str | None = None,
     payload: Any = ANYTHING,
     *,
@@ -75,7 +80,10 @@ def assert_enqueued(
 ) -> Coroutine[Any, Any, list[Job]] | list[Job]:
     """The queue, or the outbox, holds a live job like this; returns all that are like it, by id.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. With `count` there are exactly so many,
+    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
+    inside an uncommitted transaction; the call then blocks if the connection does.
+
+    With `count` there are exactly so many,
     also 0. `payload` is compared as JSON has it, dataclasses and attrs included: the order of
     keys means nothing, and `True`, `1` and `1.0` are three values. The options are those that it
     was enqueued with: `priority`, `delay`, `run_at`, `max_attempts`, `expires`, `headers`. A
@@ -101,6 +109,10 @@ def assert_enqueued(
 
     if count is not None:
         check_number("count", count)
+    for name in opts.keys() & {"delay", "expires"}:
+        opts[name] = whole_seconds(opts[name])
+    if "run_at" in opts:
+        opts["run_at"] = unix_time("run_at", opts["run_at"], round_up=True)
     wanted = _asked({"payload": payload, **opts})
     where = f"queue {queue!r}" if queue is not None else f"outbox {outbox!r}"
 
@@ -118,7 +130,7 @@ def assert_enqueued(
 
 @overload
 def assert_published(
-    store: Store,
+    store: Store | JoinedTx,
     stream: str,
     payload: Any = ANYTHING,
     *,
@@ -128,7 +140,7 @@ def assert_published(
 ) -> Coroutine[Any, Any, list[StreamEvent]]: ...
 @overload
 def assert_published(
-    store: SyncStore[Any],
+    store: SyncStore[Any] | JoinedSyncTx,
     stream: str,
     payload: Any = ANYTHING,
     *,
@@ -137,7 +149,7 @@ def assert_published(
     count: int | None = None,
 ) -> list[StreamEvent]: ...
 def assert_published(
-    store: Store | SyncStore[Any],
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
     stream: str,
     payload: Any = ANYTHING,
     *,
@@ -147,7 +159,10 @@ def assert_published(
 ) -> Coroutine[Any, Any, list[StreamEvent]] | list[StreamEvent]:
     """The stream holds an event like this; returns all that are like it, in order.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. With `count` there are exactly so many,
+    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
+    inside an uncommitted transaction; the call then blocks if the connection does.
+
+    With `count` there are exactly so many,
     also 0. What is asked for is compared as by `assert_enqueued`.
 
     Raises:
@@ -172,7 +187,7 @@ def assert_published(
 
 
 def _judged(
-    store: Store | SyncStore[Any],
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
     look: Callable[[Store], Coroutine[Any, Any, tuple[list[T], list[str]]]],
     judge: Callable[[list[T], list[str]], list[T]],
 ) -> Coroutine[Any, Any, list[T]] | list[T]:
@@ -180,12 +195,14 @@ def _judged(
     __tracebackhide__ = True
     if isinstance(store, SyncStore):
         return judge(*store.call(look, store.wrapped))
+    if isinstance(store, JoinedSyncTx):
+        return judge(*at_once(look(store_of(store))))
 
     async def judged(inner: Store) -> list[T]:
         __tracebackhide__ = True
         return judge(*await look(inner))
 
-    return judged(store)
+    return judged(store_of(store))
 
 
 async def _jobs(source: JobSource) -> list[Job]:

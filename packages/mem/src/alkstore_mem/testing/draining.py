@@ -6,14 +6,16 @@ import asyncio
 import operator
 from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from alkstore_core import CodecError, Job, JobHandle, ManualClock, Store
+from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Fail, Outcome, Retry
 from alkstore_core.worker.handlers import Callee
 from alkstore_core.worker.runs import Run
 from alkstore_core.worker.threads import Threads
+from alkstore_mem.testing._joined import JoinedStore, store_of
 from alkstore_mem.testing.at_once import at_once
 from alkstore_mem.testing.counting import check_number
 
@@ -48,7 +50,7 @@ class Handled:
 
 @overload
 def drain(
-    store: Store,
+    store: Store | JoinedTx,
     queue: str,
     handler: Handler,
     *,
@@ -58,7 +60,7 @@ def drain(
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
-    store: Store,
+    store: Store | JoinedTx,
     *,
     outbox: str,
     handler: Handler,
@@ -68,7 +70,7 @@ def drain(
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
-    store: SyncStore[Any],
+    store: SyncStore[Any] | JoinedSyncTx,
     queue: str,
     handler: Handler,
     *,
@@ -78,7 +80,7 @@ def drain(
 ) -> list[Handled]: ...
 @overload
 def drain(
-    store: SyncStore[Any],
+    store: SyncStore[Any] | JoinedSyncTx,
     *,
     outbox: str,
     handler: Handler,
@@ -87,7 +89,7 @@ def drain(
     limit: int = 1000,
 ) -> list[Handled]: ...
 def drain(
-    store: Store | SyncStore[Any],
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
     queue: str | None = None,
     handler: Handler | None = None,
     *,
@@ -98,7 +100,10 @@ def drain(
 ) -> Coroutine[Any, Any, list[Handled]] | list[Handled]:
     """Every job of a queue, or message of an outbox, that is ready has gone through `handler`.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. The handler is what a `Worker` on the same
+    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
+    inside an uncommitted transaction; the call then blocks if the connection does.
+
+    The handler is what a `Worker` on the same
     store takes, and what it does decides as there: typed payloads by annotation, a return
     acknowledges, an exception retries, `Retry` and `Fail` say. Plain handlers run in a thread
     of their own where this is awaited, and in the calling thread where it blocks. No heartbeat
@@ -122,7 +127,7 @@ def drain(
     if handler is None or (queue is None) == (outbox is None):
         raise TypeError("drain takes the name of a queue, or outbox=..., and a handler")
     check_number("limit", limit)
-    inner: Store = store.wrapped if isinstance(store, SyncStore) else store
+    inner = store_of(store)
     if queue is not None:
         source: JobSource = inner.queue(queue)
         where = f"queue {queue!r}"
@@ -131,7 +136,7 @@ def drain(
         where = f"outbox {outbox!r}"
     callee = Callee(
         handler,
-        inner,
+        inner.original if isinstance(inner, JoinedStore) else inner,
         {JobHandle: lambda handle: handle, Job: operator.attrgetter("job")},
         operator.attrgetter("job"),
     )
@@ -144,6 +149,8 @@ def drain(
         collect_errors=collect_errors,
         limit=limit,
     )
+    if isinstance(store, JoinedSyncTx) and isinstance(inner, JoinedStore):
+        return _drain_blocking(draining, inner)
     if not isinstance(store, SyncStore):
         return _drained(draining)
     if callee.is_async:
@@ -153,6 +160,20 @@ def drain(
         return store.call(call, *args)
 
     return _judged(*at_once(draining.run(on_its_loop, _InThisThread())))
+
+
+def _drain_blocking(draining: _Draining, store: JoinedStore) -> list[Handled]:
+    """Drain a blocking connection, which must stay in the calling thread."""
+    callee = draining.callee
+    if callee.is_async and JobHandle in callee.asked:
+        raise TypeError("an async handler cannot use a JobHandle on a blocking joined connection")
+    if (callee.is_async or draining.clock is not None) and store.is_on_loop():
+        raise TypeError("drain would block the store's event loop; join an async connection")
+
+    async def wait(work: Awaitable[T]) -> T:
+        return store.on_loop(work)
+
+    return _judged(*at_once(evolve(draining, wait=wait).run(_on_this_loop, _InThisThread())))
 
 
 async def _drained(draining: _Draining) -> list[Handled]:
@@ -188,6 +209,8 @@ class _Draining:
     clock: ManualClock | None
     collect_errors: bool
     limit: int
+    wait: Callable[[Awaitable[Any]], Awaitable[Any]] = lambda work: work
+    """Runs the work that needs an event loop: async handlers and the clock."""
 
     async def run(
         self, make: Callable[..., Awaitable[Any]], threads: Any
@@ -206,7 +229,8 @@ class _Draining:
                     f"the handler was called {self.limit} times and {self.where} still has work: "
                     "it enqueues or gives back as much as it does, or a higher limit is needed"
                 )
-            result, error = await _ended(call, handle)
+            ended = _ended(call, handle)
+            result, error = await (self.wait(ended) if self.callee.is_async else ended)
             outcome: Outcome = await make(self._settle, handle, error)
             told = None if isinstance(error, (Retry, Fail)) else error
             job = handle.job
@@ -221,7 +245,10 @@ class _Draining:
 
     async def _next(self) -> JobHandle | None:
         while True:
-            handle = await self.source.claim_one(WORKER)
+            if isinstance(self.store, JoinedStore):
+                handle = await self.store.claim(self.source.name, WORKER)
+            else:
+                handle = await self.source.claim_one(WORKER)
             if handle is not None or self.clock is None or not await self._advance(self.clock):
                 return handle
 
@@ -234,7 +261,7 @@ class _Draining:
             due += [job.run_at for job in page if job.run_at > now]
             after = page[-1].id
         if due:
-            await clock.advance(min(due) - now)
+            await self.wait(clock.advance(min(due) - now))
         return bool(due)
 
     async def _settle(self, handle: JobHandle, error: BaseException | None) -> Outcome:

@@ -113,12 +113,13 @@ class SqlAlchemyOwner(Owner):
         self._root: object = None
         self._adapter: Adapter | None = None
         self._connection: Connection
+        self._in_own_transaction = False
 
     @property
     def in_transaction(self) -> bool:
         target = self._sync_target()
         if self._adapter is not None and target.get_transaction() is self._root:
-            return self._adapter.in_transaction
+            return not self._in_own_transaction and self._adapter.in_transaction
         bind = target.get_bind() if isinstance(target, Session) else target
         if isinstance(bind, Engine):
             return not is_autocommit(bind)
@@ -141,6 +142,12 @@ class SqlAlchemyOwner(Owner):
             self._adapter = self._adapt(connection)
             self._root = target.get_transaction()
         return self._adapter
+
+    def began(self) -> None:
+        self._in_own_transaction = True
+
+    def release(self) -> None:
+        self._in_own_transaction = False
 
     def check(self, target: Connection | Session) -> None:
         """Raise `DatabaseError` if the joined transaction has ended."""
