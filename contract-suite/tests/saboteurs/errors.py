@@ -2,7 +2,7 @@
 
 from sabotage import Saboteur, core
 
-from alkstore_core import DatabaseError, InvalidSpec, JobState
+from alkstore_core import DatabaseError, InvalidArgument, InvalidSpec, JobState
 from alkstore_core.spi import Claim
 
 
@@ -37,7 +37,15 @@ async def _jobs_given_back(real, self):
     await real(self)
 
 
+def _looks_like_an_outage(real, *args):
+    try:
+        return real(*args)
+    except InvalidArgument as error:
+        raise DatabaseError(str(error)) from error.__cause__
+
+
 SABOTEURS = {
+    "errors.invalid_argument": Saboteur(core("integers:check_duration", _looks_like_an_outage)),
     "errors.family": Saboteur(core("policy.every:parse_every", _odd_spec)),
     "errors.values": Saboteur(core("streams:StreamHandle.trim_to", _nothing_is_an_error)),
     "errors.closed_handles": Saboteur(

@@ -1,7 +1,9 @@
 """Faults in transactions that the caller owns. Only an engine with SQL can show them."""
 
+import asyncio
 import contextlib
 import weakref
+from types import SimpleNamespace
 
 from sabotage import Saboteur, code, core, harness, op
 
@@ -30,12 +32,19 @@ class _Hasty:
 
     def __init__(self, connection):
         self._connection = connection
+        self.rollback = connection.rollback
 
     async def exec_driver_sql(self, sql):
         result = await self._connection.exec_driver_sql(sql)
         if sql.startswith("INSERT"):
             await self._connection.commit()
         return result
+
+
+def _ignores_rollback(real, self):
+    return SimpleNamespace(
+        exec_driver_sql=real(self).exec_driver_sql, rollback=lambda: asyncio.sleep(0)
+    )
 
 
 def _first_only(real, self, stream, payloads):
@@ -82,6 +91,7 @@ def _too_early(real, self, driver):
 
 
 SABOTEURS = {
+    "joins.connection_rollback": joins(op("store:SqlTxHandle.connection", _ignores_rollback)),
     "joins.closed": joins(op("_joining.calls:JoinedCall.check_open", lambda real, self: None)),
     "joins.commit": joins(
         op("store:SqlStore.join", _joined_once),

@@ -72,7 +72,13 @@ def _no_none(real, value, target):
     return real(value, target)
 
 
+def _drops_subclass_fields(real, value, *args):
+    inner = getattr(value, "value", None)
+    return {"value": {"amount": inner.amount}} if hasattr(inner, "card") else real(value, *args)
+
+
 SABOTEURS = {
+    "payloads.lossless": Saboteur(core("structuring:unstructure", _drops_subclass_fields)),
     "payloads.bytes": Saboteur(core("requests:outbox_enqueue", _outbox)),
     "payloads.claimed": Saboteur(
         result(

@@ -3,10 +3,10 @@
 import asyncio
 
 from attrs import evolve
-from sabotage import Saboteur, arguments, engine, primitive, result, subscription
+from sabotage import Saboteur, arguments, engine, nothing, primitive, result, subscription
 
 from alkstore_core import Closed
-from alkstore_core.spi import Fired
+from alkstore_core.spi import CLAIM_BYTES, Fired
 
 LOW_BITS = 2**32 - 1
 
@@ -36,16 +36,11 @@ async def _names_with_events(real, kind):
     return [name for name in names if kind == "queue" or (await real.bounds(name)).count]
 
 
-def _commits_early(method):
-    """The method ends its transaction, and the caller is not told."""
-
-    async def change(real, *args):
-        value = await getattr(real, method)(*args)
-        await real.commit()
-        real._target.commit = lambda: asyncio.sleep(0)
-        return value
-
-    return primitive(method, change, where="tx")
+async def _holds_and_commits(real, name, token):
+    held = await real.holds(name, token)
+    await real.commit()
+    real._target.commit = lambda: asyncio.sleep(0)
+    return held
 
 
 async def _stats_when_closed(real, queue):
@@ -62,7 +57,31 @@ async def _closes_once(real):
     return Fired.SIGNALLED if repeated else fired
 
 
+async def _reads_stale_offset(real, stream, consumer):
+    """Every second transaction sees the offset from before the previous one's commit."""
+    if consumer in real.notes:
+        return real.notes.pop(consumer)
+    return real.notes.setdefault(consumer, await real.get_offset(stream, consumer))
+
+
+async def _rollback_keeps_locks(real):
+    locks = [] if real.notes else await real.list_locks()
+    real.notes["rolled back"] = True
+    await real.rollback()
+    for lock in locks:
+        await real.engine.auto.acquire(lock.name, lock.owner, 5)
+
+
 _PATCHES = {
+    "spi.claim_bytes": arguments(
+        "claim", lambda queue, worker, limit: (queue, worker, 1 if CLAIM_BYTES.get() else limit)
+    ),
+    "spi.consumer_lock": primitive("get_offset", _reads_stale_offset, where="tx"),
+    "spi.lease_owner": arguments(
+        "release_lock_as", lambda name, owner, token: (name, owner, token & LOW_BITS)
+    ),
+    "spi.progress": nothing("save_progress", value=True),
+    "spi.read_page": result("read_page", lambda events: events[:1]),
     "spi.advance": primitive("advance", _advance_unconditionally),
     "spi.advance_race": primitive("advance", _compare_then_set),
     "spi.claim_fence": arguments(
@@ -80,7 +99,7 @@ _PATCHES = {
         "append",
         lambda stream, entries: (stream, [entry._replace(key=entries[0].key) for entry in entries]),
     ),
-    "spi.holds_pins": _commits_early("holds"),
+    "spi.holds_pins": primitive("holds", _holds_and_commits, where="tx"),
     "spi.job_fields": result(
         "list_dead", lambda jobs: [evolve(job, claimed_at=None) for job in jobs]
     ),
@@ -88,7 +107,7 @@ _PATCHES = {
     "spi.names": primitive("names", _names_with_events),
     "spi.next_due": result("next_due", lambda due: dict.fromkeys(due, 1)),
     "spi.release_unseen": _without_keywords("release"),
-    "spi.rollback": _commits_early("load"),
+    "spi.rollback": primitive("rollback", _rollback_keeps_locks),
     "spi.schedule_fields": result("put_schedule", lambda schedule: evolve(schedule, expires=None)),
     "spi.stats": result("stats", lambda stats: evolve(stats, lapsed=0), where="tx"),
     "spi.subscription": subscription("wait", _closes_once),

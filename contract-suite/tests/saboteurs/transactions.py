@@ -48,6 +48,12 @@ def _one_at_a_time(real, self):
 
 
 SABOTEURS = {
+    "transactions.arguments": Saboteur(
+        core(
+            "requests:publish_with_key",
+            lambda real, stream, key, *rest: real(stream, "None" if key is None else key, *rest),
+        )
+    ),
     "transactions.batches": Saboteur(
         result("insert_jobs", lambda ids: ids[::-1] if len(ids) > 2 else ids, where="tx"),
         stateful=True,

@@ -270,6 +270,22 @@ async def connection(case: Case) -> None:
         expect_equal(len(found), rows, f"the caller's rows, committed: {commits}")
 
 
+@prop("joins.connection_rollback", decided="Transactions/Our own")
+async def connection_rollback(case: Case) -> None:
+    """After a rollback on `tx.connection`, as an ORM session does it, the commit fails."""
+    if not await _is_taken(case, "AsyncConnection"):
+        return
+    store = await case.store()
+    async with store.begin_tx() as tx:
+        handle: Any = tx
+        await handle.connection.exec_driver_sql("SELECT 1")
+        await write_everything(tx)
+        with expect_raises(DatabaseError, "commit after a rollback on the connection"):
+            await handle.connection.rollback()
+            await tx.commit()
+    await expect_nothing(store, "after a rollback on the connection")
+
+
 async def _execute(store: Store, sql: str, *, commits: bool) -> None:
     async with store.begin_tx() as tx:
         handle: Any = tx
