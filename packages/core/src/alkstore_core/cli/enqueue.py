@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import itertools
 import shlex
-import sys
-from typing import TYPE_CHECKING, Any, BinaryIO, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from alkstore_core import CodecError, EnqueueOpts, QueueOpts, decode_payload, encode_payload
+from alkstore_core import (
+    EnqueueOpts,
+    InvalidArgument,
+    QueueOpts,
+)
+from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli.ending import interrupted_at_once
 from alkstore_core.cli.opening import opened, run
 from alkstore_core.cli.output import emit
@@ -24,10 +28,10 @@ from alkstore_core.cli.params import (
     typed_payload,
     url_option,
 )
-from alkstore_core.cli.statuses import WRITTEN_WRONG, Refused, say
+from alkstore_core.cli.statuses import WRITTEN_WRONG, say
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+    from collections.abc import Callable, Coroutine, Iterable, Sequence
 
     from alkstore_core import Store
 
@@ -97,47 +101,15 @@ def enqueue(
     payloads: Iterable[tuple[int, Any]]
     if payload is not None:
         # Read before anything is opened: nobody's writer is to wait for a person who types.
-        data = _all_of_stdin() if payload == "-" else payload.encode(errors="surrogateescape")
-        payloads = [(0, typed_payload(data))]
+        data = payload.encode(errors="surrogateescape")
+        payloads = [(0, stdin_payload() if payload == "-" else typed_payload(data))]
     else:
-        payloads = _parsed(_stdin())
+        payloads = stdin_payloads()
     work = _enqueue(
         url, queue, payloads, batch, opts, given, outbox=outbox, create=create, as_json=as_json
     )
     with interrupted_at_once():
         run(work)
-
-
-def _stdin() -> BinaryIO:
-    if sys.stdin is None:
-        raise click.UsageError("standard input is closed, so there is no payload to read")
-    return sys.stdin.buffer
-
-
-def _all_of_stdin() -> bytes:
-    try:
-        return _stdin().read()
-    except OSError as error:
-        raise Refused(f"standard input cannot be read: {error.strerror}") from error
-
-
-def _parsed(lines: BinaryIO) -> Iterator[tuple[int, Any]]:
-    """Payloads with the numbers of their lines."""
-    for number in itertools.count(1):
-        try:
-            line = lines.readline()
-        except OSError as error:
-            raise Refused(f"standard input cannot be read: {error.strerror}") from error
-        if not line:
-            return
-        if line.strip():
-            try:
-                payload = decode_payload(line)
-                # Not all that can be read can be stored, and later its line is not known.
-                encode_payload(payload)
-            except CodecError as error:
-                raise CodecError(f"line {number}: {error}") from None
-            yield number, payload
 
 
 class _Account:
@@ -208,7 +180,7 @@ async def _enqueue(
                 account.begins([line for line, _ in chunk])
                 try:
                     ids = await put([payload for _, payload in chunk])
-                except WRITTEN_WRONG:
+                except (*WRITTEN_WRONG, InvalidArgument):
                     account.refused()
                     raise
                 account.ends(ids)

@@ -135,9 +135,10 @@ async def _notify(store: Store) -> list[Result]:
 
 async def _diagnose(store: Store) -> list[Result]:
     found = await store.diagnose()
-    if not found:
-        return [Result("diagnose", "ok", "the engine has nothing to report")]
-    return [Result(finding.code, finding.severity, finding.message) for finding in found]
+    results = [] if found else [Result("diagnose", "ok", "the engine has nothing to report")]
+    # Advisories describe the installation, not the database, so diagnose() leaves them out.
+    found = [*found, *getattr(store, "advisories", list)()]
+    return results + [Result(finding.code, finding.severity, finding.message) for finding in found]
 
 
 def judge_queues(

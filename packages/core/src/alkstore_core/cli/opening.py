@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 import sqlite3
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 from urllib.parse import unquote
 
 import click
@@ -19,8 +20,6 @@ if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Coroutine
 
 T = TypeVar("T")
-
-_FILE: Final = "sqlite:///"
 
 
 def run(work: Coroutine[Any, Any, T]) -> T:
@@ -44,7 +43,11 @@ async def opened(url: str | None, *, create: bool = False) -> AsyncGenerator[Sto
             "a database in memory ends with its process, and this one has just begun: name the "
             "file or the server that your application uses"
         )
-    if ":" not in url:
+    if url.endswith("\r"):
+        raise click.UsageError(
+            "the URL ends with a carriage return: save the file that sets it with LF line endings"
+        )
+    if ":" not in url or re.match(r"[A-Za-z]:(\\|/(?!/))", url):
         raise click.UsageError(f"{url!r} is no URL: for a file of SQLite write sqlite:///{url}")
     path = file_of(url)
     # An operator who mistypes a path is not to look at an empty file and be content.
@@ -65,8 +68,11 @@ async def opened(url: str | None, *, create: bool = False) -> AsyncGenerator[Sto
 
 def file_of(url: str) -> Path | None:
     """The absolute path of a SQLite URL; `None` for those of other engines."""
-    path = url[len(_FILE) :]
-    return Path(path).absolute() if url[: len(_FILE)].lower() == _FILE and path else None
+    if not url.lower().startswith("sqlite"):
+        return None
+    # The engine knows the URL's spellings and parameters. Creating a store opens nothing.
+    path = getattr(open_store(url)._runtime.engine, "path", None)  # noqa: SLF001 - internal to core.
+    return None if path is None else Path(path).absolute()
 
 
 def name_of(url: str) -> str:

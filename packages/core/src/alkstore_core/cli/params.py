@@ -11,7 +11,8 @@ import click
 from attrs import frozen
 from click.core import ParameterSource
 
-from alkstore_core import CodecError, decode_payload
+from alkstore_core import CodecError
+from alkstore_core.cli._input import parse_json
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -39,7 +40,7 @@ def typed_payload(data: bytes) -> Any:
 
     """
     try:
-        return decode_payload(data)
+        return parse_json(data.decode(errors="surrogateescape"))
     except CodecError as error:
         hint = (
             """a payload is JSON, in the shell's quotes: '{"to": "ada"}', or '"ada"' for a text"""

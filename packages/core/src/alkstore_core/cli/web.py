@@ -9,6 +9,7 @@ from typing import Final
 import click
 
 from alkstore_core import DatabaseError
+from alkstore_core.cli._input import encoding_of
 from alkstore_core.cli.ending import run_until_told
 from alkstore_core.cli.opening import name_of, opened
 from alkstore_core.cli.params import Integer, url_option
@@ -67,7 +68,8 @@ def web(
     token = os.environ.get(TOKEN) or None
     if token_file is not None:
         try:
-            token = token_file.read_text(encoding="utf-8").strip()
+            data = token_file.read_bytes()
+            token = data.decode(encoding_of(data)).strip()
         except (OSError, UnicodeDecodeError) as error:
             raise click.UsageError(f"cannot read a token from {token_file}: {error}") from None
     try:

@@ -77,7 +77,7 @@ class Pages:
                 **context,
             )
         )
-        return HTMLResponse(text, status, HEADERS)
+        return HTMLResponse(shown.escape_bidi(text), status, HEADERS)
 
     def failure(
         self, status: int, heading: str, detail: str, headers: dict[str, str] | None = None
@@ -107,6 +107,7 @@ def _environment() -> Environment:
         calendar=shown.calendar,
         duration=shown.duration,
         excerpt=shown.excerpt,
+        form_value=shown.form_value,
         shortened=shown.shortened,
         since=since,
     )

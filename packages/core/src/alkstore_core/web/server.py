@@ -43,7 +43,7 @@ def check_access(
     """See that what is served there, and to whom, is what whoever serves it can mean.
 
     Raises:
-        DatabaseError: see `serve`.
+        InvalidArgument: see `serve`.
 
     """
     if token is not None:
@@ -81,7 +81,7 @@ async def serve(
     Each page bears the `title`.
 
     Raises:
-        DatabaseError: there is no token where one is needed, or it is too easily guessed.
+        InvalidArgument: there is no token where one is needed, or it is too easily guessed.
         OSError: the address cannot be listened at.
 
     """
@@ -115,7 +115,10 @@ async def serve(
 
 
 class _Server(uvicorn.Server):
-    """Leaves signals to whoever serves, and closes the store."""
+    """Leaves signal handling to the caller, which also has to close the store.
+
+    `capture_signals` and `should_exit` are undocumented, so the `web` extra caps uvicorn's version.
+    """
 
     @contextlib.contextmanager
     def capture_signals(self) -> Iterator[None]:

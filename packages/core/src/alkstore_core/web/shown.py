@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import codecs
+import html
+import re
 from datetime import UTC, datetime
 from typing import Final
 from urllib.parse import quote, urlencode
@@ -15,6 +17,7 @@ from alkstore_core.showing import BODY_LIMIT, laid_out
 EXCERPT: Final = 160
 
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"), (1, "s"))
+_BIDI_CONTROL: Final = re.compile(r"[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")
 _FORMAT: Final = "%Y-%m-%d %H:%M:%S"
 _LATEST: Final = 253_402_300_799
 """The last second of the year 9999, with which the calendar of `datetime` ends."""
@@ -90,6 +93,16 @@ def body(payload: bytes) -> Body:
         head = head[: BODY_LIMIT // 4]
         return Body(text=head.hex(" ", -4), form="bytes, in hex", size=size, cut=len(head) < size)
     return Body(text=text, form="text", size=size, cut=size > BODY_LIMIT)
+
+
+def escape_bidi(page: str) -> str:
+    """Replace bidirectional controls with visible escapes, so that they cannot reorder text."""
+    return _BIDI_CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", page)
+
+
+def form_value(text: str) -> str:
+    """Escape a hidden field's value as HTML that `escape_bidi` leaves unchanged."""
+    return _BIDI_CONTROL.sub(lambda match: f"&#{ord(match[0])};", html.escape(text))
 
 
 def url(page: str, **parameters: object) -> str:

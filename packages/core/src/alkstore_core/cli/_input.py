@@ -1,0 +1,122 @@
+"""Read text and JSON as editors and Windows tools save them."""
+
+from __future__ import annotations
+
+import codecs
+import io
+import re
+import sys
+from typing import TYPE_CHECKING, Any, Final
+
+import click
+
+from alkstore_core import CodecError, decode_payload, encode_payload
+from alkstore_core.cli.statuses import Refused, say
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+# Concatenated files have a byte order mark in the middle, and `copy` ends a file with Ctrl-Z.
+_PADDING: Final = " \t\r\n\f\v\ufeff\x1a"
+_STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*+"')
+_SPLIT_ARRAY: Final = "for one job per element, pipe it through jq -c '.[]'"
+_MISTAKES: Final = {
+    r"[\u201c\u201d\u201e]": "replace the typographic quotes with straight double quotes",
+    r"(^|[\s,])(//|/\*|#)": "JSON has no comments; remove them",
+    r",\s*([\]}]|$)": "remove the trailing comma",
+    r"[\xa0\u200b\u202f]": "remove the no-break or zero-width spaces",
+    r"'|[{,]\s*\w+\s*:": "keys and strings need double quotes, which a shell may have removed",
+    r"[\]}]\s*[\[{]": "there are several JSON values; put each on one line and use enqueue --lines",
+}
+
+
+def encoding_of(data: bytes) -> str:
+    """Detect UTF-8, UTF-16 or UTF-32 from a byte order mark or an ASCII first character."""
+    if data.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        return "utf-32"
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    return {0: "utf-16-be", 1: "utf-16-le"}.get(data.find(0, 0, 2), "utf-8-sig")
+
+
+def stdin_payload() -> Any:
+    """Parse all of standard input as one payload.
+
+    Raises:
+        CodecError: it is empty or not JSON.
+
+    """
+    return parse_json("".join(_lines(_stdin())))
+
+
+def stdin_payloads() -> Iterator[tuple[int, Any]]:
+    """Parse standard input as JSON Lines, lazily, into line numbers and payloads."""
+    return _numbered(_lines(_stdin()))
+
+
+def _numbered(lines: Iterator[str]) -> Iterator[tuple[int, Any]]:
+    count, payload = 0, None
+    for number, line in enumerate(lines, 1):
+        if not line.strip(_PADDING):
+            continue
+        try:
+            payload = parse_json(line)
+            # Some JSON parses but cannot be stored, and later its line is unknown.
+            encode_payload(payload)
+        except CodecError as error:
+            raise CodecError(f"line {number}: {_unfinished(line) or error}") from None
+        count += 1
+        yield number, payload
+    # Both inputs are valid JSON Lines, but rarely intended.
+    if count == 0:
+        say("standard input is empty; nothing was enqueued")
+    elif count == 1 and isinstance(payload, list):
+        say(f"warning: the only line is a JSON array, which becomes one job; {_SPLIT_ARRAY}")
+
+
+def _unfinished(line: str) -> str | None:
+    syntax = _STRING.sub('""', line).strip(_PADDING)
+    rule = "does not end on this line, and --lines takes one payload per line"
+    if syntax.startswith("[") and syntax.count("[") > syntax.count("]"):
+        return f"a JSON array {rule}; {_SPLIT_ARRAY}"
+    if syntax.startswith("{") and syntax.count("{") > syntax.count("}"):
+        return f"a JSON object {rule}; for indented JSON, pass - instead of --lines"
+    return None
+
+
+def parse_json(text: str) -> Any:
+    """Parse one JSON value, or raise a `CodecError` that names the likely mistake."""
+    text = text.strip(_PADDING)
+    if not text:
+        raise CodecError("the input is empty; for a job without a payload, write null")
+    try:
+        return decode_payload(text.encode())
+    except UnicodeEncodeError as error:
+        raise CodecError(f"character {error.start} is not UTF-8; save the input as UTF-8") from None
+    except CodecError as error:
+        syntax = _STRING.sub('""', text)
+        hints = [hint for pattern, hint in _MISTAKES.items() if re.search(pattern, syntax)]
+        raise CodecError("; ".join([str(error), *hints[:1]])) from None
+
+
+def _stdin() -> io.BufferedReader:
+    if sys.stdin is None:
+        raise click.UsageError("standard input is closed, so there is no payload to read")
+    stream: Any = sys.stdin.buffer
+    return stream if isinstance(stream, io.BufferedReader) else io.BufferedReader(stream)
+
+
+def _lines(stream: io.BufferedReader) -> Iterator[str]:
+    try:
+        head = stream.peek()
+        if not head:
+            return
+        encoding = encoding_of(head)
+        # Invalid UTF-8 becomes surrogates, so that `parse_json` reports it on the right line.
+        errors = "surrogateescape" if encoding == "utf-8-sig" else "strict"
+        with io.TextIOWrapper(stream, encoding, errors) as text:
+            yield from text
+    except UnicodeDecodeError as error:
+        raise CodecError(f"standard input is not valid {error.encoding}: {error.reason}") from None
+    except OSError as error:
+        raise Refused(f"standard input cannot be read: {error.strerror}") from error
