@@ -58,7 +58,7 @@ class Lock:
         seconds = check_duration("ttl", ttl)
         if self._runtime.slot.taken:
             await self._runtime.turn("renew", urgent=True)
-        return await self._runtime.session().renew(self._name, self._token, seconds)
+        return await self._runtime.session().renew_as(self._name, self._owner, self._token, seconds)
 
     async def release(self) -> bool:
         """The lock is free; `False` when the lease was no longer live.
@@ -70,7 +70,7 @@ class Lock:
         """
         if self._runtime.slot.taken:
             await self._runtime.turn("release")
-        return await self._runtime.session().release_lock(self._name, self._token)
+        return await self._runtime.session().release_lock_as(self._name, self._owner, self._token)
 
     async def __aenter__(self) -> Self:
         return self

@@ -19,7 +19,7 @@ class SyncJobHandle:
     __slots__ = ("_bridge", "_handle")
 
     def __init__(self, bridge: Bridge, handle: JobHandle) -> None:
-        self._bridge = bridge
+        self._bridge = bridge.pinned()
         self._handle = handle
 
     @property

@@ -23,7 +23,7 @@ class SyncLock:
     __slots__ = ("_bridge", "_lock")
 
     def __init__(self, bridge: Bridge, lock: Lock) -> None:
-        self._bridge = bridge
+        self._bridge = bridge.pinned()
         self._lock = lock
 
     @property

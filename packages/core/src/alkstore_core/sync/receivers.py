@@ -74,7 +74,7 @@ class SyncReceiver(Generic[T]):
         receiver: WakeReceiver | EventReceiver,
         receive: Callable[[], Coroutine[Any, Any, T | None]],
     ) -> None:
-        self._bridge = bridge
+        self._bridge = bridge.pinned()
         self._receiver = receiver
         self._pending = _Pending(receive)
         self._turn = threading.Lock()

@@ -65,8 +65,8 @@ class SyncStore(Generic[S_co]):
 
     A call that is interrupted, as by a `KeyboardInterrupt`, is cancelled; the interruption is
     raised once the call is whole or absent. A store that nobody closed is closed at the
-    interpreter's exit. In a forked child every call raises `DatabaseError`: open it after the
-    fork.
+    interpreter's exit. In a forked child, a Postgres store made from a URL reconnects on first
+    use; any other raises `DatabaseError`, so open it after the fork.
     """
 
     def __init__(self: SyncStore[AnyStore], store: AnyStore) -> None:
@@ -198,6 +198,7 @@ class SyncStore(Generic[S_co]):
         They are plain methods that run in your thread, on your connection. Not every store has
         it; see `SqlStore`.
         """
+        self._bridge.reopen_after_fork()
         return self._wrapped.join
 
     # -- schedules and workers ------------------------------------------------------------

@@ -35,7 +35,7 @@ class SyncTxHandle(Generic[H_co]):
     __slots__ = ("_bridge", "_entered", "_held")
 
     def __init__(self, bridge: Bridge, tx: H_co) -> None:
-        self._bridge = bridge
+        self._bridge = bridge.pinned()
         self._held: H_co | None = tx
         self._entered: Self | None = None
 
@@ -156,7 +156,7 @@ class SyncTransaction(Generic[H_co]):
     __slots__ = ("_bridge", "_entered", "_transaction")
 
     def __init__(self, bridge: Bridge, transaction: Transaction[H_co]) -> None:
-        self._bridge = bridge
+        self._bridge = bridge.pinned()
         self._transaction = transaction
         self._entered: tuple[H_co, SyncTxHandle[H_co]] | None = None
 
