@@ -2,7 +2,6 @@
 
 import asyncio
 import gc
-import socket
 
 import asyncpg
 import pytest
@@ -14,7 +13,7 @@ from alkstore_core import Closed, DatabaseError
 from alkstore_core.spi import Fired, Topic
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres.channels import channel_of
-from alkstore_postgres.outside import KEEPALIVE, make_lasting
+from alkstore_postgres.outside import make_lasting
 
 X = Topic("channel", "x")
 
@@ -274,14 +273,10 @@ async def test_an_applications_engine_is_listened_like(postgres_url, sql):
         await engine.dispose()
 
 
-async def test_a_silent_network_is_probed_from_both_ends(postgres_url):
-    """The system sends keepalives on the listener's connection, and so does the server's."""
+async def test_a_silent_network_is_probed_by_the_server(postgres_url):
+    """The server sends keepalives on the listener's connection."""
     connection = await asyncpg.connect(postgres_url)
     await make_lasting(connection, "kept alive")
-    plug = connection._transport.get_extra_info("socket")
-    assert 1 == plug.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
-    assert 15 == plug.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE)
-    assert 45 >= KEEPALIVE["TCP_KEEPIDLE"] + KEEPALIVE["TCP_KEEPINTVL"] * KEEPALIVE["TCP_KEEPCNT"]
     assert "15" == await connection.fetchval("SHOW tcp_keepalives_idle")
     assert "kept alive" == await connection.fetchval("SHOW application_name")
     await connection.close()

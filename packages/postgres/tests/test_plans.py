@@ -10,7 +10,15 @@ from sqlalchemy.dialects.postgresql import asyncpg as dialect
 from alkstore_core.sql import inspection
 from alkstore_core.sql import queues as core_queues
 from alkstore_core.sql.compile import Compiler
-from alkstore_postgres import PostgresOpts, PostgresStore, claims, dead_letters, queues, streams
+from alkstore_postgres import (
+    PostgresOpts,
+    PostgresStore,
+    _offsets,
+    claims,
+    dead_letters,
+    queues,
+    streams,
+)
 
 pytestmark = pytest.mark.once
 
@@ -50,6 +58,8 @@ PLANS = {
     "sweep": (dead_letters.SWEEP, {EXPIRY, BY_ID}),
     "next due": (inspection.NEXT_DUE, {DELAYED, PROCESSING}),
     "read": (streams.READ, {STREAM}),
+    "read page": (streams.READ_PAGE, {STREAM}),
+    "intact": (_offsets.INTACT, {STREAM, BY_OFFSET, "__alkstore_consumers_pkey"}),
     "read from": (streams.READ_FROM, {STREAM, "__alkstore_consumers_pkey"}),
     "trim": (streams.TRIM, {STREAM, BY_OFFSET}),
 }
@@ -63,12 +73,17 @@ ARGUMENTS = {
     "claim_ids": [1, 2],
     "claim_attempts": [1, 1],
     "consumer": "c",
+    "created_at": 1,
     "horizon": 10,
+    "key": None,
     "id": 1,
     "ids": "[1,2,3]",
     "last_error": "x",
     "limit": 100,
+    "max_bytes": 1000,
     "now": None,
+    "prefix": b"1",
+    "saved": 0,
     "priority": 0,
     "queue": "q",
     "queues": '["q"]',
@@ -210,12 +225,13 @@ def everywhere(node):
 async def test_offsets_are_drawn_after_the_note_is_held(store, sql):
     """In the one-statement publish, `nextval` stands above the scan of the lock's CTE."""
     arguments = {
-        **dict.fromkeys(("first", "headers", "key", "now")),
+        **dict.fromkeys(("headers", "key", "now")),
         "entries": '[["1",null,null],["2",null,null]]',
         "note_key": 1,
         "payload": b"1",
         "stream": "s",
-        "wake": "w",
+        "setting": "alkstore.notes_0",
+        "tag": "a=",
     }
     publishes = [s for n, s in vars(streams).items() if n.startswith("APPEND") and n != "APPENDS"]
     assert len(publishes) == 2

@@ -10,6 +10,7 @@ import time
 import uuid
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._leased import CURRENT_LEASE, LeaseId
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost
 from alkstore_core.integers import I64_MAX
 from alkstore_core.names import SCHEDULER_LOCK, check_name
@@ -160,7 +161,7 @@ class _Runner:
     async def _take(self, session: Session) -> None:
         if self._token is None:
             self._token = await session.acquire(SCHEDULER_LOCK, self._owner, LEASE_S)
-        elif not await session.renew(SCHEDULER_LOCK, self._token, LEASE_S):
+        elif not await session.renew_as(SCHEDULER_LOCK, self._owner, self._token, LEASE_S):
             self._lose()
 
     async def _standby(self) -> int:
@@ -208,7 +209,11 @@ class _Runner:
 
     async def _fire(self, names: Iterable[str], now: int) -> int:
         """Fire in one transaction with a check of the lease; the nearest boundary thereafter."""
-        tx = await begin(self._runtime)
+        outer = CURRENT_LEASE.set(LeaseId(SCHEDULER_LOCK, self._owner, self._token or 0))
+        try:
+            tx = await begin(self._runtime)
+        finally:
+            CURRENT_LEASE.reset(outer)
         try:
             async with tx as session:
                 if not await session.holds(SCHEDULER_LOCK, self._token or 0):

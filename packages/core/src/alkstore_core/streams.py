@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final, final
 
 from alkstore_core import requests
+from alkstore_core._checkpoint import Checkpoint
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
@@ -22,7 +24,10 @@ if TYPE_CHECKING:
     from alkstore_core.stop import StopToken
     from alkstore_core.values import ConsumerPosition, StreamBounds, StreamEvent
 
+_log = logging.getLogger(__name__)
+
 PAGE: Final = 100
+PAGE_BYTES: Final = 8 * 2**20
 CHUNK: Final = 1000
 
 
@@ -58,7 +63,7 @@ class StreamHandle:
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
     async def publish_with_key(
-        self, key: str, payload: Any, headers: dict[str, str] | None = None
+        self, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
         """As `publish`, with a key that readers get back; it does not change the order.
 
@@ -158,10 +163,21 @@ class StreamHandle:
 class EventReceiver(Receiver):
     """A consumer's events in order, from its saved offset on.
 
-    A missed wake can delay an event, never lose one: a wake says only "read again".
+    A missed wake can delay an event, never lose one: a wake says only "read again". If a failover
+    or restore loses what the receiver has read or saved, it resumes from the saved offset.
     """
 
-    __slots__ = ("_buffer", "_consumer", "_last", "_position", "_reading", "_stream", "_unread")
+    __slots__ = (
+        "_buffer",
+        "_checkpoint",
+        "_consumer",
+        "_event",
+        "_last",
+        "_position",
+        "_reading",
+        "_stream",
+        "_unread",
+    )
 
     def __init__(
         self,
@@ -176,6 +192,8 @@ class EventReceiver(Receiver):
         self._consumer = consumer
         self._position = position
         self._last: int | None = None
+        self._event: StreamEvent | None = None
+        self._checkpoint = Checkpoint(runtime, stream.name, consumer, position)
         self._buffer: deque[StreamEvent] = deque()
         self._unread = True
         self._reading = asyncio.Lock()
@@ -189,11 +207,14 @@ class EventReceiver(Receiver):
 
         """
         self._runtime.check_home()
+        if self._checkpoint.stale:
+            self._buffer.clear()
+            self._unread = True
         if not self._buffer and not self._ended:
             await self._fill()
         if self._ended:
             return None
-        event = self._buffer.popleft()
+        event = self._event = self._buffer.popleft()
         self._last = event.offset
         return event
 
@@ -205,8 +226,8 @@ class EventReceiver(Receiver):
             Closed: the store is not open.
 
         """
-        if self._last is not None:
-            await self._stream.save_offset(self._consumer, self._last)
+        if self._event is not None:
+            await self._checkpoint.save(self._event)
 
     def __aiter__(self) -> EventReceiver:
         return self
@@ -230,17 +251,33 @@ class EventReceiver(Receiver):
 
     async def _read_page(self) -> None:
         try:
-            page = await self._stream.read_since(self._position, PAGE)
+            session = self._runtime.session()
+            page = await session.read_page(self._stream.name, self._position, PAGE, PAGE_BYTES)
+            # After every read: a pool or a proxy reconnects before the listener reports it.
+            if not await self._checkpoint.verify(self._event):
+                await self._rewind()
+                return
         except AlkstoreError:
             if await self._has_closed():
                 self.end()
             if self._ended:
                 return
             raise
-        self._unread = len(page) == PAGE
+        self._unread = len(page) == PAGE or sum(len(e.payload) for e in page) >= PAGE_BYTES
         if page:
             self._buffer.extend(page)
             self._position = page[-1].offset
+
+    async def _rewind(self) -> None:
+        saved = await self._stream.get_offset(self._consumer)
+        _log.warning(
+            "consumer %r of stream %r had read to offset %d, but the database has lost recent "
+            "commits (a failover or restore); resuming after the saved offset %d",
+            *(self._consumer, self._stream.name, self._position, saved),
+        )
+        self._position = saved
+        self._event = self._last = None
+        self._checkpoint = Checkpoint(self._runtime, self._stream.name, self._consumer, saved)
 
     async def _has_closed(self) -> bool:
         """Whether wakes have ended: then reading will fail for ever, and the caller with it."""

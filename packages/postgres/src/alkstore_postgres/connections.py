@@ -12,10 +12,13 @@ from sqlalchemy.ext.asyncio import AsyncEngine, create_async_engine
 from sqlalchemy.util import greenlet_spawn
 
 from alkstore_core import DatabaseError
+from alkstore_core._leased import CURRENT_LEASE
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import APART
 from alkstore_core.sql.dbapi import Fault
 from alkstore_core.sql.faults import reason
+from alkstore_postgres._eviction import mark_sql
+from alkstore_postgres.outside import DEAD_CLIENT_SETTINGS
 from alkstore_postgres.servers import STANDBY, Servers, UnfitError, is_standby
 from alkstore_postgres.urls import application_name
 
@@ -29,10 +32,17 @@ if TYPE_CHECKING:
 _log = logging.getLogger(__name__)
 
 READ_COMMITTED: Final = "read committed"
-BEGIN: Final = "BEGIN ISOLATION LEVEL READ COMMITTED"
+_BEGIN: Final = "BEGIN ISOLATION LEVEL READ COMMITTED"
+
+BEGIN: Final = (
+    f"{_BEGIN}; SET LOCAL idle_in_transaction_session_timeout = '10s'; "
+    "SET LOCAL tcp_user_timeout = '30s'"
+)
+"""Begins a transaction that runs no application code. Only a frozen process pauses in one, so the
+server may abort it and release its row locks."""
 
 # One round trip. In a transaction that the caller's statements share they are planned as ever.
-BEGIN_SHARED: Final = f"{BEGIN}; SET LOCAL plan_cache_mode = auto; SET LOCAL enable_seqscan = on"
+_DEFAULT_PLANS: Final = "SET LOCAL plan_cache_mode = auto; SET LOCAL enable_seqscan = on"
 
 GRACE: Final = 5.0
 """Seconds beyond the server's own time-out until a connection that says nothing is given up."""
@@ -45,8 +55,8 @@ LINGER: Final = 5.0
 
 _ISOLATION: Final = "alkstore_postgres_isolation"
 
-# Read-only after a failover, and a server that shuts down or starts: the connection is no use.
-_DEAD_STATES: Final = frozenset({"25006", "57P01", "57P02", "57P03", "57P05"})
+# Read-only after a failover, a session that timed out, and a server that shuts down or starts.
+_DEAD_STATES: Final = frozenset({"25006", "25P03", "25P04", "57P01", "57P02", "57P03", "57P05"})
 
 # The last one: asyncpg itself does not know any more where the conversation stands.
 _LOST: Final = (OSError, TimeoutError, asyncpg.InterfaceError, asyncpg.InternalClientError)
@@ -79,6 +89,7 @@ def own_engine(url: str, opts: PostgresOpts) -> AsyncEngine:
         settings["enable_seqscan"] = "off"
         # What has no index to go by looks expensive then, and would be compiled.
         settings["jit"] = "off"
+        settings |= DEAD_CLIENT_SETTINGS
         settings["statement_timeout"] = str(max(int(opts.statement_timeout * 1000), 1))
     # What a pooler tells of its servers may be of the day before.
     servers = Servers(
@@ -235,7 +246,12 @@ class Connections:
     @property
     def begin(self) -> str:
         """What begins a transaction that the caller's statements share."""
-        return BEGIN_SHARED if self._bare else BEGIN
+        statements = [BEGIN if APART.get() else _BEGIN]
+        if self._bare:
+            statements.append(_DEFAULT_PLANS)
+        if (lease := CURRENT_LEASE.get()) is not None:
+            statements.append(mark_sql(lease))
+        return "; ".join(statements)
 
     @property
     def callers_engine(self) -> AsyncEngine:

@@ -7,6 +7,8 @@ from typing import Final
 import attrs
 from attrs.validators import optional
 
+from alkstore_core._durations import optional_seconds, to_seconds
+
 LONGEST_NAME: Final = 63
 
 
@@ -60,15 +62,15 @@ class PostgresOpts:
     """How many connections calls and transactions share at most. An application's own engine
     has its own pool instead."""
 
-    pool_timeout: float = attrs.field(default=10.0, validator=_seconds)
+    pool_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
     """Seconds a call waits for a free connection before it is a `DatabaseError`. An
     application's own engine has its own time-out instead."""
 
-    connect_timeout: float = attrs.field(default=10.0, validator=_seconds)
+    connect_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
     """Seconds until a connection that does not come about is a `DatabaseError`. Where the URL
     names several servers each of them gets so long."""
 
-    statement_timeout: float = attrs.field(default=30.0, validator=_seconds)
+    statement_timeout: float = attrs.field(default=30.0, converter=to_seconds, validator=_seconds)
     """Seconds after which the server gives up a statement of ours, which is a `DatabaseError`.
     It bounds how long a call waits for somebody's lock on its rows."""
 
@@ -79,7 +81,9 @@ class PostgresOpts:
     """Whether a pooler in transaction mode is in between: no prepared statements with names, no
     settings of a session. Give `listen_url` as well, or a `poll_interval`."""
 
-    poll_interval: float | None = attrs.field(default=None, validator=optional(_seconds))
+    poll_interval: float | None = attrs.field(
+        default=None, converter=optional_seconds, validator=optional(_seconds)
+    )
     """Seconds between two looks at the tables instead of LISTEN, for sites without it. Queues,
     streams and schedules wake that much later; `listen` is refused, because a notify leaves
     nothing in the tables."""

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import socket
 from typing import TYPE_CHECKING, Final
 
 from sqlalchemy.util import greenlet_spawn
@@ -12,25 +10,17 @@ if TYPE_CHECKING:
     import asyncpg
     from sqlalchemy.ext.asyncio import AsyncEngine
 
-KEEPALIVE: Final = {
-    "TCP_KEEPIDLE": 15,
-    "TCP_KEEPALIVE": 15,  # As macOS calls it.
-    "TCP_KEEPINTVL": 5,
-    "TCP_KEEPCNT": 3,
-    "TCP_USER_TIMEOUT": 30_000,
+DEAD_CLIENT_SETTINGS: Final = {
+    "tcp_keepalives_idle": "15",
+    "tcp_keepalives_interval": "5",
+    "tcp_keepalives_count": "3",
+    "tcp_user_timeout": "30000",
 }
-"""Seconds, a number, and milliseconds until a peer that says nothing is taken for dead."""
+"""Make the server drop a client that has vanished, or has stopped reading a result, within 30 s.
 
-# The server, too, must notice: a session whose client is gone would hold up the whole cluster's
-# queue of notifications. And it must not end one that waits for days, as it is meant to.
-_SETTINGS: Final = """
-SELECT set_config('application_name', $1, false),
-       set_config('idle_session_timeout', '0', false),
-       set_config('tcp_keepalives_idle', '15', false),
-       set_config('tcp_keepalives_interval', '5', false),
-       set_config('tcp_keepalives_count', '3', false),
-       set_config('tcp_user_timeout', '30000', false)
-"""
+Such a session would keep its locks, or hold up the cluster's queue of notifications."""
+
+_SET: Final = "SELECT set_config(n, v, false) FROM unnest($1::text[], $2::text[]) AS given(n, v)"
 
 
 async def connect_like(engine: AsyncEngine) -> asyncpg.Connection:
@@ -54,13 +44,6 @@ async def make_lasting(connection: asyncpg.Connection, name: str) -> None:
     # would be committed then, and an idle one stops every NOTIFY in the end.
     if connection.is_in_transaction():
         await connection.execute("COMMIT")
-    # asyncpg gives no other way to the socket.
-    plug: socket.socket | None = connection._transport.get_extra_info("socket")  # noqa: SLF001
-    if plug is not None and plug.family != socket.AF_UNIX:
-        plug.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-        for option, value in KEEPALIVE.items():
-            if hasattr(socket, option):
-                # A platform may know the name and not the option.
-                with contextlib.suppress(OSError):
-                    plug.setsockopt(socket.IPPROTO_TCP, getattr(socket, option), value)
-    await connection.execute(_SETTINGS, name)
+    # No client-side keepalive is needed: the listener checks an idle connection with a query.
+    settings = {**DEAD_CLIENT_SETTINGS, "application_name": name, "idle_session_timeout": "0"}
+    await connection.execute(_SET, list(settings), list(settings.values()))

@@ -150,6 +150,8 @@ def _lock(connection: Connection, schema: str) -> None:
     # For this transaction alone: waiting for the lock and for tables in use is what takes long.
     connection.execute(text("SET LOCAL statement_timeout = 0"))
     connection.execute(text(f"SET LOCAL lock_timeout = {int(LOCK_PATIENCE * 1000)}"))
+    # A process that freezes while it migrates must not keep the others from opening the store.
+    connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = '30s'"))
     connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _lock_key(schema)})
 
 

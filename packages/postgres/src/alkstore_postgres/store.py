@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy.ext.asyncio import AsyncEngine
 
-from alkstore_core import DatabaseError
+from alkstore_core import InvalidArgument
 from alkstore_core.integers import check_class
 from alkstore_core.sql.store import SqlStore
 from alkstore_postgres.engine import PostgresEngine
 from alkstore_postgres.opts import PostgresOpts
-from alkstore_postgres.urls import check
+from alkstore_postgres.urls import apply_url_options
 
 if TYPE_CHECKING:
     from alkstore_core import Clock
@@ -43,14 +43,14 @@ class PostgresStore(SqlStore):
         if isinstance(target, AsyncEngine):
             dialect = target.dialect
             if (dialect.name, dialect.driver) != ("postgresql", "asyncpg"):
-                raise DatabaseError(
+                raise InvalidArgument(
                     "a store takes an engine on postgresql+asyncpg, not on "
                     f"{dialect.name}+{dialect.driver}"
                 )
         elif isinstance(target, str):
-            check(target)
+            opts = apply_url_options(target, opts or PostgresOpts())
         else:
-            raise DatabaseError(
+            raise InvalidArgument(
                 f"a store takes a Postgres URL or an AsyncEngine, not {type(target).__name__}"
             )
         super().__init__(PostgresEngine(target, PostgresOpts() if opts is None else opts, clock))

@@ -15,6 +15,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.dbapi import Fault
 from alkstore_core.sql.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op
+from alkstore_postgres._tx_connection import RollbackWatch, TxConnection
 from alkstore_postgres.connections import GRACE, forgot, judge, unsent
 from alkstore_postgres.driver import TRIES, execute
 from alkstore_postgres.servers import STANDBY, UnfitError
@@ -24,7 +25,6 @@ from alkstore_postgres.streams import Publishing
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from sqlalchemy.ext.asyncio import AsyncConnection
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
@@ -88,6 +88,7 @@ class Transactions:
                     # Somebody else's, left behind past SQLAlchemy.
                     await raw.execute("ROLLBACK", timeout=self._timeout)
                 await raw.execute(self._connections.begin, timeout=self._timeout)
+                watch = await connection.adopt(raw)
                 break
             except BaseException as error:
                 was_dead = raw.is_closed() or unsent(error)
@@ -98,10 +99,10 @@ class Transactions:
                     raise refused(self._describe, error) from error
         session = PostgresTxSession(
             self._schema,
-            RawDriver(raw, self._compiler, self._now, self._timeout, self._describe),
+            RawDriver(raw, watch, self._compiler, self._now, self._timeout, self._describe),
             self._fire,
             connection,
-            lambda: self._commit(connection, raw),
+            lambda: self._commit(connection, raw, watch),
             lambda: self._roll_back(connection, raw),
             publishing=Publishing(),
         )
@@ -109,7 +110,7 @@ class Transactions:
         record.info[_LOSE] = session.lose
         return session
 
-    async def _connect(self) -> tuple[AsyncConnection, asyncpg.Connection]:
+    async def _connect(self) -> tuple[TxConnection, asyncpg.Connection]:
         try:
             engine = self._connections.callers_engine
             # To SQLAlchemy every statement commits by itself: BEGIN and COMMIT are ours, because
@@ -117,7 +118,8 @@ class Transactions:
             # reads the answer.
             self._connections.make_room()
             async with asyncio.timeout(self._connections.patience):
-                connection = await engine.execution_options(isolation_level="AUTOCOMMIT").connect()
+                connection = TxConnection(engine.execution_options(isolation_level="AUTOCOMMIT"))
+                await connection.start()
             raw = await _driver_connection(connection)
         except exc.TimeoutError as error:
             raise self._connections.exhausted(error) from error
@@ -130,7 +132,14 @@ class Transactions:
             raise self._connections.unreachable(UnfitError(STANDBY))
         return connection, raw
 
-    async def _commit(self, connection: AsyncConnection, raw: asyncpg.Connection) -> None:
+    async def _commit(
+        self, connection: TxConnection, raw: asyncpg.Connection, watch: RollbackWatch
+    ) -> None:
+        try:
+            watch.check()
+        except DatabaseError:
+            await self._roll_back(connection, raw)
+            raise
         await _forget(connection)
         if not (raw.is_closed() or raw.is_in_transaction()):
             # The server would answer COMMIT to a COMMIT of nothing.
@@ -159,7 +168,7 @@ class Transactions:
                 "rolled it back"
             )
 
-    async def _roll_back(self, connection: AsyncConnection, raw: asyncpg.Connection) -> None:
+    async def _roll_back(self, connection: TxConnection, raw: asyncpg.Connection) -> None:
         if connection.closed or connection.invalidated or raw.is_closed():
             # Given up already, and rolled back by that.
             await connection.close()
@@ -185,7 +194,7 @@ class Transactions:
             asyncio.get_running_loop().call_soon(lose)
 
 
-async def _driver_connection(connection: AsyncConnection) -> asyncpg.Connection:
+async def _driver_connection(connection: TxConnection) -> asyncpg.Connection:
     try:
         return (await connection.get_raw_connection()).driver_connection
     except BaseException:
@@ -193,13 +202,15 @@ async def _driver_connection(connection: AsyncConnection) -> asyncpg.Connection:
         raise
 
 
-async def _forget(connection: AsyncConnection) -> None:
+async def _forget(connection: TxConnection) -> None:
     """Its end is known from here on."""
+    if connection.watch is not None:
+        connection.watch.raw = None
     if not connection.invalidated:
         (await connection.get_raw_connection()).info.pop(_LOSE, None)
 
 
-async def _give_up(connection: AsyncConnection, raw: asyncpg.Connection) -> None:
+async def _give_up(connection: TxConnection, raw: asyncpg.Connection) -> None:
     raw.terminate()
     if not connection.closed:
         await _forget(connection)
@@ -214,12 +225,14 @@ class RawDriver(Driver):
     def __init__(
         self,
         raw: asyncpg.Connection,
+        watch: RollbackWatch,
         compiler: Compiler,
         now: Callable[[], int | None],
         timeout: float,
         describe: str,
     ) -> None:
         self._raw = raw
+        self._watch = watch
         self._compiler = compiler
         self._now = now
         self._timeout = timeout
@@ -230,6 +243,7 @@ class RawDriver(Driver):
         return await to_the_end(asyncio.ensure_future(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
+        self._watch.check()
         if not self._raw.is_in_transaction():
             raise DatabaseError(
                 "this transaction is no longer there: it was lost or ended on its connection; "

@@ -8,6 +8,8 @@ import functools
 import logging
 from typing import TYPE_CHECKING, Final, Literal
 
+from alkstore_core._durations import whole_seconds
+from alkstore_core._leased import CURRENT_LEASE
 from alkstore_core.errors import Closed, CodecError, DatabaseError
 from alkstore_core.names import check_label
 from alkstore_core.stop import StopToken
@@ -35,7 +37,9 @@ from alkstore_core.worker.threads import Threads
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
+    from datetime import timedelta
 
+    from alkstore_core._checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import EventReceiver, StreamHandle
     from alkstore_core.values import StreamEvent
@@ -87,8 +91,8 @@ class Consumer(Runner):
         *,
         max_attempts: int | None = None,
         on_poison: Literal["stop", "skip"] = "stop",
-        lease: int = 30,
-        grace: float = 30.0,
+        lease: int | timedelta = 30,
+        grace: float | timedelta = 30.0,
         middlewares: Iterable[Middleware[StreamEvent]] = (),
     ) -> None:
         super().__init__(store, grace)
@@ -104,7 +108,9 @@ class Consumer(Runner):
         )
         self._max_attempts = max_attempts
         self._skips = on_poison == "skip"
-        self._lease = Lease(store, lease_name("consumer", self._stream.name, name), lease)
+        self._lease = Lease(
+            store, lease_name("consumer", self._stream.name, name), whole_seconds(lease)
+        )
         self._ended = StopToken()
         self._following: asyncio.Task[None] | None = None
         self._cut = False
@@ -227,11 +233,13 @@ class Consumer(Runner):
     # -- events ---------------------------------------------------------------------------
 
     async def _follow(self, ended: StopToken) -> None:
-        await self._offsets.load()
+        CURRENT_LEASE.set(self._lease.id)
+        self._offsets.reset()
         async with self._stream.subscribe(self._name, ended) as events:
             while (event := await self._next(events)) is not None:
+                checkpoint = events._checkpoint  # noqa: SLF001 - both are part of core
                 # A process that stood still hears of its lost lease later than of the event.
-                if self._is_over() or not await self._handle(event):
+                if self._is_over() or not await self._handle(checkpoint, event):
                     return
             if not self._stopping:
                 raise wakes_ended(self._label)
@@ -249,7 +257,7 @@ class Consumer(Runner):
                 _log.warning("%s: cannot read, trying again: %s", self._label, error, extra=told)
                 await until_stopped_or(self._ended, asyncio.sleep(backoff.take()))
 
-    async def _handle(self, event: StreamEvent) -> bool:
+    async def _handle(self, checkpoint: Checkpoint, event: StreamEvent) -> bool:
         """Until the event is behind us, or `False` when it is no longer for us to try."""
         attempts = 0
         outage, doubt = Backoff(), Doubt(self._offsets.can_be_saved)
@@ -259,7 +267,7 @@ class Consumer(Runner):
             judge = functools.partial(self._ending, number, doubt)
             attempt_under_way.set(Attempt(number, self._name, judge))
             try:
-                await self._call(event)
+                await self._call(checkpoint, event)
             except BaseException as error:  # also `sys.exit` is a failed try.
                 if ends_the_loop(error, self._following):
                     raise
@@ -272,6 +280,7 @@ class Consumer(Runner):
                     attempts += 1
                     if self._is_poison(error, attempts):
                         self._poisoned(event, error)
+                        self._offsets.skipped(checkpoint, event)
                         return True
                     await self._wait_before_next(event, error, attempts)
                 else:
@@ -281,9 +290,9 @@ class Consumer(Runner):
                     await until_stopped_or(self._ended, asyncio.sleep(outage.take()))
             else:
                 if self._call.in_tx:
-                    self._offsets.committed(event.offset)
+                    self._offsets.reset()
                 else:
-                    await self._offsets.handled(event.offset)
+                    await self._offsets.handled(checkpoint, event)
                 return True
             if self._is_over():
                 return False
@@ -326,7 +335,6 @@ class Consumer(Runner):
             raise PoisonedEvent(self._stream.name, self._name, event.offset) from error
         told = self._event("event.skipped", offset=event.offset, outcome=str(Outcome.DEAD))
         _log.error("%s: skips offset %d", self._label, event.offset, exc_info=error, extra=told)
-        self._offsets.skipped(event.offset)
 
     async def _wait_before_next(
         self, event: StreamEvent, error: BaseException, attempts: int

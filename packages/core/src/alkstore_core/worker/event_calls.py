@@ -12,6 +12,7 @@ from alkstore_core.worker.handlers import Callee, wrapped
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
+    from alkstore_core._checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
     from alkstore_core.worker.handlers import Handler, Middleware
@@ -57,24 +58,25 @@ class EventCalls:
         self.called: bool = False
         """Whether the last call came as far as to the handler."""
 
-    async def __call__(self, event: StreamEvent) -> None:
+    async def __call__(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
         """Call the handler, and commit if it runs in a transaction."""
         self.called = not self.in_tx
-        await (self._call_in_tx if self.in_tx else self._call_to_the_end)(event)
+        await (self._call_in_tx(checkpoint, event) if self.in_tx else self._call_to_the_end(event))
 
     async def _call_to_the_end(self, event: StreamEvent) -> None:
         await self._call(event)
         self._returned()
 
-    async def _call_in_tx(self, event: StreamEvent) -> None:
+    async def _call_in_tx(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
         stream, name = self._stream, self._name
         async with self._store.transaction() as tx:
-            # Takes the row, so that whoever else does the same at this moment waits for us.
-            await tx.save_offset_tx(stream, name, 0)
-            if await tx.get_offset_tx(stream, name) >= event.offset:
-                return
-            # Before the handler: should it commit by itself, then with the offset.
-            await tx.save_offset_tx(stream, name, event.offset)
+            async with tx._tx as session:  # noqa: SLF001 - both are part of core
+                if await session.lock_offset(stream, name) >= event.offset:
+                    checkpoint.committed(event)
+                    return
+                # Before the handler: should it commit by itself, then with the offset.
+                if not await checkpoint.save_in(session, event):
+                    return
             self._tx = tx
             self.called = True
             try:
@@ -87,3 +89,4 @@ class EventCalls:
                 "back and returned, so its event is not handled: raise instead, such as Retry or "
                 "Fail"
             )
+        checkpoint.committed(event)

@@ -8,6 +8,7 @@ import logging
 import math
 from typing import TYPE_CHECKING
 
+from alkstore_core._leased import LeaseId
 from alkstore_core.errors import DatabaseError
 from alkstore_core.runtime import quietly
 from alkstore_core.worker.alarm import Backoff
@@ -43,6 +44,11 @@ class Lease:
     def live(self) -> bool:
         """Whether it is ours for another second."""
         return self._store.mark() < self._reached + self.seconds - CUT_S
+
+    @property
+    def id(self) -> LeaseId | None:
+        """The lease that was taken last, until it is given up."""
+        return None if self._lock is None else LeaseId(self.name, self._owner, self._lock.token)
 
     async def take(self) -> bool:
         """Whether it is ours now, for all its seconds."""

@@ -9,8 +9,10 @@ from alkstore_core.errors import AlkstoreError, DatabaseError
 from alkstore_core.worker.alarm import Alarm
 
 if TYPE_CHECKING:
+    from alkstore_core._checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
+    from alkstore_core.values import StreamEvent
     from alkstore_core.worker.logs import Events
 
 _log = logging.getLogger(__name__)
@@ -30,28 +32,23 @@ class Offsets:
         self._name = name
         self._label = label
         self._event = event
-        self._handled = 0
-        self._saved = 0
+        self._pending: tuple[Checkpoint, StreamEvent] | None = None
         self._unsaved = 0
         self._dirty = Alarm(store)
 
-    async def load(self) -> None:
-        """Begin where the stream says."""
-        self._handled = self._saved = await self._stream.get_offset(self._name)
+    def reset(self) -> None:
+        """Forget what is unsaved: a later offset was committed, or the consumer starts again."""
+        self._pending = None
         self._unsaved = 0
 
-    def committed(self, offset: int) -> None:
-        """An event was handled, and its offset saved with its effects."""
-        self._handled = self._saved = offset
-
-    def skipped(self, offset: int) -> None:
+    def skipped(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
         """An event is left behind."""
-        self._handled = offset
+        self._pending = checkpoint, event
         self._dirty.ring()
 
-    async def handled(self, offset: int) -> None:
+    async def handled(self, checkpoint: Checkpoint, event: StreamEvent) -> None:
         """An event was handled; saves if that is due."""
-        self._handled = offset
+        self._pending = checkpoint, event
         self._unsaved += 1
         if self._unsaved == 1:
             self._dirty.ring()
@@ -67,17 +64,20 @@ class Offsets:
 
     async def save(self) -> None:
         """Save how far we came; what fails is told, and done with the next events."""
-        handled, self._unsaved = self._handled, 0
-        if handled <= self._saved:
+        pending, self._unsaved = self._pending, 0
+        if pending is None:
             return
+        checkpoint, event = pending
+        handled = event.offset
         try:
-            await self._stream.save_offset(self._name, handled)
+            await checkpoint.save(event)
         except AlkstoreError as error:
             told = self._event("offset.refused", offset=handled)
             _log.warning("%s: cannot save offset %d: %s", self._label, handled, error, extra=told)
             self._dirty.ring()
         else:
-            self._saved = max(self._saved, handled)
+            if self._pending is pending:
+                self._pending = None
 
     async def can_be_saved(self) -> bool:
         """Whether the database takes a write; this one changes nothing."""

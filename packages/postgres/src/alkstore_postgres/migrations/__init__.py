@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from alembic.operations import Operations
-from alembic.runtime.migration import MigrationContext
+from alembic.runtime.migration import MigrationContext, MigrationStep
 from alembic.script import ScriptDirectory
 from sqlalchemy.schema import CreateSchema
 
@@ -91,7 +91,8 @@ def _context(
     **options: Any,
 ) -> MigrationContext:
     def steps(current: Any, _: MigrationContext) -> Iterable[Any]:
-        return known._upgrade_revs(to, current)  # noqa: SLF001 - as Alembic's own `upgrade` does
+        missing = list(known.iterate_revisions(to, current, implicit_base=True))
+        return [MigrationStep.upgrade_from_script(known.revision_map, s) for s in reversed(missing)]
 
     return MigrationContext.configure(
         connection,

@@ -1,0 +1,133 @@
+"""A process that freezes inside a transaction does not block its successor."""
+
+import asyncio
+import secrets
+import signal
+import time
+from urllib.parse import urlsplit
+
+import pytest
+from sqlalchemy import text
+from waiting import BLOCKED, until
+
+from alkstore_core import ManualClock, StopToken, TxHandle
+from alkstore_core._leased import CURRENT_LEASE, LeaseId
+from alkstore_core.worker import Consumer
+from alkstore_postgres import PostgresStore
+
+EXPIRE = "UPDATE alkstore.__alkstore_locks SET expires_at = 0"
+JOBS = "SELECT count(*) FROM alkstore.__alkstore_jobs"
+
+
+async def resume(child):
+    """Let a frozen process run to its end."""
+
+    def ended():
+        if child.returncode is None:
+            child.send_signal(signal.SIGCONT)
+        return child.returncode is not None
+
+    await until(ended)
+    assert child.returncode == 0
+
+
+async def begin_under(store, lock):
+    """Begin a transaction as a consumer that holds `lock` does."""
+    outer = CURRENT_LEASE.set(LeaseId(lock.name, lock.owner, lock.token))
+    try:
+        return await store.begin_tx()
+    finally:
+        CURRENT_LEASE.reset(outer)
+
+
+async def test_a_frozen_scheduler_is_replaced(store, postgres_url, sql, spawn):
+    """The run that it was firing is fired once, by its successor."""
+    await store.schedule("daily", "@every 1d", "q", None)
+    await sql.execute(
+        "UPDATE alkstore.__alkstore_schedules SET next_fire_at = next_fire_at - 86400"
+    )
+    child = await spawn("freezing.py", postgres_url, "scheduler")
+    stop = StopToken()
+    async with PostgresStore(postgres_url, clock=ManualClock(int(time.time()) + 62)) as later:
+        running = asyncio.create_task(later.run_schedules(stop))
+        await until(lambda: sql.fetchval(JOBS))
+        await resume(child)
+        stop.stop()
+        await running
+    assert await sql.fetchval(JOBS) == 1
+
+
+async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, caplog):
+    """Its locks on the offset and on the application's rows go, and each event counts once."""
+
+    async def count(tx: TxHandle):
+        await tx.connection.execute(text("UPDATE counter SET n = n + 1"))
+
+    await sql.execute("CREATE TABLE counter AS SELECT 0 AS n")
+    await store.stream("s").publish_many(range(3))
+    child = await spawn("freezing.py", postgres_url, "consumer")
+    await sql.execute(EXPIRE)
+    stop = StopToken()
+    running = asyncio.create_task(Consumer(store, "s", "c", count).run(stop))
+    await until(lambda: sql.fetchval("SELECT n >= 3 FROM counter"))
+    await resume(child)
+    stop.stop()
+    await running
+    assert await sql.fetchval("SELECT n FROM counter") == 3
+    assert "terminated it" in caplog.text
+
+
+@pytest.mark.slow
+async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, spawn):
+    """Behind a pooler every call has a separate COMMIT; this one holds the token counter."""
+    await spawn("freezing.py", postgres_url, "call")
+    assert await store.try_lock("frozen", "parent", 60) is not None
+
+
+async def test_waiting_for_one_lock_delays_no_other(store, sql):
+    """A `try_lock` that waits for its row does not hold the token counter meanwhile."""
+    await store.try_lock("stuck", "first", 60)
+    await sql.execute(EXPIRE)
+    async with store.begin_tx() as tx:
+        await tx.connection.execute(text("SELECT FROM alkstore.__alkstore_locks FOR UPDATE"))
+        waiting = asyncio.create_task(store.try_lock("stuck", "second", 60))
+        await until(lambda: sql.fetchval(BLOCKED))
+        unrelated = await store.try_lock("unrelated", "third", 60)
+    assert (await waiting).token > unrelated.token
+
+
+async def test_only_transactions_of_the_expired_lease_are_aborted(store, sql):
+    """Neither a failed `try_lock` nor the takeover of another lock disturbs a healthy holder."""
+    await store.try_lock("expired", "first", 60)
+    await sql.execute(EXPIRE)
+    tx = await begin_under(store, await store.try_lock("live", "first", 60))
+    await tx.enqueue_tx("q", 1)
+    assert await store.try_lock("live", "second", 60) is None
+    assert await store.try_lock("expired", "second", 60) is not None
+    await tx.commit()
+    assert await sql.fetchval(JOBS) == 1
+
+
+@pytest.mark.parametrize("same_role", [True, False])
+async def test_takeover_by_an_ordinary_role(store, postgres_url, sql, caplog, same_role):
+    """It terminates its own backends. For another role's it takes the lock and logs the remedy."""
+    role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
+    await sql.execute(
+        f"CREATE ROLE {role} LOGIN PASSWORD 'x' IN ROLE pg_read_all_data, pg_write_all_data"
+    )
+    url = parts._replace(netloc=f"{role}:x@{parts.netloc.rpartition('@')[2]}").geturl()
+    try:
+        async with PostgresStore(url) as ordinary:
+            lock = await store.try_lock("l", "first", 60)
+            tx = await begin_under(ordinary if same_role else store, lock)
+            pid = await tx.connection.scalar(text("SELECT pg_backend_pid()"))
+            await sql.execute(EXPIRE)
+            assert await ordinary.try_lock("l", "second", 60) is not None
+            if same_role:
+                gone = "SELECT count(*) = 0 FROM pg_stat_activity WHERE pid = $1"
+                await until(lambda: sql.fetchval(gone, pid))
+            else:
+                assert "grant pg_signal_backend" in caplog.text
+                await tx.commit()
+    finally:
+        await sql.execute(f"DROP ROLE {role}")

@@ -1,0 +1,96 @@
+"""What the application does on `tx.connection` cannot commit half of a transaction."""
+
+import contextlib
+
+import pytest
+from sqlalchemy import text
+from sqlalchemy.exc import IntegrityError
+from sqlalchemy.ext.asyncio import AsyncSession
+from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column
+
+from alkstore_core import DatabaseError
+
+OPEN = """
+SELECT count(*) FROM pg_stat_activity
+WHERE datname = current_database() AND state LIKE 'idle in transaction%'
+"""
+
+
+class Base(DeclarativeBase):
+    """The application's tables."""
+
+
+class Order(Base):
+    """A row that belongs with a job."""
+
+    __tablename__ = "orders"
+    id: Mapped[int] = mapped_column(primary_key=True)
+
+
+@pytest.fixture
+async def stored(store, sql):
+    """Count the committed rows and jobs."""
+    await sql.execute("CREATE TABLE orders (id int PRIMARY KEY CHECK (id > 0))")
+
+    async def count():
+        rows = await sql.fetchval("SELECT count(*) FROM orders")
+        return rows, (await store.queue("q").stats()).ready
+
+    return count
+
+
+@pytest.mark.parametrize("how", ["session", "connection", "failed flush"])
+async def test_a_rollback_undoes_everything(store, sql, stored, how):
+    """Nothing before or after the rollback is committed, and the commit raises."""
+    async with store.begin_tx() as tx, AsyncSession(tx.connection) as session:
+        await tx.enqueue_tx("q", 1)
+        if how == "connection":
+            await tx.connection.rollback()
+        else:
+            session.add(Order(id=1 if how == "session" else -1))
+            with contextlib.suppress(IntegrityError):
+                await session.flush()
+            await session.rollback()
+        assert await tx.connection.scalar(text("SELECT count(*) FROM orders")) == 0
+        await tx.connection.execute(text("INSERT INTO orders VALUES (2)"))
+        with pytest.raises(DatabaseError, match="rolled back on tx"):
+            await tx.commit()
+    assert await stored() == (0, 0)
+    assert await sql.fetchval(OPEN) == 0
+    async with store.transaction() as tx:
+        await tx.enqueue_tx("q", 1)
+    assert await stored() == (0, 1)
+
+
+@pytest.mark.parametrize("end", ["flush", "commit"])
+async def test_a_closed_session_commits_with_the_block(store, stored, end):
+    """Closing a session is not a rollback, and its commit waits for the block's."""
+    async with store.transaction() as tx:
+        async with AsyncSession(tx.connection) as session:
+            session.add(Order(id=1))
+            await getattr(session, end)()
+        await tx.enqueue_tx("q", 1)
+        assert await stored() == (0, 0)
+    assert await stored() == (1, 1)
+
+
+async def test_begin_on_the_connection_is_a_savepoint(store, stored):
+    """Its rollback undoes only its own statements."""
+    async with store.transaction() as tx:
+        async with tx.connection.begin():
+            await tx.enqueue_tx("q", 1)
+        async with tx.connection.begin() as inner:
+            await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))
+            await inner.rollback()
+    assert await stored() == (0, 1)
+
+
+async def test_closing_the_connection_keeps_its_transaction_out_of_the_pool(store, stored):
+    """The next call does not run in the abandoned transaction."""
+    async with store.begin_tx() as tx:
+        await tx.connection.execute(text("INSERT INTO orders VALUES (1)"))
+        await tx.connection.close()
+        await store.queue("q").enqueue(1)
+        with pytest.raises(DatabaseError):
+            await tx.commit()
+    assert await stored() == (0, 1)

@@ -1,0 +1,96 @@
+"""Publishing and consuming in transactions that run side by side."""
+
+import asyncio
+
+import pytest
+from server import sqlalchemy_url
+from sqlalchemy import text
+from sqlalchemy.ext.asyncio import create_async_engine
+from waiting import BLOCKED, until
+
+NOTES = text(
+    "SELECT count(*) FROM pg_locks "
+    "WHERE locktype = 'advisory' AND objsubid = 2 AND pid = pg_backend_pid()"
+)
+
+
+@pytest.fixture(params=["asyncpg", "psycopg"])
+async def connection(request, postgres_url):
+    """A connection of the application's."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url, request.param))
+    async with engine.connect() as connection:
+        yield connection
+    await engine.dispose()
+
+
+def offsets(events):
+    """The offsets of events."""
+    return [event.offset for event in events]
+
+
+async def test_repeated_joins_take_one_lock_per_stream(store, connection):
+    """A note is reused within a transaction, and never in the next one."""
+    streams = [f"s{n}" for n in range(70)]  # More than there are settings.
+    async with connection.begin():
+        published = [await store.join(connection).publish_tx(s, 1) for s in streams * 2]
+        assert await connection.scalar(NOTES) == len(streams)
+    async with connection.begin():
+        await store.join(connection).publish_tx("s0", 1)
+        assert offsets(await store.stream("s0").read_since(0, 9)) == published[::70]
+
+
+async def test_a_new_join_sees_only_its_own_events_beyond_the_watermark(store, connection):
+    """That includes events of savepoints, and a rolled-back savepoint does not lose the note."""
+    async with store.begin_tx() as slow, connection.begin():
+        await slow.publish_tx("s", "uncommitted")
+        async with connection.begin_nested() as savepoint:
+            await store.join(connection).publish_tx("s", "undone")
+            await savepoint.rollback()
+        first = await store.join(connection).publish_tx("s", "own")
+        await store.stream("s").publish("held back")
+        async with connection.begin_nested():
+            second = await store.join(connection).publish_tx("s", "own")
+        assert offsets(await store.join(connection).read_since_tx("s", 0, 9)) == [first, second]
+        await slow.rollback()
+        assert await store.stream("s").read_since(0, 9) == []
+
+
+@pytest.mark.parametrize("by_offset", [False, True])
+async def test_a_joined_reader_waits_for_the_consumer(store, connection, sql, by_offset):
+    """The second transaction continues behind the first, even for a consumer without a row."""
+
+    async def read(tx, consumer="c"):
+        if by_offset:
+            return offsets(await tx.read_since_tx("s", await tx.get_offset_tx("s", consumer), 1))
+        return offsets(await tx.read_from_consumer_tx("s", consumer, 1))
+
+    first, second = await store.stream("s").publish_many([1, 2])
+    async with store.begin_tx() as tx, connection.begin():
+        assert await read(tx) == [first]
+        assert await read(store.join(connection), "other") == [first]
+        assert await store.stream("s").get_offset("c") == 0
+        waiting = asyncio.create_task(read(store.join(connection)))
+        await until(lambda: sql.fetchval(BLOCKED))
+        await tx.save_offset_tx("s", "c", first)
+        await tx.commit()
+        assert await waiting == [second]
+    assert [position.consumer for position in await store.stream("s").consumers()] == ["c"]
+
+
+async def test_a_read_only_transaction_does_not_wait(store):
+    """A report can read the offset of a consumer that is at work."""
+    async with store.begin_tx() as working, store.begin_tx() as report:
+        await working.get_offset_tx("s", "c")
+        await report.connection.execute(text("SET TRANSACTION READ ONLY"))
+        assert await report.get_offset_tx("s", "c") == 0
+
+
+async def test_a_page_is_bounded_by_bytes_and_by_the_watermark(store):
+    """A page ends with the event that fills it, and passes no uncommitted offset."""
+    published = await store.stream("s").publish_many(["x" * 98] * 4)
+    async with store.begin_tx() as slow:
+        await slow.publish_tx("s", "uncommitted")
+        await store.stream("s").publish("held back")
+        for max_bytes, count in [(1, 1), (100, 1), (101, 2), (300, 3), (9999, 4)]:
+            page = await store._runtime.session().read_page("s", 0, 9, max_bytes)
+            assert offsets(page) == published[:count]
