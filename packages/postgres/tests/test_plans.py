@@ -233,7 +233,7 @@ async def test_offsets_are_drawn_after_the_note_is_held(store, sql):
         "setting": "alkstore.notes_0",
         "tag": "a=",
     }
-    publishes = [s for n, s in vars(streams).items() if n.startswith("APPEND") and n != "APPENDS"]
+    publishes = [s for n, s in vars(streams).items() if n.startswith("APPEND")]
     assert len(publishes) == 2
     for statement in publishes:
         text, given, _ = compiler.request(statement, arguments)

@@ -12,7 +12,7 @@ from alkstore_core.sql._dialect import NOW, later, upsert
 from alkstore_core.sql._jobs import ONE
 from alkstore_core.sql.tables import locks, sequences
 from alkstore_postgres._eviction import evict
-from alkstore_postgres.forms import adapted, materialized
+from alkstore_postgres.forms import materialized
 
 if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
@@ -82,7 +82,3 @@ def renew_as(name: str, owner: str, token: int, ttl: int) -> Op[bool]:
 def release_lock_as(name: str, owner: str, token: int) -> Op[bool]:
     """End a live lease of this owner."""
     return (yield RELEASE, {"name": name, "holder": owner, "token": token}).count == 1
-
-
-release_lock = adapted({})(core.release_lock)
-acquire = adapted({})(acquire_lock)

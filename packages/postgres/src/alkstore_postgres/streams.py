@@ -15,7 +15,6 @@ from __future__ import annotations
 
 import functools
 from hashlib import blake2b
-from itertools import chain, islice
 from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import (
@@ -44,13 +43,12 @@ from sqlalchemy import (
 from alkstore_core import DatabaseError
 from alkstore_core.sql import streams as core
 from alkstore_core.sql._jobs import ZERO, as_json, up_to
-from alkstore_core.sql.merging import Merge
 from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import events
-from alkstore_postgres.forms import adapted, among, locked, materialized
+from alkstore_postgres.forms import among, locked, materialized
 
 if TYPE_CHECKING:
-    from collections.abc import Hashable, Mapping, Sequence
+    from collections.abc import Mapping, Sequence
 
     from sqlalchemy import Insert, Select, TableClause
     from sqlalchemy.sql.elements import ColumnElement
@@ -58,10 +56,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Entry
     from alkstore_core.sql.op import Op
     from alkstore_core.values import StreamEvent
-
-
-class Publishing:
-    """Marks a session that runs in a transaction."""
 
 
 # The sequence behind `events.offset`, by the name that Postgres gives it.
@@ -200,8 +194,6 @@ _trimmed = materialized(lowest, "chosen")
 _gone = locked(events, among(events.c.offset, _trimmed), skip=True)
 TRIM = delete(events).where(among(events.c.offset, _gone))
 
-trim = adapted({core.TRIM: TRIM})(core.trim)
-
 UNREADABLE: Final = (
     "events cannot be read in a transaction at {}: its snapshot is older than the question which "
     "events may still come, so some would be skipped; read outside of it, or at READ COMMITTED"
@@ -234,9 +226,7 @@ def _note_record(schema: str, stream: str) -> Mapping[str, str]:
     return {"setting": f"alkstore.notes_{digest[0] % _SETTINGS}", "tag": f"{digest.hex()}="}
 
 
-def append_events(
-    schema: str, stream: str, entries: Sequence[Entry], _: object = None
-) -> Op[list[int]]:
+def append_events(schema: str, stream: str, entries: Sequence[Entry]) -> Op[list[int]]:
     """Append events; return their offsets in input order."""
     row: dict[str, Any] = {
         "stream": stream,
@@ -250,17 +240,12 @@ def append_events(
     return ascending((yield APPEND_MANY, row), len(entries))
 
 
-append = adapted({})(append_events)
-
-
 def trim_events(stream: str, horizon: int, limit: int) -> Op[int]:
     """Delete up to `limit` events with an offset <= `horizon`, lowest first."""
     return (yield TRIM, {"stream": stream, "horizon": horizon, "limit": limit}).count
 
 
-def read(
-    schema: str, stream: str, after: int, limit: int, _: object = None
-) -> Op[tuple[list[StreamEvent], bool]]:
+def read(schema: str, stream: str, after: int, limit: int) -> Op[tuple[list[StreamEvent], bool]]:
     """Events above an offset; and whether there may be more once somebody's transaction ends."""
     return (yield from _read(schema, READ, {"stream": stream, "after": after, "limit": limit}))
 
@@ -303,19 +288,3 @@ def _read(
         row |= {"tail": tail, "own_note": own_note}
     rows = (yield statement, row).rows
     return [event_from_row(found) for found in rows], cut
-
-
-def _append_key(arguments: tuple[Any, ...]) -> Hashable:
-    wake, _, stream, _, _ = arguments
-    return wake, stream
-
-
-def append_together(calls: Sequence[tuple[Any, ...]]) -> Op[list[list[int]]]:
-    """Many publishes to one stream."""
-    wake, schema, stream, _, publishing = calls[0]
-    entries = list(chain.from_iterable(call[3] for call in calls))
-    offsets = iter((yield from append(wake, schema, stream, entries, publishing)))
-    return [list(islice(offsets, len(call[3]))) for call in calls]
-
-
-APPENDS = Merge(_append_key, append_together)

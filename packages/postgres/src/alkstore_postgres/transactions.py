@@ -20,7 +20,6 @@ from alkstore_postgres.connections import GRACE, forgot, judge, unsent
 from alkstore_postgres.driver import TRIES, execute
 from alkstore_postgres.servers import STANDBY, UnfitError
 from alkstore_postgres.session import PostgresTxSession
-from alkstore_postgres.streams import Publishing
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -104,7 +103,6 @@ class Transactions:
             connection,
             lambda: self._commit(connection, raw, watch),
             lambda: self._roll_back(connection, raw),
-            publishing=Publishing(),
         )
         record = await connection.get_raw_connection()
         record.info[_LOSE] = session.lose

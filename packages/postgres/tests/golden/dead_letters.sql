@@ -38,12 +38,6 @@ WITH gone AS
  INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, priority, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, state, run_at, created_at, attempts) SELECT gone.queue, gone.payload, gone.headers, gone.priority, gone.max_attempts, gone.visibility_timeout_s, gone.backoff_base_s, gone.dead_letter_retention_s, 'ready', (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_1, (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon__1, 0
 FROM gone RETURNING alkstore.__alkstore_jobs.id;
 
--- REDRIVE_WAKING
-WITH gone AS
-(DELETE FROM alkstore.__alkstore_dead_jobs WHERE alkstore.__alkstore_dead_jobs.id = $3::BIGINT AND alkstore.__alkstore_dead_jobs.queue = $4::VARCHAR RETURNING alkstore.__alkstore_dead_jobs.id, alkstore.__alkstore_dead_jobs.queue, alkstore.__alkstore_dead_jobs.payload, alkstore.__alkstore_dead_jobs.headers, alkstore.__alkstore_dead_jobs.state, alkstore.__alkstore_dead_jobs.priority, alkstore.__alkstore_dead_jobs.run_at, alkstore.__alkstore_dead_jobs.created_at, alkstore.__alkstore_dead_jobs.expires_at, alkstore.__alkstore_dead_jobs.attempts, alkstore.__alkstore_dead_jobs.max_attempts, alkstore.__alkstore_dead_jobs.visibility_timeout_s, alkstore.__alkstore_dead_jobs.backoff_base_s, alkstore.__alkstore_dead_jobs.dead_letter_retention_s, alkstore.__alkstore_dead_jobs.worker_id, alkstore.__alkstore_dead_jobs.claimed_at, alkstore.__alkstore_dead_jobs.claim_expires_at, alkstore.__alkstore_dead_jobs.last_error, alkstore.__alkstore_dead_jobs.died_at, alkstore.__alkstore_dead_jobs.retained_until)
- INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, priority, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, state, run_at, created_at, attempts) SELECT gone.queue, gone.payload, gone.headers, gone.priority, gone.max_attempts, gone.visibility_timeout_s, gone.backoff_base_s, gone.dead_letter_retention_s, 'ready', (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_2, (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon__1, 0
-FROM gone RETURNING alkstore.__alkstore_jobs.id, (SELECT pg_notify($1::VARCHAR, '') AS pg_notify_1) AS anon_1;
-
 -- PURGE_RETIRED
 WITH chosen AS MATERIALIZED
 (SELECT alkstore.__alkstore_dead_jobs.id AS id
