@@ -220,11 +220,12 @@ async def test_a_closed_connection_raises_database_error(app):
         await done(app.store.join(client.subject).enqueue_tx(app.name, 1))
 
 
-@kinds("connection-psycopg", "django-psycopg")
+@kinds("connection-psycopg", "connection-asyncpg", "django-psycopg")
 async def test_a_lost_connection_is_reported_to_its_framework(app):
     """SQLAlchemy and Django can roll back and reconnect, and the cause is their exception."""
     async with app.connect() as client, connect("raw-asyncpg", app.address) as admin:
-        pid = (await client.driver()).info.backend_pid
+        raw = await client.driver()
+        pid = raw.get_server_pid() if "asyncpg" in app.kind else raw.info.backend_pid
         await admin.execute(f"SELECT pg_terminate_backend({pid}, 10000)")
         with pytest.raises(DatabaseError) as caught:
             await done(app.store.join(client.subject).enqueue_tx(app.name, 1))
@@ -232,7 +233,7 @@ async def test_a_lost_connection_is_reported_to_its_framework(app):
             assert isinstance(caught.value.__cause__, django.db.OperationalError)
             client.subject.close_if_unusable_or_obsolete()
         else:
-            assert isinstance(caught.value.__cause__, exc.OperationalError)
+            assert isinstance(caught.value.__cause__, exc.DBAPIError)
             await done(client.subject.rollback())
         async with client.transaction():
             await app.use_every_call(client)

@@ -20,7 +20,7 @@ from alkstore_core.sql.compile import Request
 from alkstore_core.sql.op import Mode, Op, Result
 from alkstore_core.sql.tables import channels
 from alkstore_sqlite.connections import FileIdentity, other_link
-from alkstore_sqlite.prepare import no_transaction
+from alkstore_sqlite.prepare import FILE, no_transaction
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -109,7 +109,9 @@ class _SqliteAdapter(Adapter):
     async def verify(self) -> None:
         cache = self.state.cache
         if cache.get("verified") is self._identity:
-            self._identity.check()
+            # A prepared engine checks for a replaced file itself, at commit.
+            if self._managed is None or FILE not in self._managed.info:
+                self._identity.check()
             return
         rows = (await self.execute(_DATABASES)).rows
         check_file(next(file for _, name, file in rows if name == "main"), self._identity)

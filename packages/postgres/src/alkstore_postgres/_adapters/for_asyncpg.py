@@ -10,7 +10,6 @@ from sqlalchemy.dialects.postgresql.asyncpg import PGDialect_asyncpg
 from alkstore_core import InvalidArgument
 from alkstore_core.sql._joining.adapters import state_of
 from alkstore_core.sql.compile import Request
-from alkstore_core.sql.connection_drivers import execute_on
 from alkstore_core.sql.op import Result
 from alkstore_postgres._adapters.adapter import PostgresAdapter
 
@@ -71,7 +70,7 @@ class _Asyncpg(PostgresAdapter):
 
 
 class _UnderSqlAlchemy(_Asyncpg):
-    """Executes through SQLAlchemy, which defers BEGIN and names prepared statements for poolers."""
+    """Uses SQLAlchemy's cursor, which defers BEGIN and names prepared statements for poolers."""
 
     is_async = False
 
@@ -84,4 +83,15 @@ class _UnderSqlAlchemy(_Asyncpg):
         return super().in_transaction or not self._managed.connection.autocommit
 
     async def execute(self, request: Request) -> Result:
-        return execute_on(self._managed, request)
+        cursor = self._managed.connection.cursor()
+        try:
+            cursor.execute(request.sql, request.arguments)
+            rows = [tuple(row) for row in cursor.fetchall()] if request.gives_rows else []
+            return Result(rows, cursor.rowcount)
+        except Exception as error:
+            # SQLAlchemy would otherwise keep the stale prepared statement on this connection.
+            if isinstance(error.__cause__, asyncpg.InvalidCachedStatementError):
+                self._managed.invalidate(error)
+            raise
+        finally:
+            cursor.close()

@@ -163,7 +163,7 @@ class SqlAlchemyOwner(Owner):
         base = dialect.loaded_dbapi.Error
         if not isinstance(error, base):
             return error
-        lost = dialect.is_disconnect(error, connection.connection, None)
+        lost = connection.invalidated or dialect.is_disconnect(error, connection.connection, None)
         if lost and self.is_async:
             await greenlet_spawn(connection.invalidate, error)
         elif lost:
