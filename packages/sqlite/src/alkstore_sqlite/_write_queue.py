@@ -20,7 +20,7 @@ from sqlalchemy.util import await_only
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-_HANDOVER_SECONDS: Final = 0.05
+_HANDOVER_SECONDS: Final = 0.25
 """How long the first waiter waits to be woken before it starts to poll the database."""
 
 

@@ -7,7 +7,7 @@ import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import URL, event, exc
+from sqlalchemy import URL, AsyncAdaptedQueuePool, event, exc
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
 
 from alkstore_core.completion import to_the_end
@@ -59,6 +59,7 @@ class Transactions:
         self._streak = Streak()
         self._engine = create_async_engine(
             URL.create("sqlite+aiosqlite", database=path),
+            poolclass=AsyncAdaptedQueuePool,  # Not the default before SQLAlchemy 2.0.38.
             # One transaction of ours at a time; the second is for the moment of its end.
             pool_size=1,
             max_overflow=1,
