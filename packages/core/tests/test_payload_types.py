@@ -158,7 +158,7 @@ def test_typed_values_round_trip(annotation, value):
         (dt.date | str, DAY, "2026-01-02"),
         (Any, [Colour.RED, (1,), {2}, Path("a")], ["red", [1], [2], "a"]),
         (Any, Partial(1, 5), {"order": 1, "cents": 5}),
-        (Any, _Box(b"ab"), {"item": "VPX"}),
+        (Any, _Box({"a": [b"ab"]}), {"item": {"a": ["VPX"]}}),
         (int, None, None),
         (UUID, "text", "text"),
         (list[int], (1, 2), [1, 2]),

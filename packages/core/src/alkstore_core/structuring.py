@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Any
@@ -73,11 +74,19 @@ def _is_bounded(value: Any) -> bool:
     return False
 
 
+@functools.lru_cache(maxsize=1024)
+def _walked_fields(kind: Any) -> list[str] | None:
+    # pydantic detects cycles itself.
+    fields = () if is_model(kind) else fields_of(kind)
+    return None if fields is None else [field.name for field in fields]
+
+
 def _parts(value: Any) -> Iterable[Any]:
-    fields = fields_of(value.__class__)
-    if fields is not None:
-        # pydantic detects cycles itself.
-        return () if is_model(type(value)) else [getattr(value, f.name, None) for f in fields]
+    if type(value) is list:
+        return value
+    names = _walked_fields(value.__class__)
+    if names is not None:
+        return [getattr(value, name, None) for name in names]
     if isinstance(value, Mapping):
         return value.values()
     is_array = isinstance(value, (Sequence, AbstractSet)) and not isinstance(value, (str, bytes))

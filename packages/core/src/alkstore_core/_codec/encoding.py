@@ -68,7 +68,7 @@ class Encoder(Converter):
         """Return the checked hook for an annotation."""
         kind = class_of(type)
         if kind is _Inferred:
-            return lambda value: _hook_for_class(value.__class__)(value)
+            return _inferred
         if kind in FORMATS:
             return lambda value: FORMATS[kind].write(value) if isinstance(value, kind) else value
         if is_choice(type):
@@ -85,6 +85,14 @@ def _hook_for_class(kind: Any) -> Hook:
         with contextlib.suppress(TypeError):
             kind = kind[(_Inferred,) * len(parameters)]
     return encoder.get_unstructure_hook(kind)
+
+
+def _inferred(value: Any) -> Any:
+    if isinstance(value, dict):
+        return _hook_for_class(dict[_Inferred, _Inferred])(value)
+    if isinstance(value, list | tuple | set | frozenset):
+        return [_inferred(item) for item in value]
+    return _hook_for_class(value.__class__)(value)
 
 
 def _mismatch(value: Any, declared: Any) -> CodecError:
@@ -105,7 +113,7 @@ def _checked(declared: Any, kind: Any, hook: Hook) -> Hook:
         return hook(value)
 
     def collection(value: Any) -> Any:
-        if not is_mapping and isinstance(value, str | bytes | Mapping):
+        if not is_mapping and type(value) is not list and isinstance(value, (str, bytes, Mapping)):
             raise _mismatch(value, declared)
         tree = hook(value)
         # A tuple that is longer than declared, or two keys that have the same text.

@@ -21,6 +21,7 @@ _PADDING: Final = " \t\r\n\f\v\ufeff\x1a"
 _STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*+"')
 _SPLIT_ARRAY: Final = "for one job per element, pipe it through jq -c '.[]'"
 _MISTAKES: Final = {
+    r"^```": "remove the Markdown code fence",
     r"[\u201c\u201d\u201e]": "replace the typographic quotes with straight double quotes",
     r"(^|[\s,])(//|/\*|#)": "JSON has no comments; remove them",
     r",\s*([\]}]|$)": "remove the trailing comma",
