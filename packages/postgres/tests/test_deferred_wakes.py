@@ -9,7 +9,7 @@ import pytest
 from sqlalchemy import create_engine
 from sqlalchemy.ext.asyncio import create_async_engine
 
-from alkstore_core.spi import Fired, Topic
+from alkstore_core.spi import CLAIM_BYTES, Fired, Topic
 from alkstore_postgres import PostgresOpts, PostgresStore, listener
 from alkstore_postgres._catch_up import CatchUp, ended_between
 from alkstore_postgres._notifier import Notifier
@@ -126,6 +126,18 @@ async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
     monkeypatch.setattr("alkstore_postgres._notifier.CLOSE_TIMEOUT", 20)
     async with PostgresStore(postgres_url) as script:
         await script.queue("q").enqueue(1)
+    assert QUEUE == await heard()
+
+
+async def test_a_claim_that_leaves_locked_jobs_wakes_the_queue(store, heard):
+    """Other workers may have skipped the jobs that a claim left because of its byte limit."""
+    await store.queue("q").enqueue_many(["x" * 100] * 3)
+    assert QUEUE == await heard()
+    token = CLAIM_BYTES.set(50)
+    try:
+        assert 1 == len(await store._runtime.engine.auto.claim("q", "w", 3))
+    finally:
+        CLAIM_BYTES.reset(token)
     assert QUEUE == await heard()
 
 

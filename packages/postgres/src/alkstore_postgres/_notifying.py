@@ -31,6 +31,9 @@ T = TypeVar("T")
 GATE: Final = int.from_bytes(b"alk-wake", "big")
 """The advisory lock key. There is one for all topics and schemas, like the lock of NOTIFY."""
 
+ALREADY_COMMITTED: Final = 2
+"""The frozen transaction id. A wake deferred under it is sent without waiting for a commit."""
+
 NO_PAYLOAD: ColumnElement[str] = literal_column("''", Text)
 
 

@@ -7,6 +7,7 @@ import logging
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core import DatabaseError
+from alkstore_core.spi import Topic
 from alkstore_core.sql import dead_letters, inspection, locks, queues, schedules, transfer
 from alkstore_core.sql import streams as core_streams
 from alkstore_core.sql.op import Driver, Mode, Op
@@ -17,7 +18,7 @@ from alkstore_postgres import dead_letters as my_dead_letters
 from alkstore_postgres import locks as my_locks
 from alkstore_postgres import queues as my_queues
 from alkstore_postgres._consuming import CONSUMING_OPS, ConsumingSession
-from alkstore_postgres._notifying import Wake, notify_all, notifying
+from alkstore_postgres._notifying import ALREADY_COMMITTED, Wake, notify_all, notifying
 from alkstore_postgres.channels import channel_of
 from alkstore_postgres.coalescing import MAX_BYTES
 from alkstore_postgres.fronts import Fronts
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Claim, Entry, ScheduleEntry, Topic
+    from alkstore_core.spi import Claim, Entry, ScheduleEntry
     from alkstore_core.values import Job, Schedule
     from alkstore_postgres._notifying import Defer
 
@@ -144,7 +145,7 @@ class PostgresSession(ConsumingSession):
         found: list[Job] = []
         arguments = (self._fronts, found, queue, worker_id, limit)
         try:
-            return await self._driver.run(Mode.WRITE, my_claims.claim, *arguments)
+            claimed = await self._driver.run(Mode.WRITE, my_claims.claim, *arguments)
         except DatabaseError as error:
             # What a step before the one that failed has claimed would wait for its lapse.
             taken = [job for job in found if not my_claims.is_spent(job)]
@@ -152,6 +153,9 @@ class PostgresSession(ConsumingSession):
                 raise
             _log.warning("a claim got %d of %d jobs: %s", len(taken), limit, error)
             return sorted(taken, key=my_claims.claim_order_of)
+        if self.defer is not None and my_claims.stopped_at_byte_limit(claimed, limit):
+            self.defer(ALREADY_COMMITTED, [channel_of(self._schema, Topic("queue", queue))])
+        return claimed
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, my_queues.ack, queue, claims)
