@@ -114,6 +114,13 @@ class PostgresEngine(SqlEngine):
             self._transactions = None
             await self._connections.close()
 
+    def reset_after_fork(self) -> bool:
+        """Start over in a forked child, unless the connection pool is the application's."""
+        if not isinstance(self._target, str):
+            return False
+        PostgresEngine.__init__(self, self._target, self._opts, self.clock)
+        return True
+
     async def begin(self) -> TxSession:
         """Begin on a SQLAlchemy connection, where the caller's own statements can ride along.
 
