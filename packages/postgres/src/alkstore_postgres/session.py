@@ -94,7 +94,6 @@ class PostgresSession(ConsumingSession):
         driver: Driver,
         fire: Callable[[Topic, int | None], None],
         *rest: Any,
-        publishing: object = None,  # noqa: ARG002
         in_transaction: bool = True,
         on_cut: Callable[[str], None] | None = None,
         defer: Defer | None = None,
