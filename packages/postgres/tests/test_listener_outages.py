@@ -204,7 +204,7 @@ def test_pauses_grow_to_half_a_minute_and_differ():
     pauses = []
 
     async def attempt(failures):
-        made = listener.Listener(None, lambda: "x", None, None, describe="database")
+        made = listener.Listener(None, lambda: "x", None, None, None, describe="database")
         made._failures = failures
         made._bell.wait = asyncio.Event().wait
         waiting = asyncio.create_task(made._pause(OSError("down"), lost=False))
