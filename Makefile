@@ -3,17 +3,19 @@
 # The interpreter that .venv is made from. Set PYTHON to choose; else python3 or the newest we find.
 PYTHON ?= python3
 ifeq ($(origin PYTHON),file)
-CANDIDATES := $(PYTHON) python3.13 python3.12 python3.11
+CANDIDATES := $(PYTHON) python3.14 python3.13 python3.12 python3.11
 else
 CANDIDATES := $(PYTHON)
 endif
 
-# Some legs of `make test` instead of all, and what to hand to pytest:
-# make test LEGS=core-py311,lowest ARGS="-k backoff"
+# Some tox environments of `make test` instead of all, and what to hand to pytest:
+# make test LEGS=core,lowest ARGS="-k backoff"
 # What `make bench` measures, and what to hand to it: make bench ENGINE=postgres ARGS=--quick
 LEGS ?=
 ARGS ?=
 ENGINE ?= sqlite
+# How many tox environments run at once; each uses two processes. Tests spend much time waiting.
+JOBS ?= 2
 
 VENV := .venv
 BIN := $(VENV)/bin
@@ -37,28 +39,47 @@ endif
 
 # tox splits its commands at spaces after it has put the paths into them.
 ifneq ($(word 2,$(CURDIR)),)
-ifneq ($(filter test lint types docs coverage,$(MAKECMDGOALS)),)
+ifneq ($(filter test test-all lint types docs coverage,$(MAKECMDGOALS)),)
 $(error tox does not work in a directory with a space in its path, and this is "$(CURDIR)": \
     move the checkout. `make demo` and `make dev` work here)
 endif
 endif
 
+# The tox environments that `make test-all` adds, longest first.
+EXTENDED := lowest,docs-examples,sqlalchemy20,core-py313,core-py314,django6,docs,wheels,mem-py313,mem-py314,alone-extended,alone-lowest
+QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
+# Build the wheels first, or the environments that start together would each build them.
+tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
+    env $$(.ci/tools detect) $(BIN)/tox run-parallel --parallel $(JOBS) --parallel-no-spinner \
+    --result-json .tox/results/$@.json $(1) $(if $(ARGS),-- $(ARGS))
+
 .DEFAULT_GOAL := help
-.PHONY: help demo dev test lint types docs bench coverage wheels lock pythons clean
+.PHONY: help demo dev check test test-all lint types docs bench coverage wheels lock pythons clean
 
 help: ## Say what there is
-	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 18
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 18
 
 demo: $(VENV)/.runtime ## Count the standard library with three workers, one of them killed half way
 	$(BIN)/python docs/examples/stdlib-census/census.py
 
 dev: $(VENV)/.dev ## Put all tools into .venv, so that .venv/bin/pytest packages/core/tests works
 
-test: $(VENV)/.dev ## Run every leg: lint, types, tests on the built wheels, docs (missing interpreters are skipped)
-	@rm -rf .tox/junit .tox/result.json
-	$(BIN)/tox run --result-json .tox/result.json $(LEGS:%=-e %) $(if $(ARGS),-- $(ARGS)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
+check: $(VENV)/.dev ## Lint, check types and run the quick tests on the source tree
+	$(BIN)/ruff check
+	$(BIN)/ruff format --check
+	$(BIN)/lint-imports
+	$(BIN)/mypy
+	$(QUICK) -n4 packages/core/tests
+	$(QUICK) packages/mem/tests docs/tests/compat/test_compat_api.py::test_python_api
 
-lint: $(VENV)/.dev ## Check style, the lock and the import arrows
+test: $(VENV)/.dev ## Lint, check types, test every wheel and run the conformance suite
+	@rm -rf .tox/results
+	@$(call tox,$(LEGS:%=-e %)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
+
+test-all: $(VENV)/.dev ## Run `make test`, then other interpreters, oldest dependencies, mutants and docs
+	@$(MAKE) --no-print-directory test; status=$$?; $(call tox,-e $(EXTENDED)) || status=$$?; $(BIN)/python .ci/total.py && exit $$status
+
+lint: $(VENV)/.dev ## Check style, the lock and the import rules
 	$(BIN)/tox run -e lint,imports
 
 types: $(VENV)/.dev ## Check types: mypy --strict, pyright --verifytypes
@@ -80,13 +101,13 @@ wheels: $(UV) ## Build release wheels and sdists into dist/, with conformance re
 lock: $(UV) ## Make requirements.lock anew (pins that still fit are kept)
 	$(BIN)/python .ci/lock.py
 
-pythons: ## Print the interpreters that the test legs will use
-	@for v in 3.11 3.12 3.13; do \
+pythons: ## Print the interpreters that tox will use
+	@for v in 3.11 3.12 3.13 3.14; do \
 	    IFS=:; found=; \
 	    for d in $$PATH; do \
 	        if "$$d/python$$v" -c '' 2>/dev/null; then found=$$("$$d/python$$v" -V); break; fi; \
 	    done; \
-	    echo "$$v: $${found:-not here, its legs are skipped}"; \
+	    echo "$$v: $${found:-not found, its environments are skipped}"; \
 	done
 
 clean: ## Remove all that was built, the environment included

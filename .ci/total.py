@@ -1,18 +1,17 @@
-"""Print the sum of what all legs ran, from the JUnit files they left under `.tox/junit/`.
+"""Summarize the JUnit files and tox results in `.tox/results/`.
 
-The last line is `N passed, N failed` (with `, N skipped` where there were any); the exit status
-says whether anything ran and nothing failed. Before it stand the legs that tox found failing, with
-the end of what their failed commands printed: a leg may fail without a test.
+Prints the counts, the output of failed environments, what was left out and how to include it, and
+finally `N passed, N failed`. Exits with 1 if anything failed or nothing ran.
 """
 
 import json
 import sys
+from collections import Counter
 from pathlib import Path
+from typing import Any
 from xml.etree import ElementTree as ET
 
-TOX = Path(__file__).resolve().parent.parent / ".tox"
-JUNIT = TOX / "junit"
-RESULT = TOX / "result.json"
+RESULTS = Path(__file__).resolve().parent.parent / ".tox/results"
 LINES = 15
 
 
@@ -28,11 +27,22 @@ def counts(path: Path) -> tuple[int, int, int]:
     return passed, failed, skipped
 
 
-def failures(path: Path) -> dict[str, list[str]]:
-    """Return the failed legs of a result of tox, each with the last lines of what failed in it."""
-    if not path.exists():
-        return {}
-    legs = json.loads(path.read_text(encoding="utf-8"))["testenvs"]
+def left_out(environments: dict[str, Any]) -> list[str]:
+    """Describe the skipped tests and environments."""
+    reasons = Counter(
+        skip.get("message")
+        for path in RESULTS.glob("*.xml")
+        for skip in ET.parse(path).iter("skipped")  # noqa: S314 - our own pytest wrote it
+    )
+    return [f"{reason} ({count} tests)" for reason, count in sorted(reasons.items())] + [
+        f"{name}: put its Python version on PATH to include it (see `make pythons`)"
+        for name, environment in environments.items()
+        if environment.get("result", {}).get("skipped")
+    ]
+
+
+def failures(legs: dict[str, Any]) -> dict[str, list[str]]:
+    """Return the failed environments, each with the last lines of its failed commands."""
     return {
         name: [
             line
@@ -47,21 +57,26 @@ def failures(path: Path) -> dict[str, list[str]]:
 
 def main() -> int:
     """Print one line per leg, then the total."""
-    legs = {path.stem: counts(path) for path in sorted(JUNIT.glob("*.xml"))}
+    legs = {path.stem: counts(path) for path in sorted(RESULTS.glob("*.xml"))}
     for name, (passed, failed, skipped) in legs.items():
         if not (passed or failed or skipped):
-            continue  # a second pass without tests
-        print(f"{name:24} {passed:6} passed {failed:4} failed {skipped:4} skipped")
-    broken = failures(RESULT)
+            continue  # no test was selected
+        print(f"{name:32} {passed:6} passed {failed:4} failed {skipped:4} skipped")
+    environments = {}
+    for path in sorted(RESULTS.glob("*.json")):
+        environments |= json.loads(path.read_bytes())["testenvs"]
+    broken = failures(environments)
     for name, lines in broken.items():
-        print(f"{name:24} FAILED")
+        print(f"{name:32} FAILED")
         for line in lines:
             print(f"    {line}")
+    for line in left_out(environments):
+        print(f"Left out: {line}")
     passed, failed, skipped = (
         (sum(c) for c in zip(*legs.values(), strict=True)) if legs else (0, 0, 0)
     )
     print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
-    return 1 if failed or broken or not passed else 0
+    return 1 if failed or broken or not (passed or environments) else 0
 
 
 if __name__ == "__main__":

@@ -87,9 +87,8 @@ def pins(text: str) -> Iterator[tuple[str, str]]:
         yield re.split(r"[\s=\[;]", entry, maxsplit=1)[0], entry
 
 
-def lowest() -> str:
+def lowest(out: Path) -> str:
     """Return pins of the lowest releases that the members declare, beside the locked tools."""
-    out = HOUSES / "lowest.txt"
     uv(
         "pip",
         "compile",
@@ -126,7 +125,7 @@ def install(requirements: list[str], groups: list[str], *, at_lowest: bool) -> N
     wanted = [f"{r} @ {wheel(house, r.split('[')[0]).as_uri()}" for r in requirements]
     with tempfile.TemporaryDirectory() as scratch:
         constraints = Path(scratch) / "constraints.txt"
-        constraints.write_text(lowest() if at_lowest else LOCK.read_text())
+        constraints.write_text(lowest(constraints) if at_lowest else LOCK.read_text())
         uv(
             "pip",
             "install",

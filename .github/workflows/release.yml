@@ -35,6 +35,7 @@ jobs:
           version="${GITHUB_REF_NAME#v}"
           for file in dist/*; do
             case "$file" in
+              dist/alkstore_localstores-*) ;; # versioned separately
               *-"$version"-py3-none-any.whl | *-"$version".tar.gz) ;;
               *) echo "$file is not of version $version" >&2; exit 1 ;;
             esac

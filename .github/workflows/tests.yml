@@ -26,9 +26,9 @@ jobs:
           python-version: "3.11"
       - run: make lint
       - run: make types
-      - run: make test LEGS=workspace,wheels,proof,docs-examples,docs
+      - run: make test LEGS=workspace,wheels,docs-examples,docs,alone-extended
       # Runners have a Chrome and its driver.
-      - run: make test LEGS=browser
+      - run: make test LEGS=browser ALKSTORE_TEST_CHROMIUM="$(command -v google-chrome)"
 
   packages:
     name: tests on ${{ matrix.python }}, ${{ matrix.os }}
@@ -37,7 +37,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.12", "3.13"]
+        python: ["3.11", "3.12", "3.13", "3.14"]
         os: [ubuntu-latest]
         include:
           - { python: "3.13", os: macos-latest }
@@ -53,14 +53,10 @@ jobs:
         run: |
           if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get install -y pgbouncer; fi
       - name: Test the built wheels
-        run: |
-          version=py$(echo "${{ matrix.python }}" | tr -d .)
-          make test LEGS="core-$version,mem-$version,sqlite-$version,postgres-$version,contract-suite-$version"
+        run: make test LEGS="core,mem,sqlite,postgres,contract-suite,conformance,alone"
       - name: Test the local stores, whose guard is Linux'
         if: runner.os == 'Linux'
-        run: |
-          version=py$(echo "${{ matrix.python }}" | tr -d .)
-          make test LEGS="localstores-$version"
+        run: make test LEGS=localstores,compat
 
   lowest:
     runs-on: ubuntu-latest
@@ -72,7 +68,7 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
-      - run: make test LEGS=lowest,lowest-others
+      - run: make test LEGS=lowest,lowest-others,sqlalchemy20,alone-lowest
 
   demo:
     runs-on: ubuntu-latest
@@ -80,7 +76,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        python: ["3.11", "3.13"]
+        python: ["3.11", "3.14"]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -119,7 +119,7 @@ def test_known_to_tools(member):
     assert package in tools["coverage"]["run"]["source_pkgs"]
     tox = configparser.ConfigParser(interpolation=None)
     tox.read(ROOT / "tox.ini")
-    assert f"testenv:{member.name}-py{{311, 312, 313}}" in tox.sections()
+    assert f"testenv:{member.name}{{,-py311,-py312,-py313,-py314}}" in tox.sections()
 
 
 @each_python
@@ -148,10 +148,20 @@ def test_a_leg_that_failed_without_a_test_fails_the_total(tmp_path, monkeypatch,
     """Whoever looks at the exit status alone hears of a lint that failed."""
     leg, result = tmp_path / "core.xml", tmp_path / "result.json"
     leg.write_text('<testsuites><testsuite tests="3" failures="0" errors="0"/></testsuites>')
-    monkeypatch.setattr(total, "JUNIT", tmp_path)
-    monkeypatch.setattr(total, "RESULT", result)
+    monkeypatch.setattr(total, "RESULTS", tmp_path)
     assert 0 == total.main()
     failed = {"result": {"success": False}, "test": [{"retcode": 1, "output": "bad", "err": ""}]}
     result.write_text(json.dumps({"testenvs": {"lint": failed}}))
     assert 1 == total.main()
     assert "3 passed, 0 failed" == capsys.readouterr().out.splitlines()[-1]
+
+
+def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
+    """Skipped tests and environments are listed, and do not fail the run."""
+    case = '<testcase><skipped message="install it"/></testcase>'
+    (tmp_path / "a.xml").write_text(f'<testsuite tests="2" skipped="1">{case}</testsuite>')
+    skipped = {"core-py314": {"result": {"success": True, "skipped": True}}}
+    (tmp_path / "a.json").write_text(json.dumps({"testenvs": skipped}))
+    monkeypatch.setattr(total, "RESULTS", tmp_path)
+    assert 0 == total.main()
+    assert "Left out: install it (1 tests)\nLeft out: core-py314: " in capsys.readouterr().out

@@ -39,7 +39,9 @@ def program():
     """
     given = os.environ.get(GIVEN, "")
     if given == "off":
-        pytest.skip(f"{GIVEN}=off: the browser is left out on purpose")
+        pytest.skip(
+            f"browser: to include it, install chromium and chromium-driver and leave {GIVEN} unset"
+        )
     found = given or shutil.which("chromium") or shutil.which("google-chrome")
     if not found or shutil.which("chromedriver") is None:
         message = (

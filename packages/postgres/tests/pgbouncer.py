@@ -36,7 +36,7 @@ def program() -> str:
     """
     given = os.environ.get(GIVEN, "")
     if given == "off":
-        pytest.skip(f"{GIVEN}=off: PgBouncer is left out on purpose")
+        pytest.skip(f"PgBouncer: to include it, install pgbouncer and leave {GIVEN} unset")
     path = os.pathsep.join([os.environ["PATH"], "/usr/sbin", "/usr/local/sbin"])
     found = given or shutil.which("pgbouncer", path=path)
     if not found:
