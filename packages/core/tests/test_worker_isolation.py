@@ -131,7 +131,9 @@ async def test_ordinary_retries_are_not_isolated(store, work, clock, error, wait
     await handler.after("", "abc")
 
 
-async def test_retries_without_a_reason_do_not_serialize_a_backlog(engine, work, store, clock, caplog):
+async def test_retries_without_a_reason_do_not_serialize_a_backlog(
+    engine, work, store, clock, caplog
+):
     """They look like crashes only until the worker has seen its handler make one."""
     await store.queue("q", QueueOpts(max_attempts=9)).enqueue_many(list("abc"))
     calls = []
@@ -184,7 +186,7 @@ async def test_a_hung_job_frees_its_slot(engine, store, work, clock, hanging):
         await eventually(lambda: True)
         assert calls == ["hang"] * count
         await clock.advance(291)
-    await eventually(lambda: not engine.data.jobs)
+    await eventually(lambda: {"ack", "bury"} <= set(engine.calls))
     (dead,) = await store.queue("q").dead_jobs()
     assert calls == ["hang", "hang", "healthy"]
     assert "timed out" in dead.last_error

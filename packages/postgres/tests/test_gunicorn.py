@@ -23,13 +23,20 @@ QUICK = {
     ("sqlite", "sync", "preload", "import"),
     ("postgres", "gevent", "preload", "import"),
 }
+CONFIGS = {
+    "plain": "",
+    "preload": "preload_app = True",
+    "patched": "import gevent.monkey; gevent.monkey.patch_all(); preload_app = True",
+    "post_fork": "def post_fork(server, worker): import django_site",
+}
 SETUPS = [
     pytest.param(url, kind, *start, marks=() if (url, kind, *start) in QUICK else pytest.mark.slow)
     for url, kind, start in itertools.product(
         ("sqlite", "postgres"),
         ("sync", "gthread", "gevent"),
-        (("plain", "import"), ("preload", "import"), ("preload", "request")),
+        (*((load, "import") for load in CONFIGS), ("preload", "request")),
     )
+    if kind == "gevent" or start[0] in {"plain", "preload"}
 ]
 
 
@@ -78,13 +85,17 @@ def gunicorn(folder, options, **environment):
 @pytest.mark.parametrize(("url", "kind", "load", "open_at"), SETUPS, indirect=["url"])
 def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
     """Concurrent requests all commit, or fail with the remedy if SQLite was open at the fork."""
-    options = [f"--worker-class={kind}"]
+    config = tmp_path / "config.py"
+    config.write_text(CONFIGS[load])
+    options = [f"--worker-class={kind}", f"--config={config}"]
     options += ["--threads=8"] if kind == "gthread" else []
-    options += ["--preload"] if load == "preload" else []
     numbers = list(range(1, 17))
-    with ThreadPoolExecutor(8) as pool, gunicorn(tmp_path, options, STORE_URL=url, OPEN_AT=open_at) as get:
+    with (
+        ThreadPoolExecutor(8) as pool,
+        gunicorn(tmp_path, options, STORE_URL=url, OPEN_AT=open_at) as get,
+    ):
         answers = list(pool.map(get, [f"/write/{number}" for number in numbers]))
-        if url.startswith("sqlite") and (load, open_at) == ("preload", "import"):
+        if url.startswith("sqlite") and open_at == "import" and "preload_app" in CONFIGS[load]:
             assert all("remove --preload" in answer for answer in answers)
             numbers = []
         else:

@@ -9,10 +9,14 @@ Patching is checked on each use: `gunicorn --preload` patches after importing th
 
 from __future__ import annotations
 
+import asyncio
 import functools
-import importlib
+import importlib.util
+import queue
+import selectors
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
@@ -68,6 +72,47 @@ class Latch:
     def release(self) -> None:
         """End the wait."""
         self._loop.run_callback_threadsafe(self._event.set)
+
+
+def _patch_aiosqlite() -> None:
+    # Imported before the patching, aiosqlite keeps the native queue while its threads become
+    # greenlets. Waiting on that queue would block the event loop's thread forever.
+    module: Any = sys.modules.get("aiosqlite.core")
+    if hasattr(module, "SimpleQueue"):
+        module.SimpleQueue = queue.SimpleQueue
+
+
+def new_event_loop() -> asyncio.AbstractEventLoop:
+    """Create a loop that lets the greenlets of its thread run while it waits.
+
+    Once gevent has patched the process, the threads that an engine starts are such greenlets.
+    """
+    if is_patched():
+        _patch_aiosqlite()
+        return asyncio.SelectorEventLoop()
+    if importlib.util.find_spec("gevent") is None:
+        return asyncio.new_event_loop()
+    # The patch may still come: gunicorn applies it after the `post_fork` hook.
+    selector: Any = selectors.DefaultSelector()
+    loop = asyncio.SelectorEventLoop(selector)
+    select = selector.select
+
+    def select_natively(timeout: float | None) -> Any:
+        events = select(timeout)
+        if is_patched() and sys.modules["gevent.monkey"].is_module_patched("queue"):
+            _patch_aiosqlite()
+            # The old executor has a native queue too.
+            loop.set_default_executor(ThreadPoolExecutor())
+            selector.select = select_cooperatively
+        return events
+
+    def select_cooperatively(timeout: float | None) -> Any:
+        importlib.import_module("gevent.select").select([selector], [], [], timeout)
+        return select(0)
+
+    if hasattr(selector, "fileno"):
+        selector.select = select_natively
+    return loop
 
 
 def start_native_thread(target: Callable[[], None], name: str) -> Callable[[float | None], None]:

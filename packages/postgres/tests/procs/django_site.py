@@ -1,11 +1,11 @@
-"""A Django site for gunicorn. STORE_URL names its store, OPEN_AT is `import` or `request`."""
+"""A Django site for gunicorn. STORE_URL names its store, OPEN_AT says when it is opened."""
 
 import os
 import time
 
 from django.conf import settings
 from django.core.wsgi import get_wsgi_application
-from django.db import connection
+from django.db import connections
 from django.http import JsonResponse
 from django.urls import path
 
@@ -42,7 +42,8 @@ def view(_request, action, number):
             store.notify("c")
     except AlkstoreError as error:
         return JsonResponse(str(error), safe=False)
-    with connection.cursor() as cursor:
+    # Imported before gevent's patch, Django would share its default connection between requests.
+    with connections.create_connection("default").cursor() as cursor:
         return JsonResponse(cursor.execute("SELECT %s", [number]).fetchone()[0], safe=False)
 
 

@@ -10,7 +10,7 @@ import os
 from collections import Counter
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from alkstore_core._gevent import native, start_native_thread
+from alkstore_core._gevent import native, new_event_loop, start_native_thread
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.runtime import quietly
 
@@ -113,7 +113,7 @@ class Portal:
     def _serve(self) -> None:
         try:
             # Under gevent the loop's sockets belong to the thread that creates them.
-            self._loop = asyncio.new_event_loop()
+            self._loop = new_event_loop()
             self._ident = self._get_ident()
         except BaseException as error:  # noqa: BLE001 - raised by the constructor.
             self._failure = error

@@ -6,8 +6,8 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING
 
+from alkstore_core._claim_limit import claim_within
 from alkstore_core.errors import DatabaseError
-from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.worker.alarm import Backoff
 from alkstore_core.worker.logs import Events, source
 from alkstore_core.worker.runs import Run
@@ -67,7 +67,9 @@ class Intake:
         isolation.not_claiming.clear()
         try:
             handles = await self._fetch(count)
-            suspects = isolation.suspects(handles)
+            # A job that keeps hanging here has not crashed anything, and will not be started.
+            hangs = self._slots.keeps_hanging
+            suspects = [each for each in isolation.suspects(handles) if not hangs(each.job.id)]
             if has_turn:
                 self._isolate(suspects[0] if suspects else None)
             elif suspects:
@@ -84,16 +86,13 @@ class Intake:
     async def _fetch(self, count: int) -> list[JobHandle]:
         self._maybe = False
         max_bytes = self._slots.claim_bytes
-        token = CLAIM_BYTES.set(max_bytes)
         try:
-            handles = await self._queue.claim_batch(self._worker_id, count)
+            handles = await claim_within(self._queue, self._worker_id, count, max_bytes)
         except DatabaseError as error:
             extra = self._event("claim.refused")
             _log.warning("%s: no claim, trying again: %s", self._settling.label, error, extra=extra)
             asyncio.get_running_loop().call_later(self._backoff.take(), self.poll)
             return []
-        finally:
-            CLAIM_BYTES.reset(token)
         self._backoff.reset()
         if len(handles) == count or sum(len(each.job.payload) for each in handles) >= max_bytes:
             self._maybe = True
