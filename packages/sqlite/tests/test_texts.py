@@ -133,6 +133,8 @@ async def test_bad_names_are_refused_before_any_row(store, everything, call):
     """Empty, blank, NUL, lone surrogates and over 255 bytes: `InvalidName`, nothing written."""
     before = everything()
     for name in ("", " \t\n", "\u3000", "a\0b", "\ud800", "x" * 256, "☃" * 86, None, b"x", 1):
+        if name is None and call in {"key", "key_tx"}:
+            continue  # None means that the event has no key.
         with pytest.raises(InvalidName):
             await (NAMES | IDENTIFIERS)[call](store, name)
 
