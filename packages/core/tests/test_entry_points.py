@@ -36,7 +36,7 @@ def named_calls(store, tx):
 
 
 def labelled_calls(store, tx):
-    """Each entry that takes a worker id, an owner, a consumer or a key."""
+    """Each entry that takes a worker id, an owner, a consumer or a key; a `None` key is valid."""
 
     async def deliver(_):
         return None
@@ -47,12 +47,12 @@ def labelled_calls(store, tx):
         lambda label: store.queue("q").ack_batch([], label),
         lambda label: store.outbox("o").run_once(label, deliver),
         lambda label: store.try_lock("l", label, 1),
-        lambda label: store.stream("s").publish_with_key(label, 1),
+        lambda label: store.stream("s").publish_with_key(label or "", 1),
         lambda label: store.stream("s").read_from_consumer(label, 0),
         lambda label: store.stream("s").save_offset(label, 1),
         lambda label: store.stream("s").get_offset(label),
         store.stream("s").subscribe,
-        lambda label: tx.publish_with_key_tx("s", label, 1),
+        lambda label: tx.publish_with_key_tx("s", label or "", 1),
         lambda label: tx.save_offset_tx("s", label, 1),
         lambda label: tx.get_offset_tx("s", label),
         lambda label: tx.read_from_consumer_tx("s", label, 1),

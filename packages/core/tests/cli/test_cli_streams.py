@@ -5,7 +5,9 @@ import json
 
 import pytest
 
+from alkstore_core import DatabaseError
 from alkstore_core.cli import streams
+from alkstore_core.spi import Session
 
 
 @pytest.fixture
@@ -45,3 +47,17 @@ async def test_a_stream_that_is_not_there_is_told(store, consumers, capsys):
     await consumers("orders")
 
     assert 1 == capsys.readouterr().err.count("did you mean 'orders'?")
+
+
+@pytest.mark.usefixtures("consumers")
+async def test_following_stops_when_a_printed_event_was_lost(store, monkeypatch):
+    """Reading on would skip the new events that reuse the lost offsets."""
+
+    async def has_lost(_, progress):
+        return progress.event is not None
+
+    monkeypatch.setattr(Session, "has_lost", has_lost)
+    await store.stream("s").publish_many([1, 2])
+
+    with pytest.raises(DatabaseError, match="lost commits at or before offset 2"):
+        await streams._read("", "s", None, None, None, follow=True, as_json=True)

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final
 import click
 from rich.text import Text
 
+from alkstore_core import DatabaseError
+from alkstore_core._checkpoint import Checkpoint
 from alkstore_core.cli.amounts import count, some, until
 from alkstore_core.cli.asking import ask, mention_absence
 from alkstore_core.cli.ending import run_until_told
@@ -124,13 +126,22 @@ async def _read(
             position = await handle.get_offset(consumer)
         if not (await handle.bounds()).count:
             await mention_absence(store, "stream", name)
+        saved = 0 if consumer is None else position
+        checkpoint = Checkpoint(store._runtime, name, consumer or "", saved)  # noqa: SLF001 - internal to core.
+        last: StreamEvent | None = None
         left = limit
         while left is None or left > 0:
             size = PAGE if left is None else min(PAGE, left)
             page = await handle.read_since(position, size)
+            if not await checkpoint.verify(last):
+                raise DatabaseError(
+                    f"a failover or restore lost commits at or before offset {position}; "
+                    "read again from an earlier offset"
+                )
             await _print(store, page, as_json=as_json, by_line=follow)
             if page:
-                position = page[-1].offset
+                last = page[-1]
+                position = last.offset
                 left = None if left is None else left - len(page)
             if len(page) < size:
                 if not follow:
