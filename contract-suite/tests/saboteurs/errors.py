@@ -45,7 +45,10 @@ def _looks_like_an_outage(real, *args):
 
 
 SABOTEURS = {
-    "errors.invalid_argument": Saboteur(core("integers:check_duration", _looks_like_an_outage)),
+    "errors.invalid_argument": Saboteur(
+        core("integers:check_duration", _looks_like_an_outage),
+        also={"errors.family": "it checks the class for a ttl of 0"},
+    ),
     "errors.family": Saboteur(core("policy.every:parse_every", _odd_spec)),
     "errors.values": Saboteur(core("streams:StreamHandle.trim_to", _nothing_is_an_error)),
     "errors.closed_handles": Saboteur(

@@ -36,7 +36,7 @@ async def _begun_for_nobody(real, runtime):
 
 async def _undone_after_block(real, self, *error):
     tx = self._held[0]
-    runtime, committed = tx._runtime, tx.ended_by_caller
+    runtime, committed = tx.runtime, tx.ended_by_caller
     await real(self, *error)
     if committed and any(
         [
@@ -96,14 +96,14 @@ def _lost_is_committed(real, loop, tx):
 
     if not tx.over:
         tx.abandon()
-        loop.call_soon_threadsafe(lambda: tx._runtime.spawn(end()))
+        loop.call_soon_threadsafe(lambda: tx.runtime.spawn(end()))
 
 
 _lost = weakref.WeakKeyDictionary()
 
 
 def _kept_when_many(real, loop, tx):
-    count = _lost[tx._runtime] = _lost.get(tx._runtime, 0) + 1
+    count = _lost[tx.runtime] = _lost.get(tx.runtime, 0) + 1
     if count < 6:
         real(loop, tx)
     else:
@@ -131,8 +131,8 @@ def goes_on_after(how):
         ended = getattr(tx, "_ended", None)
         if ended is None or how not in ended[1]:
             return await real(self, queue, payload, opts)
-        name, payloads, spec, wake = requests.enqueue(queue, payload, opts)
-        return (await tx._runtime.engine.auto.insert_jobs(name, payloads, spec, wake=wake))[0]
+        name, payloads, spec, wake = requests.enqueue(queue, payload, opts, tx.runtime)
+        return (await tx.runtime.engine.auto.insert_jobs(name, payloads, spec, wake=wake))[0]
 
     return core("txops:TxOps.enqueue_tx", enqueue_tx)
 

@@ -266,9 +266,8 @@ async def test_an_engine_on_another_driver_is_refused(postgres_url):
 )
 async def test_no_password_in_errors(url):
     """Neither in the message nor in what caused it."""
-    store = PostgresStore(url, opts=PostgresOpts(connect_timeout=1))
     with pytest.raises(DatabaseError) as caught:
-        await store.open()
+        await PostgresStore(url, opts=PostgresOpts(connect_timeout=1)).open()
     error = caught.value
     while error is not None:
         assert "hush" not in f"{error!r} {error}"

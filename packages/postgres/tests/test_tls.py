@@ -3,7 +3,7 @@
 import subprocess
 
 import pytest
-from pgbouncer import PgBouncer
+from pgbouncer import PgBouncer, program
 
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -23,6 +23,7 @@ def self_signed(home):
 @pytest.fixture(scope="module")
 def certificate(tmp_path_factory):
     """The server's certificate."""
+    program()  # Skip first: a machine without PgBouncer may lack openssl too.
     return self_signed(tmp_path_factory.mktemp("tls"))
 
 

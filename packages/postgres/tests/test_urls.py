@@ -182,3 +182,13 @@ def test_ineffective_settings_are_logged(monkeypatch, tmp_path, caplog):
     PostgresStore(f"{UNOPENED}?service=shop&sslrootcert=ca.pem&user=other")
     for part in ("PGCHANNELBINDING", "gssencmode", "sslrootcert has no effect", "values for user"):
         assert part in caplog.text
+
+
+async def test_invalid_listen_url(postgres_url, caplog):
+    """A bad `listen_url` is logged at once and fails only a process that listens."""
+    opts = PostgresOpts(listen_url=f"{postgres_url}?channel_binding=require")
+    async with PostgresStore(postgres_url, opts=opts) as store:
+        assert "listen_url is invalid" in caplog.text
+        await store.queue("mail").enqueue(1)
+        with pytest.raises(DatabaseError, match="channel binding"):
+            await store.listen("news")

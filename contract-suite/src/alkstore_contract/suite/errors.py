@@ -14,6 +14,7 @@ from alkstore_core import (
     CodecError,
     DatabaseError,
     EnqueueOpts,
+    InvalidArgument,
     InvalidName,
     InvalidSpec,
     ReservedName,
@@ -36,8 +37,8 @@ async def family(case: Case) -> None:
         (InvalidName, store.notify(" ")),
         (ReservedName, store.notify("__alkstore_x")),
         (CodecError, queue.enqueue({1})),
-        (DatabaseError, queue.enqueue(None, EnqueueOpts(priority=2**63))),
-        (DatabaseError, store.try_lock("lock", "owner", 0)),
+        (InvalidArgument, queue.enqueue(None, EnqueueOpts(priority=2**63))),
+        (InvalidArgument, store.try_lock("lock", "owner", 0)),
         (InvalidSpec, store.schedule("tick", "* * * * *", "work", None)),
         (Closed, case.unopened().queue("work").stats()),
     )

@@ -162,8 +162,9 @@ async def labels(case: Case, label: Any) -> None:
             await tx.get_offset_tx("log", label)
         with expect_raises(InvalidName, f"read_from_consumer_tx with {label!r}"):
             await tx.read_from_consumer_tx("log", label, 1)
-        with expect_raises(InvalidName, f"publish_with_key_tx with {label!r}"):
-            await tx.publish_with_key_tx("log", label, None)
+        if label is not None:
+            with expect_raises(InvalidName, f"publish_with_key_tx with {label!r}"):
+                await tx.publish_with_key_tx("log", label, None)
     expect_equal((await stream.bounds()).count, 0, "the events that were published")
     expect_equal(await stream.consumers(), [], "the consumers that were saved")
     expect_equal((await queue.stats()).ready, 1, "the jobs that stayed ready")

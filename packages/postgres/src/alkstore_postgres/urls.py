@@ -105,7 +105,11 @@ def apply_url_options(url: str, opts: PostgresOpts) -> PostgresOpts:
     """
     check(url)
     if opts.listen_url and opts.listen_url != url:
-        check(opts.listen_url)
+        try:
+            check(opts.listen_url)
+        except InvalidArgument as error:
+            # A process that only writes never connects to it.
+            _log.warning("listening will fail, because listen_url is invalid: %s", error)
     parameters = translate(_parameters(url))
     if parameters.connect_timeout and opts.connect_timeout == PostgresOpts().connect_timeout:
         opts = attrs.evolve(opts, connect_timeout=parameters.connect_timeout)
