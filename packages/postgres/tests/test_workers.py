@@ -160,7 +160,7 @@ async def test_a_worker_cut_off_goes_before_its_claims(postgres_url, store, prox
 
 
 async def test_two_that_take_themselves_for_live_write_once(store, postgres_url, sql):
-    """With its lock stolen, a consumer under way and its successor meet at the offset's row."""
+    """With its lock stolen, a consumer under way and its successor meet at the offset's lock."""
     await sql.execute("CREATE TABLE effects (who text)")
     await store.stream("s").publish(None)
     begun, go = asyncio.Event(), asyncio.Event()
@@ -186,7 +186,7 @@ async def test_two_that_take_themselves_for_live_write_once(store, postgres_url,
         async with asyncio.timeout(60):
             while not await sql.fetchval(  # noqa: ASYNC110 - the server has no event of ours
                 "SELECT count(*) FROM pg_stat_activity "
-                "WHERE wait_event_type = 'Lock' AND query ILIKE '%consumers%'"
+                "WHERE wait_event_type = 'Lock' AND datname = current_database()"
             ):
                 await asyncio.sleep(0.01)
         go.set()

@@ -60,13 +60,12 @@ class TxConnection(AsyncConnection):
 
     watch: RollbackWatch | None = None
 
-    async def adopt(self, raw: asyncpg.Connection) -> RollbackWatch:
-        """Tell SQLAlchemy about the transaction that has begun on `raw`."""
+    async def adopt(self, watch: RollbackWatch) -> None:
+        """Tell SQLAlchemy about the transaction that the store has begun."""
         # An ORM session that finds no transaction begins its own, and rolls it back on close.
         await super().begin()
-        watch = self.watch = RollbackWatch(raw)
+        self.watch = watch
         event.listen(self.sync_connection, "rollback", watch)
-        return watch
 
     def begin(self) -> AsyncTransaction:
         """Begin a savepoint, because the transaction itself has already begun."""

@@ -90,7 +90,11 @@ _own_note = cast(
 )
 
 _key = bindparam("note_key", type_=Integer)
-_noted = materialized(select(_own_note.label("own"), last_offset.label("tail")), "noted")
+_noted = (
+    select(_own_note.label("own"), last_offset.label("tail"))
+    .cte("noted")
+    .prefix_with("MATERIALIZED")
+)
 _bound = func.coalesce(_noted.c.own, _noted.c.tail)
 _record = func.set_config(
     _setting, func.concat(_recorded, _tag, _noted.c.tail, _END), literal_column("true")

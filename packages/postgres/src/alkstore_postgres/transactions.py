@@ -77,6 +77,7 @@ class Transactions:
         tries = TRIES
         while True:
             connection, raw = await self._connect()
+            watch = RollbackWatch(raw)
             if raw.is_closed():
                 # Those that a restarted server has hung up on do not count.
                 await _give_up(connection, raw)
@@ -87,7 +88,7 @@ class Transactions:
                     # Somebody else's, left behind past SQLAlchemy.
                     await raw.execute("ROLLBACK", timeout=self._timeout)
                 await raw.execute(self._connections.begin, timeout=self._timeout)
-                watch = await connection.adopt(raw)
+                await connection.adopt(watch)
                 break
             except BaseException as error:
                 was_dead = raw.is_closed() or unsent(error)
