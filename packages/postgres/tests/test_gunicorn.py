@@ -75,7 +75,9 @@ def gunicorn(folder, options, **environment):
             yield get
             server.terminate()
             assert server.wait(30) == 0
-            assert "Traceback" not in log.read_text(), log.read_text()
+            # Python prints this KeyError for any thread that started before gevent's patch.
+            text = log.read_text()
+            assert text.count("Traceback") == text.count("del _active[get_ident()]"), text
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(server.pid, signal.SIGKILL)

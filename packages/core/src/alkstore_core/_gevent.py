@@ -16,7 +16,7 @@ import queue
 import selectors
 import sys
 import threading
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
@@ -74,7 +74,28 @@ class Latch:
         self._loop.run_callback_threadsafe(self._event.set)
 
 
-def _patch_aiosqlite() -> None:
+class _GreenletExecutor(ThreadPoolExecutor):
+    """Runs each call in a new greenlet.
+
+    Python joins a pool's idle threads at exit, which can hang if they are another hub's greenlets.
+    """
+
+    def submit(self, fn: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Future[Any]:
+        future: Future[Any] = Future()
+
+        def run() -> None:
+            if future.set_running_or_notify_cancel():
+                try:
+                    future.set_result(fn(*args, **kwargs))
+                except BaseException as error:  # noqa: BLE001 - raised by the future.
+                    future.set_exception(error)
+
+        sys.modules["gevent"].spawn(run)
+        return future
+
+
+def _adapt_to_greenlets(loop: asyncio.AbstractEventLoop) -> None:
+    loop.set_default_executor(_GreenletExecutor())
     # Imported before the patching, aiosqlite keeps the native queue while its threads become
     # greenlets. Waiting on that queue would block the event loop's thread forever.
     module: Any = sys.modules.get("aiosqlite.core")
@@ -88,8 +109,9 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     Once gevent has patched the process, the threads that an engine starts are such greenlets.
     """
     if is_patched():
-        _patch_aiosqlite()
-        return asyncio.SelectorEventLoop()
+        loop = asyncio.SelectorEventLoop()
+        _adapt_to_greenlets(loop)
+        return loop
     if importlib.util.find_spec("gevent") is None:
         return asyncio.new_event_loop()
     # The patch may still come: gunicorn applies it after the `post_fork` hook.
@@ -100,9 +122,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     def select_natively(timeout: float | None) -> Any:
         events = select(timeout)
         if is_patched() and sys.modules["gevent.monkey"].is_module_patched("queue"):
-            _patch_aiosqlite()
-            # The old executor has a native queue too.
-            loop.set_default_executor(ThreadPoolExecutor())
+            _adapt_to_greenlets(loop)
             selector.select = select_cooperatively
         return events
 

@@ -473,7 +473,11 @@ class Signals(ABC):
 
     @abstractmethod
     async def subscribe(self, topic: Topic) -> Subscription:
-        """Attach to a topic. Commits that were visible before this returned never wake it."""
+        """Attach to a topic. Commits that were visible before this returned never wake it.
+
+        An engine that sends queue and stream wakes after the commit under contention may still
+        deliver one that was in flight.
+        """
 
 
 class Engine(ABC):

@@ -119,7 +119,7 @@ class Bridge:
 
     def pinned(self) -> Bridge:
         """Return a bridge for a transaction, claim, lock or receiver: no child may use those."""
-        return _Pinned(self, self._portal)
+        return _Pinned(self._store, self, self._portal)
 
     def _leave_parent(self) -> None:
         portal = self._portal
@@ -166,8 +166,8 @@ class Bridge:
 class _Pinned(Bridge):
     """Forwards calls to a bridge, but only in the process that created it."""
 
-    def __init__(self, bridge: Bridge, portal: Portal | None) -> None:
-        super().__init__(bridge._store)
+    def __init__(self, store: Store, bridge: Bridge, portal: Portal | None) -> None:
+        super().__init__(store)
         self._bridge = bridge
         self._portal = portal
 
