@@ -48,6 +48,8 @@ class Detector:
 
     @staticmethod
     def _chosen(module, frame) -> bool:
+        if module == "alkstore_sqlite._joining":
+            return not frame.f_locals["self"].is_async
         if (module, frame.f_code.co_name) not in BLOCKING_KINDS:
             return False
         return not frame.f_locals["connection"].dialect.is_async

@@ -117,28 +117,27 @@ class _SqliteAdapter(Adapter):
         check_file(next(file for _, name, file in rows if name == "main"), self._identity)
         cache["verified"] = self._identity
 
-    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:
+    async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:
         if self._raw.in_transaction:
             self._check_savepoint(mode)
-            return False
+            return None
         # If SQLAlchemy is in a transaction, SQLite has either not begun it yet or has lost it.
         expected = self._managed is not None and self.in_transaction
         if expected and (self._was_begun() or not self._begins_implicitly()):
             raise no_transaction()
         if mode is Mode.READ and not (op in _LOCKING_READS and self.in_transaction):
-            return False
+            return None
         if self._begins_implicitly():
             # Let the driver begin. aiosqlite hides `autocommit=True`, under which the
             # application's `commit()` would never end a BEGIN of ours.
             await self.command(_EMPTY_WRITE)
             if self._raw.in_transaction:
                 self._record_begun()
-                return False
+                return None
             if expected:
                 raise no_transaction()
             self.state.cache["autocommit"] = True
-        await self.command("BEGIN IMMEDIATE")
-        return True
+        return "BEGIN IMMEDIATE"
 
     def _record_begun(self) -> None:
         if self._managed is not None:

@@ -24,8 +24,5 @@ class PostgresAdapter(Adapter):
     async def verify(self) -> None:
         await self._home.verify(self, self.state.cache)
 
-    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:  # noqa: ARG002
-        if self.in_transaction:
-            return False
-        await self.command("BEGIN ISOLATION LEVEL READ COMMITTED")
-        return True
+    async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:  # noqa: ARG002
+        return None if self.in_transaction else "BEGIN ISOLATION LEVEL READ COMMITTED"

@@ -80,8 +80,8 @@ class Adapter(ABC):
         """Raise `DatabaseError` unless the connection leads to the store's database."""
 
     @abstractmethod
-    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:
-        """Open a transaction if `op` needs one. Return whether the caller must also end it."""
+    async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:
+        """Get ready for `op`. Return a BEGIN statement if it needs a transaction of its own."""
 
     @abstractmethod
     async def execute(self, request: Request) -> Result:
@@ -107,9 +107,9 @@ class SqlAlchemyAdapter(Adapter):
     async def verify(self) -> None:
         self._check(self._connection)
 
-    async def begin(self, mode: Mode, op: Callable[..., Op[Any]]) -> bool:  # noqa: ARG002
+    async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:  # noqa: ARG002
         # An unknown driver cannot report a hand-written BEGIN, which our COMMIT would end.
-        return False
+        return None
 
     async def execute(self, request: Request) -> Result:
         return execute_on(self._connection, request)

@@ -87,9 +87,11 @@ class JoinedCall(Driver):
     async def _run(self, mode: Mode, op: Callable[..., Op[T]], args: Sequence[Any]) -> T:
         adapter, engine = self._adapter, self._engine
         await adapter.verify()
-        if not self._must_commit and await adapter.begin(mode, op):
+        if not self._must_commit and (begin := await adapter.prepare(mode, op)):
+            # Set first: an interrupted BEGIN must not leave the connection in a transaction.
             self._must_commit = True
             self._owner.began()
+            await adapter.command(begin)
         steps = compiler_for(adapter.dialect, engine.schema).requests(op, args, engine.read_clock)
         try:
             request = next(steps)

@@ -168,9 +168,10 @@ class SqlAlchemyOwner(Owner):
             await greenlet_spawn(connection.invalidate, error)
         elif lost:
             connection.invalidate(error)
-        return DBAPIError.instance(
+        wrapped: Exception = DBAPIError.instance(
             None, None, error, base, connection_invalidated=lost, dialect=dialect
         )
+        return wrapped
 
     def _sync_target(self) -> Connection | Session:
         target = self._target

@@ -1,0 +1,45 @@
+"""Joins in each transaction mode of the sqlite3 module."""
+
+import contextlib
+import sqlite3
+import sys
+
+import aiosqlite
+import pytest
+
+MODES = [({"isolation_level": None}, True), ({"isolation_level": "IMMEDIATE"}, False)]
+if sys.version_info >= (3, 12):
+    MODES += [({"autocommit": True}, True), ({"autocommit": False}, False)]
+
+
+@pytest.mark.parametrize("driver", [sqlite3, aiosqlite])
+@pytest.mark.parametrize(("options", "commits"), MODES)
+async def test_a_call_commits_when_an_insert_would(store, path, ways, driver, options, commits):
+    """Closing without a commit keeps the job only in autocommit mode."""
+    connection = await ways.settled(driver.connect(path, **options))
+    try:
+        tx = store.join(connection)
+        await ways.settled(tx.enqueue_tx("mail", 1))
+        assert commits != tx.in_transaction
+    finally:
+        await ways.settled(connection.close())
+    assert int(commits) == len(await store.queue("mail").jobs())
+
+
+async def test_an_interrupted_begin_leaves_no_transaction(store, path):
+    """Otherwise the application's later autocommit writes would never commit."""
+
+    class Cursor(sqlite3.Cursor):
+        def execute(self, sql, arguments):
+            super().execute(sql, arguments)
+            if sql.startswith("BEGIN"):
+                raise KeyboardInterrupt
+
+    class Connection(sqlite3.Connection):
+        def cursor(self):
+            return super().cursor(Cursor)
+
+    with contextlib.closing(Connection(path, isolation_level=None)) as connection:
+        with pytest.raises(KeyboardInterrupt):
+            store.join(connection).enqueue_tx("mail", 1)
+        assert not connection.in_transaction
