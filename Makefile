@@ -54,10 +54,10 @@ tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null 
     --result-json .tox/results/$@.json $(1) $(if $(ARGS),-- $(ARGS))
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dev check test test-all lint types docs bench coverage wheels lock pythons clean
+.PHONY: help demo dev check test test-all lint types docs bench bench-peers coverage wheels lock pythons clean
 
 help: ## Say what there is
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 18
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
 
 demo: $(VENV)/.runtime ## Count the standard library with three workers, one of them killed half way
 	$(BIN)/python docs/examples/stdlib-census/census.py
@@ -89,7 +89,10 @@ docs: $(VENV)/.dev ## Build the documentation into docs/_build/html
 	$(BIN)/tox run -e docs
 
 bench: $(if $(filter postgres,$(ENGINE)),$(VENV)/.dev,$(VENV)/.runtime) ## Print rates next to those of the plain sqlite3 module; of asyncpg with ENGINE=postgres
-	$(BIN)/python benchmarks/bench.py $(ENGINE) $(ARGS)
+	$(BIN)/python -m benchmarks $(ENGINE) $(ARGS)
+
+bench-peers: $(VENV)/.dev ## Compare with other job queues, installed into a scratch environment
+	$(BIN)/python -m benchmarks.peers $(ARGS)
 
 coverage: $(VENV)/.dev ## Measure line and branch coverage
 	$(BIN)/tox run -e coverage
