@@ -102,8 +102,9 @@ def _take(
     if sized:
         # The length of a TOASTed value is in its pointer, so this reads no large payload.
         size = func.octet_length(jobs.c.payload).label("size")
-        rows = best.add_columns(jobs.c.priority, jobs.c.run_at, size).subquery("candidates").c
-        total = func.sum(rows.size).over(order_by=(rows.priority.desc(), rows.run_at, rows.id))
+        rows = best.add_columns(size).subquery("candidates").c
+        # The rows arrive in claim order; an ORDER BY in the window would sort them again.
+        total = func.sum(rows.size).over(rows=(None, 0))
         totals = select(rows.id, (total - rows.size).label("ahead")).subquery("totals").c
         best = select(totals.id).where(totals.ahead < argument("max_bytes"))
     # Materialised: joined into the change, the choice could be made again and take more.

@@ -73,8 +73,8 @@ FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.que
 -- CLAIM_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
@@ -97,8 +97,8 @@ FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.que
 -- CLAIM_ANYWAY_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
@@ -109,8 +109,8 @@ FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.que
 -- CLAIM_BEHIND_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ORDER BY candidates.priority DESC, candidates.run_at, candidates.id) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, alkstore.__alkstore_jobs.priority AS priority, alkstore.__alkstore_jobs.run_at AS run_at, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
