@@ -1,4 +1,4 @@
-"""The benchmarks run, and print a line for each of their workloads."""
+"""The benchmarks run at a tiny size. Their speed is not checked."""
 
 import json
 import subprocess
@@ -7,29 +7,29 @@ from pathlib import Path
 
 import pytest
 
-BENCHMARKS = Path(__file__).parents[1] / "benchmarks"
+pytestmark = pytest.mark.once
 
 
-@pytest.mark.once
-@pytest.mark.parametrize(
-    ("script", "options", "count", "measure"),
-    [
-        ("bench.py", ("--seconds", "0.05", "--keys", "200"), 9, "measure"),
-        ("bench_http.py", ("--seconds", "0.2"), 4, "rate"),
-    ],
-    ids=["stores", "owner"],
-)
-def test_a_benchmark_runs(tmp_path, driver, script, options, count, measure):
-    """A short run measures something of everything on a driver."""
-    report = tmp_path / "report.json"
-    command = [sys.executable, BENCHMARKS / script, "--rounds", "1", *options]
-    done = subprocess.run(
-        [*command, "--driver", driver, "--json", report],
-        check=False,
-        capture_output=True,
-        text=True,
+def _bench(*arguments):
+    command = [sys.executable, "-m", "benchmarks", "localstores", *arguments]
+    root = Path(__file__).parents[3]
+    return subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+@pytest.mark.timeout(300)
+def test_every_workload_is_measured(tmp_path):
+    """Each workload reports a figure."""
+    names = {line.split()[0] for line in _bench("--list").splitlines()}
+    output = tmp_path / "bench.json"
+
+    printed = _bench(
+        "--scale=0.002",
+        "--rounds=1",
+        f"--json={output}",
+        *(f"--only={name}" for name in sorted(names)),
     )
-    assert done.returncode == 0, done.stderr
-    lines = json.loads(report.read_text())["lines"]
-    assert len(lines) == len(done.stdout.splitlines()) == count
-    assert all(line[measure] > 0 for line in lines)
+
+    rows = json.loads(output.read_text())["rows"]
+    assert rows
+    assert {row["workload"] for row in rows if row["value"] > 0} == names
+    assert all(row["name"] in printed for row in rows)

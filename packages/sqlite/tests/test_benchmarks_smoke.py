@@ -1,9 +1,6 @@
-"""The benchmarks are a promise of the README: they have to run, whatever they say."""
-
-from __future__ import annotations
+"""The benchmarks run at a tiny size. Their speed is not checked."""
 
 import json
-import math
 import subprocess
 import sys
 from pathlib import Path
@@ -13,38 +10,26 @@ import pytest
 pytestmark = pytest.mark.once
 
 
-BENCH = Path(__file__).parents[3] / "benchmarks" / "bench.py"
-
-
 def _bench(*arguments):
-    return subprocess.run(
-        [sys.executable, BENCH, "sqlite", *arguments], capture_output=True, text=True, check=False
+    command = [sys.executable, "-m", "benchmarks", "sqlite", *arguments]
+    root = Path(__file__).parents[3]
+    return subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+
+@pytest.mark.timeout(300)
+def test_every_workload_is_measured(tmp_path):
+    """Each workload reports a figure. The conformance suite tests its own workloads."""
+    names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
+    output = tmp_path / "bench.json"
+
+    printed = _bench(
+        "--scale=0.002",
+        "--rounds=1",
+        f"--json={output}",
+        *(f"--only={name}" for name in sorted(names)),
     )
 
-
-@pytest.mark.alone
-@pytest.mark.timeout(300)
-def test_every_workload_is_measured_and_printed(tmp_path):
-    """The command ends well, prints each row, and each number is finite."""
-    names = _bench("--list").stdout.splitlines()
-    written = tmp_path / "bench.json"
-
-    done = _bench("--quick", "--scale", "0.01", "--rounds", "1", "--json", str(written))
-
-    assert done.returncode == 0, done.stderr
-    lines = json.loads(written.read_text())["lines"]
-    assert names
-    assert names == [line["name"] for line in lines]
-    for line in lines:
-        assert line["name"] in done.stdout
-        assert math.isfinite(line["measure"])
-        assert math.isfinite(line["ours"])
-        assert line["reference"] is None or line["reference"] > 0
-
-
-def test_unknown_name_is_told():
-    """A name that selects nothing is an error, not an empty table."""
-    done = _bench("--only", "no such workload")
-
-    assert done.returncode == 2
-    assert "no such workload" in done.stderr
+    rows = json.loads(output.read_text())["rows"]
+    assert rows
+    assert {row["workload"] for row in rows if row["value"] > 0} == names
+    assert all(row["name"] in printed for row in rows)

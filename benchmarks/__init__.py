@@ -1,0 +1,1 @@
+"""Benchmarks for alkstore. See README.md in this directory."""

@@ -1,0 +1,1 @@
+"""Workloads. Every module here is imported, so a new file needs no other registration."""
