@@ -59,8 +59,8 @@ async def invalid_argument(case: Case) -> None:
     with expect_raises(InvalidArgument, "an unknown state"):
         await queue.jobs(wrong)
     async with store.transaction() as tx:
-        with expect_raises(InvalidArgument, "options of the wrong type"):
-            await tx.enqueue_tx("work", None, wrong)
+        with expect_raises(InvalidArgument, "a limit of the wrong type"):
+            await tx.read_since_tx("log", 0, wrong)
         with expect_raises(InvalidArgument, "another store's queue"):
             await tx.enqueue_tx(other.queue("work"), None)
         await tx.enqueue_tx("work", None)
@@ -72,9 +72,10 @@ async def arguments(case: Case) -> None:
     """`get_job_tx` accepts a queue handle, and `publish_with_key_tx` accepts `None` for no key."""
     store = await case.store()
     queue = store.queue("work")
-    job = await job_of(queue, await queue.enqueue(None))
+    job_id = await queue.enqueue(None)
     async with store.transaction() as tx:
-        expect_equal(await tx.get_job_tx(queue, job.id), job, "get_job_tx")
+        by_name = await tx.get_job_tx("work", job_id)
+        expect_equal(await tx.get_job_tx(queue, job_id), by_name, "get_job_tx with a handle")
         await tx.publish_with_key_tx("log", None, 1)
     expect_equal(
         [event.key for event in await store.stream("log").read_since(0, 9)], [None], "keys"

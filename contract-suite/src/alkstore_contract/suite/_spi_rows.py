@@ -36,8 +36,8 @@ async def events(case: Case, mode: str) -> None:
     on = await direct(case, mode)
     session, name = on.session, on.name
     offsets = await session.append(name, [on.entry, Entry(b"1"), on.entry])
-    full = {"payload": on.payload, "key": on.entry.key, "headers": on.headers}
-    bare = {"payload": b"1", "key": None, "headers": None}
+    full: dict[str, Any] = {"payload": on.payload, "key": on.entry.key, "headers": on.headers}
+    bare: dict[str, Any] = {"payload": b"1", "key": None, "headers": None}
     rows = [
         {"offset": offset, "stream": name, "created_at": case.clock.now(), **fields}
         for offset, fields in zip(offsets, (full, bare, full), strict=True)
