@@ -1,0 +1,1 @@
+"""Compare alkstore with other job queues: `make bench-peers`."""

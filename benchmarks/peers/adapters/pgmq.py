@@ -1,0 +1,40 @@
+"""pgmq has no worker, so a loop reads a batch, handles it and deletes it."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from functools import partial
+from typing import Any
+
+import asyncpg
+from pgmq import AsyncPGMQueue
+from pgmq.install import get_embedded_install_sql
+
+from benchmarks.harness import QUEUE
+from benchmarks.peers.adapters import SLOTS, Client, Handler, background
+
+
+@asynccontextmanager
+async def connect(url: str, *, create: bool = False, **_: Any) -> AsyncIterator[Client]:
+    """Open the asyncpg client."""
+
+    async def work(handler: Handler) -> None:
+        while True:
+            if not (batch := await queue.read_batch(QUEUE, vt=300, batch_size=SLOTS)):
+                await asyncio.sleep(0.01)
+                continue
+            for message in batch:
+                await handler(message.message)
+            await queue.delete_batch(QUEUE, [message.msg_id for message in batch])
+
+    async with asyncpg.create_pool(url, min_size=1) as pool:
+        queue = AsyncPGMQueue(pool=pool, init_extension=False)
+        await queue.init()
+        if create:
+            await pool.execute(get_embedded_install_sql())
+            await queue.create_queue(QUEUE)
+        yield Client(
+            partial(queue.send, QUEUE),
+            partial(queue.send_batch, QUEUE),
+            lambda handler: background(work(handler)),
+        )

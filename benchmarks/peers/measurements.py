@@ -1,0 +1,141 @@
+"""The measurements. Every producer and worker runs in a new process."""
+
+import asyncio
+import time
+from collections.abc import Callable, Coroutine
+from contextlib import nullcontext
+from dataclasses import dataclass
+from functools import partial
+from importlib import import_module
+from random import Random
+from typing import Any
+
+from benchmarks.harness import PAYLOAD, WORKLOADS, Bench, fill, percentile, rate
+from benchmarks.processes import Group, in_processes
+
+JOBS = 10_000
+LATENCY_SAMPLES = 300
+WARM_UP = 10
+TIMEOUT = 60
+
+
+@dataclass(frozen=True)
+class Trial:
+    """One library on one empty database."""
+
+    adapter: str
+    url: str
+    synchronous: str | None
+    scale: float
+
+    def connect(self, **options: Any) -> Any:
+        """Return the context manager that opens the library's client."""
+        return import_module(self.adapter).connect(
+            self.url, synchronous=self.synchronous, **options
+        )
+
+    def count(self, full: int) -> int:
+        """Scale a number of jobs."""
+        return max(5, round(full * self.scale))
+
+
+async def _alone(function: Callable[..., Any], trial: Trial, **options: Any) -> float:
+    return float((await in_processes(partial(function, trial, **options)))[0])
+
+
+async def _enqueue(trial: Trial, _: Group, *, callers: int = 1, sync: bool = False) -> float:
+    async with trial.connect(create=True, sync=sync) as client:
+        return await rate(partial(client.enqueue, PAYLOAD), trial.scale / 2, callers)
+
+
+async def _fill(trial: Trial, _: Group, *, jobs: int) -> float:
+    async with trial.connect(create=True) as client:
+        return await fill(client, jobs)
+
+
+async def _consume(trial: Trial, jobs: int, group: Group) -> list[float]:
+    """Return the time of each handler call, once all workers together have handled `jobs`."""
+    times = []
+
+    async def handle(_: dict[str, Any]) -> None:
+        times.append(time.monotonic())
+        group.counts[group.index] += 1
+
+    async with trial.connect() as client:
+        await group.ready()
+        async with asyncio.timeout(TIMEOUT * max(1, trial.scale)), client.worker(handle):
+            while sum(group.counts) < jobs:  # noqa: ASYNC110 - Other processes change it.
+                await asyncio.sleep(0.05)
+    return times
+
+
+async def _drain(trial: Trial, *, workers: int) -> float:
+    jobs = trial.count(JOBS)
+    await _alone(_fill, trial, jobs=jobs)
+    results = await in_processes(*[partial(_consume, trial, jobs)] * workers)
+    times = [moment for result in results for moment in result]
+    if len(times) != jobs:
+        message = f"{jobs} jobs caused {len(times)} handler calls"
+        raise RuntimeError(message)
+    return jobs / (max(times) - min(times))
+
+
+async def _send(trial: Trial, jobs: int, group: Group) -> list[float]:
+    """Enqueue each job after the previous one was handled; return when each call began."""
+    times: list[float] = []
+    random = Random(0)
+    async with trial.connect() as client:
+        await group.ready()
+        async with asyncio.timeout(TIMEOUT * max(1, trial.scale)):
+            while len(times) < jobs:
+                # A fixed pause could fall into step with a polling interval.
+                await asyncio.sleep(random.uniform(0.003, 0.007))
+                if sum(group.counts) == len(times):
+                    times.append(time.monotonic())
+                    await client.enqueue(PAYLOAD)
+    return times
+
+
+async def _latency(trial: Trial, *, percent: int) -> float:
+    jobs = WARM_UP + trial.count(LATENCY_SAMPLES)
+    await _alone(_fill, trial, jobs=0)
+    times = await in_processes(partial(_send, trial, jobs), partial(_consume, trial, jobs))
+    delays = [handled - sent for sent, handled in zip(*times, strict=True)]
+    return 1000 * percentile(delays[WARM_UP:], percent)
+
+
+async def _idle(trial: Trial, _: Group) -> float:
+    started = asyncio.Event()
+
+    async def handle(_: dict[str, Any]) -> None:
+        started.set()
+
+    async with trial.connect(create=True) as client, client.worker(handle):
+        await client.enqueue(PAYLOAD)
+        await asyncio.wait_for(started.wait(), TIMEOUT)
+        await asyncio.sleep(0.2)
+        cpu, start = time.process_time(), time.monotonic()
+        await asyncio.sleep(1.5 * trial.scale)
+        return 100 * (time.process_time() - cpu) / (time.monotonic() - start)
+
+
+async def _handlers(trial: Trial, _: Group, *, name: str) -> float:
+    import_module("benchmarks.workloads.handlers")
+    bench = Bench("sqlite", lambda: nullcontext(trial.url), trial.scale)
+    [sample] = [sample async for sample in WORKLOADS[name].run(bench)]
+    assert sample.reference
+    return sample.value / sample.reference
+
+
+MEASUREMENTS: dict[str, Callable[[Trial], Coroutine[Any, Any, float]]] = {
+    "producers": partial(_alone, _enqueue, callers=50),
+    "sync-enqueue": partial(_alone, _enqueue, sync=True),
+    "bulk": lambda trial: _alone(_fill, trial, jobs=trial.count(JOBS)),
+    "drain-1": partial(_drain, workers=1),
+    "drain-4": partial(_drain, workers=4),
+    "p50": partial(_latency, percent=50),
+    "p99": partial(_latency, percent=99),
+    "idle": partial(_alone, _idle),
+    "waiting-handlers": partial(_alone, _handlers, name="waiting-handlers"),
+    "sync-handlers": partial(_alone, _handlers, name="sync-handlers"),
+}

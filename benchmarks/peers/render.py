@@ -1,0 +1,87 @@
+"""Generate the Markdown table and the SVG chart from a results document."""
+
+from html import escape
+from statistics import median
+from typing import Any
+
+from benchmarks.peers.catalog import OURS
+from benchmarks.report import number, table
+
+
+def _medians(row: dict[str, Any]) -> dict[str, float]:
+    """Return each library's median, best first."""
+    medians = [(name, median(values)) for name, values in row["rounds"].items()]
+    return dict(sorted(medians, key=lambda item: item[1], reverse=not row["lower_is_better"]))
+
+
+def _figure(row: dict[str, Any], name: str) -> str:
+    if name not in row["rounds"]:
+        return "not measured"
+    durability = row["synchronous"][name]
+    return number(median(row["rounds"][name])) + (f" ({durability})" if durability else "")
+
+
+def _ratio(row: dict[str, Any], other: str | None) -> str:
+    rounds = row["rounds"]
+    if not {"alkstore", other} <= rounds.keys():
+        return ""
+    ratio = median(
+        ours / theirs for ours, theirs in zip(rounds["alkstore"], rounds[other], strict=True)
+    )
+    return f"{1 / ratio if row['lower_is_better'] else ratio:.2f}"
+
+
+def markdown(document: dict[str, Any]) -> str:
+    """Return the table, followed by the method, versions, machine and missing libraries."""
+    baseline = "baseline" in document["versions"]
+    header = ["Workload", "Unit", "alkstore", "Best peer", "Ratio"]
+    header += ["Baseline", "Ratio to baseline"] if baseline else []
+    lines = []
+    for row in document["rows"]:
+        best = next((name for name in _medians(row) if name not in OURS), None)
+        peer = f"{best} {_figure(row, best)}" if best else "none measured"
+        line = [row["title"], row["unit"], _figure(row, "alkstore"), peer, _ratio(row, best)]
+        line += [_figure(row, "baseline"), _ratio(row, "baseline")] if baseline else []
+        lines.append(line)
+    notes = [
+        "A ratio above 1 favors alkstore. FULL and NORMAL are SQLite's `synchronous` setting.",
+        (
+            f"Medians of {document['rounds']} alternating rounds at scale {document['scale']:g}, "
+            "with 1 KB payloads."
+        ),
+    ]
+    for key in ("versions", "environment"):
+        facts = ", ".join(f"{name} {value}" for name, value in document[key].items())
+        notes.append(f"{key.capitalize()}: {facts}.")
+    notes += [f"{name} cannot run here: {why}" for name, why in document["unavailable"].items()]
+    notes += [f"{name} failed: {why}" for name, why in document["failed"].items()]
+    return table(header, lines) + "\n\n" + "".join(f"* {note}\n" for note in notes)
+
+
+def svg(document: dict[str, Any]) -> str:
+    """Return one bar chart per row that has a comparison, in two columns. Bars start at zero."""
+    parts, heights = [], [8, 8]
+    for row in document["rows"]:
+        if len(medians := _medians(row)) <= 1:
+            continue
+        column = heights.index(min(heights))
+        x, y = 16 + 440 * column, heights[column] + 20
+        direction = "lower" if row["lower_is_better"] else "higher"
+        parts.append(f'<text x="{x}" y="{y}" font-weight="bold">{escape(row["title"])}</text>')
+        y += 16
+        parts.append(f'<text x="{x}" y="{y}">{escape(row["unit"])}, {direction} is better</text>')
+        for name, value in medians.items():
+            y += 20
+            width = round(220 * value / max(medians.values()))
+            color = {"alkstore": "#1f6fb2", "baseline": "#9cc3e4"}.get(name, "#999")
+            parts += [
+                f'<text x="{x}" y="{y}">{escape(name)}</text>',
+                f'<rect x="{x + 70}" y="{y - 12}" width="{width}" height="15" fill="{color}"/>',
+                f'<text x="{x + 76 + width}" y="{y}">{escape(_figure(row, name))}</text>',
+            ]
+        heights[column] = y + 14
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 890 {max(heights)}" role="img" '
+        'font-family="sans-serif" font-size="13">\n<title>alkstore and other job queues</title>\n'
+        '<rect width="100%" height="100%" fill="white"/>\n' + "\n".join(parts) + "\n</svg>\n"
+    )
