@@ -1,6 +1,7 @@
 """Install each library into its own scratch environment and start a process there."""
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -31,10 +32,12 @@ def run(*command: str | Path) -> str:
 
 
 def default_python() -> str:
-    """Prefer Python 3.12 or newer, which Oban needs."""
+    """Prefer Python 3.12 or newer, which Oban and litequeue need."""
     if sys.version_info < (3, 12):
-        with suppress(CommandError):
-            return run(*UV, "python", "find", "--no-project", ">=3.12")
+        for name in ("python3.12", "python3.13", "python3.14"):
+            for directory in os.get_exec_path():
+                with suppress(CommandError, OSError):  # A pyenv shim may exist and not work.
+                    return run(Path(directory, name), "-c", "import sys; print(sys.executable)")
     return sys.executable
 
 

@@ -53,6 +53,12 @@ async def _fill(trial: Trial, _: Group, *, jobs: int) -> float:
         return await fill(client, jobs)
 
 
+async def _bulk(trial: Trial, _: Group) -> float:
+    async with trial.connect(create=True) as client:
+        await fill(client, WARM_UP)
+        return await fill(client, trial.count(JOBS))
+
+
 async def _consume(trial: Trial, jobs: int, group: Group) -> list[float]:
     """Return the time of each handler call, once all workers together have handled `jobs`."""
     times = []
@@ -130,7 +136,7 @@ async def _handlers(trial: Trial, _: Group, *, name: str) -> float:
 MEASUREMENTS: dict[str, Callable[[Trial], Coroutine[Any, Any, float]]] = {
     "producers": partial(_alone, _enqueue, callers=50),
     "sync-enqueue": partial(_alone, _enqueue, sync=True),
-    "bulk": lambda trial: _alone(_fill, trial, jobs=trial.count(JOBS)),
+    "bulk": partial(_alone, _bulk),
     "drain-1": partial(_drain, workers=1),
     "drain-4": partial(_drain, workers=4),
     "p50": partial(_latency, percent=50),
