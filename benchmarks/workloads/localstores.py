@@ -7,6 +7,7 @@ import asyncio
 import itertools
 import json
 import sqlite3
+import subprocess
 import sys
 import tempfile
 import time
@@ -17,6 +18,7 @@ from typing import Any
 
 from benchmarks.harness import PAYLOAD, Bench, Sample, rate, workload
 
+CLI = (sys.executable, "-c", "from alkstore_localstores.cli import main; raise SystemExit(main())")
 VALUE = json.dumps(PAYLOAD).encode()
 KEYS = [f"key:{number:04}" for number in range(1000)]
 
@@ -69,18 +71,18 @@ async def local(bench: Bench) -> AsyncIterator[Sample]:
 async def http(bench: Bench) -> AsyncIterator[Sample]:
     """Send messages through `LocalHttpQueue` to a queue owner in another process."""
     from alkstore_localstores import LocalHttpQueue
-    from alkstore_localstores.owner.admin import ask
 
     with tempfile.TemporaryDirectory() as home:
         owner = await asyncio.create_subprocess_exec(
-            *(sys.executable, "-c", "from alkstore_localstores.cli import main; main()"),
+            *CLI,
             *("serve", "--state-dir", home, "--port", "0", "--json"),
-            stdout=asyncio.subprocess.PIPE,
+            stdout=subprocess.PIPE,
         )
         try:
             assert owner.stdout is not None
             await owner.stdout.readline()
-            created = await asyncio.to_thread(ask, home, {"command": "create", "resource": "bench"})
+            create = (*CLI, "create-queue", "--state-dir", home, "--json", "bench")
+            created = json.loads(await asyncio.to_thread(subprocess.check_output, create))
             async with LocalHttpQueue(created["endpoint"], created["token"]) as queue:
                 for callers in (1, 50):
                     value = await rate(lambda: queue.send(PAYLOAD), 2 * bench.scale, callers)
