@@ -74,8 +74,8 @@ async def arguments(case: Case) -> None:
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
     async with store.transaction() as tx:
-        job = await tx.get_job_tx(queue, job_id)
-        expect_equal(job and job.id, job_id, "get_job_tx with a handle")
+        job, by_name = await tx.get_job_tx(queue, job_id), await tx.get_job_tx("work", job_id)
+        expect_equal(job and job.id, by_name and by_name.id, "get_job_tx with a handle")
         await tx.publish_with_key_tx("log", None, 1)
     expect_equal(
         [event.key for event in await store.stream("log").read_since(0, 9)], [None], "keys"
