@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from alkstore_contract import manifest
-from alkstore_contract.show import properties_markdown
+from alkstore_contract._report.render import properties_markdown
 from verification_backlog import BACKLOG, ids_of
 
 PAGE = Path(__file__).resolve().parent.parent / "docs/architecture/core-contract.md"

@@ -225,5 +225,5 @@ SABOTEURS = {
         base="sqlite",
     ),
     "places.clock": Saboteur(harness("store", lambda real, address, clock: real(address, None))),
-    "places.patience": Saboteur(constant("names:MAX_NAME_BYTES", 254)),
+    "places.patience": Saboteur(constant("support.names:MAX_NAME_BYTES", 254)),
 }

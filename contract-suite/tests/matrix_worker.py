@@ -26,9 +26,9 @@ import sabotage
 from attrs import evolve
 from patches import forget_answers
 
+from alkstore_contract._runner.execute import run
 from alkstore_contract.harness import load_harness
-from alkstore_contract.running import run
-from alkstore_core.policy import backoff
+from alkstore_core._policy import backoff
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

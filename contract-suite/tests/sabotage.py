@@ -17,7 +17,7 @@ long) with a dict `SABOTEURS` of property id → `Saboteur`:
         ),
         # A function of core, replaced wherever it is bound.
         "names.empty": Saboteur(
-            core("names:_legal", lambda real, kind, name: name if name == " " else real(kind, name))
+            core("support.names:_legal", lambda real, kind, name: name)
         ),
     }
 

@@ -12,9 +12,13 @@ import pytest
 from patches import claimed, core, nothing, primitive, result
 from sabotage import SabotagedHarness, Saboteur
 
-from alkstore_contract import _bench_backlog, bench, bench_rounds, bench_wakes, cli
-from alkstore_contract.bench_rounds import WORKLOADS, Pace, sample
-from alkstore_contract.bench_work import UnmeasuredError
+from alkstore_contract import cli
+from alkstore_contract._bench import backlog as _bench_backlog
+from alkstore_contract._bench import command as bench
+from alkstore_contract._bench import rounds as bench_rounds
+from alkstore_contract._bench import wakes as bench_wakes
+from alkstore_contract._bench.rounds import WORKLOADS, Pace, sample
+from alkstore_contract._bench.workloads import UnmeasuredError
 from alkstore_contract.harness import Harness, load_harness
 
 TINY = Pace(rounds=3, slices=1, seconds=0.001, wakes=2)

@@ -2,8 +2,8 @@
 
 from attrs import evolve
 
+from alkstore_contract._runner.execute import run
 from alkstore_contract.properties import manifest
-from alkstore_contract.running import run
 from alkstore_mem.contract import MemHarness
 
 

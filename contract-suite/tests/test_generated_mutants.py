@@ -16,7 +16,7 @@ from patches import Patch, primitive
 from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
-from alkstore_contract.running import run
+from alkstore_contract._runner.execute import run
 from alkstore_core.spi import Session
 
 pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.timeout(900)]

@@ -3,8 +3,8 @@
 import pytest
 
 from alkstore_contract import manifest
-from alkstore_contract.running import Outcome
-from alkstore_contract.verdict import Expected, Standing, expectations, gist, judge
+from alkstore_contract._report.verdict import Expected, Standing, expectations, gist, judge
+from alkstore_contract._runner.execute import Outcome
 
 EXPECTED = {"a.one": Expected(digest="d1", cases=1), "a.two": Expected(digest="d2", cases=3)}
 

@@ -42,7 +42,7 @@ async def _charged(real, queue, claims, **_wake):
 FAULTS = {
     "a claim ignores priorities": (
         machine.Queues,
-        statement("claims:BEST", lambda best: best.order_by(None).order_by(jobs.c.id)),
+        statement("ops.claims:BEST", lambda best: best.order_by(None).order_by(jobs.c.id)),
     ),
     "a batch comes in the order of ids": (
         machine.Queues,
@@ -66,7 +66,7 @@ FAULTS = {
     ),
     "the backoff does not grow": (
         machine.Queues,
-        core("policy.backoff:backoff_delay", lambda real, base, attempt: real(base, 1)),
+        core("_policy.backoff:backoff_delay", lambda real, base, attempt: real(base, 1)),
     ),
     "a sweep forgets no dead job": (machine.Queues, nothing("purge_retired", 0)),
     "a purge takes everything": (
@@ -107,13 +107,13 @@ FAULTS = {
     "63 boundaries are caught up with": (
         machine.Schedules,
         core(
-            "policy.boundaries:due_boundaries", lambda real, at, step, now: real(at, step, now, 63)
+            "_policy.run_times:due_boundaries", lambda real, at, step, now: real(at, step, now, 63)
         ),
     ),
     "a boundary fires a second late": (
         machine.Schedules,
         core(
-            "policy.boundaries:due_boundaries", lambda real, at, step, now: real(at, step, now - 1)
+            "_policy.run_times:due_boundaries", lambda real, at, step, now: real(at, step, now - 1)
         ),
     ),
     "an enqueue wakes nobody": (

@@ -23,9 +23,11 @@ from patches import (
 from sabotage import SabotagedHarness, Saboteur, read_tables
 from sqlalchemy import true
 
-from alkstore_core import names, queues, requests
-from alkstore_core.policy import backoff
+from alkstore_core import _requests as requests
+from alkstore_core import queues
+from alkstore_core._policy import backoff
 from alkstore_core.spi import Fired
+from alkstore_core.support import names
 
 
 def under(patch, show):
@@ -61,9 +63,9 @@ async def _job_of_a_transaction(store):
         (nothing("claim", []), []),
         (primitive("claim", lambda real, queue, worker, n: real.claim("other", worker, n)), []),
         (primitive("claim", lambda real, *args: real.notes.setdefault("jobs", [])), []),
-        (op("claims:claim", lambda real, queue, worker, n: real("other", worker, n)), []),
+        (op("ops.claims:claim", lambda real, queue, worker, n: real("other", worker, n)), []),
         (core("queues:Queue.claim_batch", lambda real, self, worker, n: real(self, "v", 0)), []),
-        (statement("claims:BEST", lambda best: best.where(~true())), []),
+        (statement("ops.claims:BEST", lambda best: best.where(~true())), []),
     ],
 )
 def test_a_claim_is_sabotaged(patch, payloads):
@@ -121,7 +123,7 @@ def test_wakes_are_sabotaged():
 def test_code_is_replaced_wherever_it_is_bound_and_put_back():
     """Modules that imported the function by name have the fault as well, until the end."""
     real = names.check_name
-    patch = core("names:check_name", lambda real, kind, name: "same")
+    patch = core("support.names:check_name", lambda real, kind, name: "same")
     with patch.installed():
         assert requests.check_name("queue", "any") == names.check_name("queue", "any") == "same"
     assert requests.check_name is names.check_name is real
@@ -140,14 +142,14 @@ def test_an_inherited_method_is_replaced_in_one_class():
 def test_what_was_remembered_does_not_hide_a_fault():
     """Caches are emptied when a fault comes and when it goes."""
     assert names.check_name("queue", "known") == "known"
-    with core("names:_legal", lambda real, kind, name: "changed").installed():
+    with core("support.names:_legal", lambda real, kind, name: "changed").installed():
         assert names.check_name("queue", "known") == "changed"
     assert names.check_name("queue", "known") == "known"
 
 
 def test_a_constant_is_replaced_by_name_only():
     """Equal small integers are one object: other constants of its value stay."""
-    with constant("policy.backoff:MAX_BACKOFF_S", 0).installed():
+    with constant("_policy.backoff:MAX_BACKOFF_S", 0).installed():
         assert backoff.MAX_BACKOFF_S == 0
         assert backoff.backoff_delay(5, 1) == 0
     assert backoff.MAX_BACKOFF_S == 3600
@@ -180,7 +182,7 @@ def test_a_misspelt_function_is_refused():
     """So is one of a function that does not exist, when it is to be installed."""
     with (
         pytest.raises(AttributeError, match="there is no alkstore_core"),
-        core("names:clame", lambda real: None).installed(),
+        core("support.names:clame", lambda real: None).installed(),
     ):
         pass
 

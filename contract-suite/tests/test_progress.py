@@ -5,8 +5,8 @@ import io
 import pytest
 from rich.console import Console
 
-from alkstore_contract.progress import Progress
-from alkstore_contract.running import Outcome
+from alkstore_contract._runner.execute import Outcome
+from alkstore_contract._runner.progress import Progress
 
 
 def held(id_):

@@ -394,7 +394,7 @@ def test_inert(place):
         def test_something():
             loaded = set(sys.modules)
             assert "alkstore_contract.pytest_plugin" in loaded
-            late = {"accounting", "conformance", "running", "suite", "verdict"}
+            late = {"_report", "_runner", "conformance", "suite"}
             assert not loaded & {f"alkstore_contract.{name}" for name in late}
             assert not loaded & {"hypothesis", "rich", "sqlalchemy"}
         """,

@@ -15,8 +15,8 @@ import pytest
 from fake_kit import ENGINE, IDS, install_kit
 from rich.console import Console
 
-from alkstore_contract import show
-from alkstore_contract.report import read
+from alkstore_contract._report import render as show
+from alkstore_contract._report.schema import read
 
 NAMED = """
 class Engine(Engine):
@@ -125,7 +125,7 @@ def test_crashes(place, then, why, jobs):
 def test_hangs(place, tmp_path):
     """A process that blocks beyond all bounds is killed with what it started."""
     kit = install_kit(tmp_path / "impatient")
-    parent = kit / "alkstore_contract/parent.py"
+    parent = kit / "alkstore_contract/_runner/supervisor.py"
     source = parent.read_text()
     assert "GRACE_SECONDS = 30.0" in source
     parent.write_text(source.replace("GRACE_SECONDS = 30.0", "GRACE_SECONDS = 0.5"))

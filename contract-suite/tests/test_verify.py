@@ -6,7 +6,7 @@ import shutil
 import pytest
 from fake_kit import SUITE, install_kit
 
-from alkstore_contract.report import ReportError, read
+from alkstore_contract._report.schema import ReportError, read
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import pytest
 from fake_kit import Place, install_kit, record
 
 import alkstore_core
-from alkstore_contract.report import seal
+from alkstore_contract._report.schema import seal
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import re
 from click import Group
 from walks import command, surroundings, walk
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from wheelhouse import ROOT
 
 PAGE = ROOT / "docs/guides/command-line.md"

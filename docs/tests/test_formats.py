@@ -6,8 +6,8 @@ import sqlite3
 
 import pytest
 
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import KV, QUEUE
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import KV, QUEUE
 from wheelhouse import ROOT
 
 each_format = pytest.mark.parametrize(

@@ -9,7 +9,7 @@ from prometheus_client import CollectorRegistry
 import alkstore_core.worker
 from alkstore_core.overview import Overview
 from alkstore_core.prometheus import WorkerMetrics
-from alkstore_core.prometheus.families import families_of
+from alkstore_core.prometheus._families import families_of
 from alkstore_core.worker import Outcome
 from wheelhouse import ROOT
 

@@ -7,7 +7,7 @@ import click
 import pytest
 from test_examples import PAGES, WALKED, fences
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from wheelhouse import ROOT
 
 COMMANDS = [

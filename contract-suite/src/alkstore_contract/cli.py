@@ -10,19 +10,21 @@ import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from alkstore_contract import bench, show, verifying
-from alkstore_contract.console import Console, UsageError, clear, complain, drop_output
+from alkstore_contract._bench import command as bench
+from alkstore_contract._console import Console, UsageError, clear, complain, drop_output
+from alkstore_contract._report import render as show
+from alkstore_contract._report import verify as verifying
+from alkstore_contract._report.schema import ReportError
+from alkstore_contract._runner.certify import conduct, selected
+from alkstore_contract._runner.progress import Progress
+from alkstore_contract._runner.supervisor import UnknownHarnessError
 from alkstore_contract.harness import UnfitHarnessError
-from alkstore_contract.parent import UnknownHarnessError
-from alkstore_contract.progress import Progress
 from alkstore_contract.properties import manifest
-from alkstore_contract.report import ReportError
-from alkstore_contract.trial import conduct, selected
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_contract.report import Report
+    from alkstore_contract._report.schema import Report
 
 CONFORMS: Final = 0
 DOES_NOT_CONFORM: Final = 1

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from attrs import asdict
 
-from alkstore_contract.accounting import RECORD
+from alkstore_contract._runner.execute import run
+from alkstore_contract._runner.pytest_results import RECORD
 from alkstore_contract.properties import manifest
 from alkstore_contract.pytest_plugin import PROPERTY, WATCH
-from alkstore_contract.running import run
 
 if TYPE_CHECKING:
     from collections.abc import Callable

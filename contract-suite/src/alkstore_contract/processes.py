@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import importlib
 import json
 import os
 import signal
@@ -16,7 +15,6 @@ from alkstore_contract.expect import UnmetError
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core import Store
 
 LIMIT = 16 * 1024 * 1024
 GRACE_SECONDS = 30.0
@@ -53,7 +51,7 @@ class Process:
             # Without -P the working directory would come before what is installed. The package
             # imports this module itself: runpy warns of that, and nobody can do anything about it.
             *(sys.executable, "-P", "-W", "ignore::RuntimeWarning:runpy"),
-            *("-m", "alkstore_contract.processes"),
+            *("-m", "alkstore_contract._runner.peer"),
             harness,
             address,
             function,
@@ -105,23 +103,3 @@ class Process:
             raise UnmetError("the other process did not end") from None
         if code:
             raise UnmetError(f"the other process ended with status {code}")
-
-
-async def _child(harness: str, address: str, function: str, args: Sequence[Any]) -> None:
-    from alkstore_contract.harness import load_harness  # noqa: PLC0415 - it imports this module
-
-    # What the engine prints is not for the parent.
-    writer = os.fdopen(os.dup(1), "w", encoding="utf-8")
-    os.dup2(2, 1)
-    loop = asyncio.get_running_loop()
-    reader = asyncio.StreamReader(limit=LIMIT)
-    await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
-    module, _, name = function.partition(":")
-    run = getattr(importlib.import_module(module), name)
-    store: Store = load_harness(harness).store(address, None)
-    async with store:
-        await run(store, Line(reader, writer), *args)
-
-
-if __name__ == "__main__":
-    asyncio.run(_child(sys.argv[1], sys.argv[2], sys.argv[3], json.loads(sys.argv[4])))

@@ -13,9 +13,9 @@ import pytest
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from alkstore_contract.accounting import Accounting
+    from alkstore_contract._report.verdict import State, Verdict
+    from alkstore_contract._runner.pytest_results import Accounting
     from alkstore_contract.harness import Harness
-    from alkstore_contract.verdict import State, Verdict
 
 PROPERTY = "alkstore_property"
 """Under this name a test and its reports say of which property they are."""
@@ -63,7 +63,7 @@ class _Watch:
 
     def _begin(self) -> Accounting:
         if self._accounting is None:
-            from alkstore_contract.accounting import Accounting  # noqa: PLC0415 - as above
+            from alkstore_contract._runner.pytest_results import Accounting  # noqa: PLC0415 - as above
 
             self._accounting = Accounting()
         return self._accounting
@@ -111,7 +111,7 @@ class _Watch:
         """Say the verdict and what is wanting."""
         if self._verdict is None:
             return
-        from alkstore_contract.verdict import gist  # noqa: PLC0415 - as above
+        from alkstore_contract._report.verdict import gist  # noqa: PLC0415 - as above
 
         verdict = self._verdict
         terminalreporter.section("the contract of alkstore")

@@ -79,7 +79,7 @@ SABOTEURS = {
     "cancellation.ack": Saboteur(core("jobs:JobHandle.ack", _settled_by_cancelling)),
     "cancellation.enqueue": Saboteur(primitive("insert_jobs", _jobs_one_by_one, where="auto")),
     "cancellation.leaks": Saboteur(
-        code("alkstore_mem.engine:Client.run", _exhausted_by_cancelling)
+        code("alkstore_mem._engine:Client.run", _exhausted_by_cancelling)
     ),
     "cancellation.lock": Saboteur(primitive("acquire", _locked_for_nobody)),
     "cancellation.neighbours": Saboteur(primitive("insert_jobs", _takes_a_neighbour, where="auto")),

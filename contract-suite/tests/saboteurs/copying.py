@@ -36,7 +36,7 @@ SABOTEURS = {
     # One before the last event that it had passed, which it then reads again.
     "copy.consumers": Saboteur(
         core(
-            "copying.verifying:Positions.passes",
+            "copying._verify:Positions.passes",
             lambda real, self, stream, old, new: real(self, stream, old, new - 1),
         ),
         also={"copy.resumed": "it looks at what a consumer has not read"},
@@ -46,13 +46,15 @@ SABOTEURS = {
         dumped("schedules", headers=lambda fields: None),
         stateful=True,
     ),
-    "copy.claims_refused": Saboteur(core("copying.checks:check_quiet", _not_looked), stateful=True),
+    "copy.claims_refused": Saboteur(
+        core("copying._checks:check_quiet", _not_looked), stateful=True
+    ),
     # It takes the target for an empty one, and says only afterwards that it was none.
-    "copy.target_refused": Saboteur(core("copying.checks:is_empty", _never_asked)),
+    "copy.target_refused": Saboteur(core("copying._checks:is_empty", _never_asked)),
     # The mark does not say how far the copy is.
     "copy.resumed": Saboteur(
         core(
-            "copying.mark:Marked.advance",
+            "copying._marker:Marked.advance",
             lambda real, self, work, last, count: real(self, work, {}, count),
         )
     ),

@@ -4,7 +4,7 @@ from sabotage import Saboteur, core, engine, primitive, result, statement
 from sqlalchemy import union
 
 from alkstore_core import Finding
-from alkstore_core.sql import inspection
+from alkstore_core.sql.ops import inspection
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
 
 
@@ -41,7 +41,7 @@ SABOTEURS = {
     "inspection.queues": Saboteur(
         # Jobs that a claim set aside for the sweep are in no queue.
         statement(
-            "inspection:QUEUE_NAMES",
+            "ops.inspection:QUEUE_NAMES",
             lambda _: union(
                 *(
                     inspection._distinct(name, jobs.c.queue, jobs.c.state == state)

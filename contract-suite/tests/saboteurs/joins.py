@@ -92,7 +92,7 @@ def _too_early(real, self, driver):
 
 SABOTEURS = {
     "joins.connection_rollback": joins(op("store:SqlTxHandle.connection", _ignores_rollback)),
-    "joins.closed": joins(op("_joining.calls:JoinedCall.check_open", lambda real, self: None)),
+    "joins.closed": joins(op("joining.calls:JoinedCall.check_open", lambda real, self: None)),
     "joins.commit": joins(
         op("store:SqlStore.join", _joined_once),
         also={
@@ -107,10 +107,10 @@ SABOTEURS = {
     "joins.methods": joins(op("join:JoinedSyncTx.publish_many_tx", _first_only)),
     "joins.not_ours": joins(op("store:SqlStore.join", _with_commit)),
     "joins.one_each": joins(
-        op("_joining.owners:SqlAlchemyOwner.check", lambda real, self, target: None)
+        op("joining.owners:SqlAlchemyOwner.check", lambda real, self, target: None)
     ),
     "joins.others": joins(op("store:SqlStore.join", _takes_anything)),
-    "joins.refused": joins(core("txops:TxOps.publish_tx", _refusal_rolls_back)),
+    "joins.refused": joins(core("_tx_methods:TxOps.publish_tx", _refusal_rolls_back)),
     "joins.rollback": joins(
         harness("caller", _rollback_commits),
         also={
@@ -125,10 +125,10 @@ SABOTEURS = {
         )
     ),
     "joins.wakes.after": joins(
-        code("alkstore_sqlite.engine:SqliteEngine.joined_session", _unannounced)
+        code("alkstore_sqlite._engine:SqliteEngine.joined_session", _unannounced)
     ),
     "joins.wakes.none": joins(
-        code("alkstore_sqlite.engine:SqliteEngine.joined_session", _too_early),
+        code("alkstore_sqlite._engine:SqliteEngine.joined_session", _too_early),
         also={"joins.wakes.after": "it wakes before the commit"},
     ),
 }

@@ -90,10 +90,12 @@ SABOTEURS = {
     "lifecycle.after_close": Saboteur(silent_while("closed")),
     "lifecycle.before_open": Saboteur(silent_while("new")),
     "lifecycle.block": Saboteur(core("store:Store.__aexit__", _stays_open_on_errors)),
-    "lifecycle.close.again": Saboteur(core("runtime:Runtime.close", _never_opened)),
-    "lifecycle.close.give_backs": Saboteur(core("runtime:Runtime._settle", _nobody_waits)),
+    "lifecycle.close.again": Saboteur(core("_runtime.lifecycle:Runtime.close", _never_opened)),
+    "lifecycle.close.give_backs": Saboteur(
+        core("_runtime.lifecycle:Runtime._settle", _nobody_waits)
+    ),
     "lifecycle.close.others": Saboteur(
-        code("alkstore_mem.engine:MemEngine.close", _takes_the_others),
+        code("alkstore_mem._engine:MemEngine.close", _takes_the_others),
         also={"receivers.neighbours": "it closes a client beside another"},
     ),
     "lifecycle.close.receivers": Saboteur(
@@ -101,18 +103,20 @@ SABOTEURS = {
         also={"receivers.neighbours": "it looks at the receiver of a client that closed"},
     ),
     "lifecycle.close.transactions": Saboteur(
-        core("opentx:OpenTx.end", _commits_at_closing),
+        core("_runtime.transaction:OpenTx.end", _commits_at_closing),
         also={
             "lifecycle.close.under_way": "a transaction is open when it closes",
             "lifecycle.handles_after_close": "a transaction is open when it closes",
         },
         stateful=True,
     ),
-    "lifecycle.close.under_way": Saboteur(core("runtime:Runtime.turn", _closed_by_another_name)),
+    "lifecycle.close.under_way": Saboteur(
+        core("_runtime.lifecycle:Runtime.turn", _closed_by_another_name)
+    ),
     "lifecycle.handles_after_close": Saboteur(
         core("streams:EventReceiver.save_offset", _saves_nowhere)
     ),
-    "lifecycle.open.closed": Saboteur(core("runtime:Runtime.open", _opens_again)),
+    "lifecycle.open.closed": Saboteur(core("_runtime.lifecycle:Runtime.open", _opens_again)),
     "lifecycle.open.together": Saboteur(
         engine("open", _five_at_most),
         also={
@@ -120,7 +124,7 @@ SABOTEURS = {
             "queues.claim.cancelled_batch": "it opens as many stores",
         },
     ),
-    "lifecycle.open.twice": Saboteur(core("runtime:Runtime.open", _opens_anew)),
+    "lifecycle.open.twice": Saboteur(core("_runtime.lifecycle:Runtime.open", _opens_anew)),
     "lifecycle.unopened_handles": Saboteur(
         core("store:Store.outbox", _only_when_open),
         also={"names.at_once": "it needs no open store either"},

@@ -8,9 +8,9 @@ from sqlalchemy import bindparam, delete, func, literal_column, select, update
 
 from alkstore_core import DatabaseError
 from alkstore_core.integers import check_duration
-from alkstore_core.sql._dialect import NOW, later, upsert
-from alkstore_core.sql._jobs import ONE
-from alkstore_core.sql.locks import HOLDER, NEXT_TOKEN
+from alkstore_core.sql.dialect import NOW, later, upsert
+from alkstore_core.sql.expressions import ONE
+from alkstore_core.sql.ops.locks import HOLDER, NEXT_TOKEN
 from alkstore_core.sql.tables import locks, sequences
 
 _until = later(bindparam("ttl"))
@@ -209,7 +209,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "locks.acquire.lapsed": Saboteur(
-        op("locks:acquire", _longer(lambda own: not own)),
+        op("ops.locks:acquire", _longer(lambda own: not own)),
         also={
             "locks.renew.superseded": "compares the newer lease of another owner",
             "locks.release.superseded": "compares it as well",
@@ -217,7 +217,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "locks.acquire.lapsed_again": Saboteur(
-        op("locks:acquire", _longer(lambda own: own)),
+        op("ops.locks:acquire", _longer(lambda own: own)),
         also={
             "locks.renew.fenced": "compares the owner's newer lease",
             "locks.release.fenced": "compares it as well",
@@ -237,8 +237,8 @@ SABOTEURS = {
         primitive("acquire", _one_at_a_time),
         also={"cancellation.lock": "the cancelled attempt is still on its way"},
     ),
-    "locks.same_owner.exact": Saboteur(op("locks:acquire", _owner_of_any_case)),
-    "locks.token.grows": Saboteur(op("locks:acquire", _sequence_of_name), stateful=True),
+    "locks.same_owner.exact": Saboteur(op("ops.locks:acquire", _owner_of_any_case)),
+    "locks.token.grows": Saboteur(op("ops.locks:acquire", _sequence_of_name), stateful=True),
     "locks.token.reopened": Saboteur(
         _deleted_at_opening(_FIRST_TOKEN),
         also={"durability.locks": "it looks at the tokens, too"},
@@ -250,7 +250,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "locks.list.live": Saboteur(
-        statement("locks:LIST_LOCKS", lambda _: select(*locks.c).order_by(locks.c.name)),
+        statement("ops.locks:LIST_LOCKS", lambda _: select(*locks.c).order_by(locks.c.name)),
         stateful=True,
     ),
     "locks.rollback": Saboteur(primitive("rollback", _unlocking_rollback), stateful=True),
@@ -261,7 +261,7 @@ SABOTEURS = {
     ),
     "locks.renew.resets": Saboteur(
         statement(
-            "locks:RENEW",
+            "ops.locks:RENEW",
             lambda renew: renew.values(expires_at=func.max(locks.c.expires_at, _until)),
         ),
         stateful=True,
@@ -282,7 +282,7 @@ SABOTEURS = {
     ),
     "locks.renew.lapsed": Saboteur(
         statement(
-            "locks:RENEW",
+            "ops.locks:RENEW",
             lambda _: (
                 update(locks)
                 .where(*_this, locks.c.expires_at >= NOW - ONE)
@@ -297,7 +297,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "locks.release.lapsed": Saboteur(
-        statement("locks:RELEASE_LOCK", lambda _: delete(locks).where(*_this)),
+        statement("ops.locks:RELEASE_LOCK", lambda _: delete(locks).where(*_this)),
         also={"time.at_least": "it releases a lapsed lock"},
         stateful=True,
     ),

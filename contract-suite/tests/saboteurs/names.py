@@ -5,14 +5,14 @@ import unicodedata
 from sabotage import Saboteur, core, primitive
 
 from alkstore_core import ReservedName, StreamHandle
-from alkstore_core.names import RESERVED_PREFIX
 from alkstore_core.spi import Topic
+from alkstore_core.support.names import RESERVED_PREFIX
 
 
 def name(kind, change):
     """What a legal name of one kind is taken for."""
     return core(
-        "names:_legal",
+        "support.names:_legal",
         lambda real, what, value: change(real(what, value)) if what == kind else real(what, value),
     )
 
@@ -20,7 +20,7 @@ def name(kind, change):
 def lenient(kind, accept, change=lambda value: value):
     """Names of one kind that are not legal are taken, as what `change` makes of them."""
     return core(
-        "names:_legal",
+        "support.names:_legal",
         lambda real, what, value: (
             change(value) if what == kind and accept(value) else real(what, value)
         ),
@@ -61,7 +61,7 @@ SABOTEURS = {
     "names.empty": Saboteur(lenient("lock", lambda value: value == "\t\n")),
     "names.empty_tx": Saboteur(
         core(
-            "txops:TxOps.notify_tx",
+            "_tx_methods:TxOps.notify_tx",
             lambda real, self, channel, payload=None: real(
                 self, "x" if channel == " " else channel, payload
             ),
@@ -69,7 +69,7 @@ SABOTEURS = {
     ),
     "names.reserved": Saboteur(
         core(
-            "names:_accepted_name",
+            "support.names:_accepted_name",
             lambda real, kind, value: (
                 value if kind == "lock" and value == RESERVED_PREFIX else real(kind, value)
             ),
@@ -77,13 +77,13 @@ SABOTEURS = {
     ),
     "names.reserved_tx": Saboteur(
         core(
-            "txops:TxOps.get_offset_tx",
+            "_tx_methods:TxOps.get_offset_tx",
             lambda real, self, stream, consumer: real(
                 self, "x" if stream == "__alkstore_" else stream, consumer
             ),
         )
     ),
-    "names.reserved_exactly": Saboteur(core("names:_accepted_name", _any_case_reserved)),
+    "names.reserved_exactly": Saboteur(core("support.names:_accepted_name", _any_case_reserved)),
     # The end of a C string.
     "names.nul": Saboteur(lenient("lock", lambda value: value == "a\0", lambda value: value[:-1])),
     "names.surrogate": Saboteur(
@@ -95,12 +95,12 @@ SABOTEURS = {
     ),
     "names.no_text": Saboteur(
         core(
-            "names:check_name",
+            "support.names:check_name",
             lambda real, kind, value: real(kind, value.decode() if value == b"bytes" else value),
         )
     ),
     "names.at_once": Saboteur(core("store:Store.stream", _unchecked_unless_open)),
-    "names.target": Saboteur(core("requests:schedule", _schedule)),
+    "names.target": Saboteur(core("_requests:schedule", _schedule)),
     "names.derived": Saboteur(
         core(
             "store:Store.queue",
@@ -109,7 +109,7 @@ SABOTEURS = {
             ),
         )
     ),
-    "names.usable_tx": Saboteur(core("txops:TxOps.publish_tx", _spoiled)),
+    "names.usable_tx": Saboteur(core("_tx_methods:TxOps.publish_tx", _spoiled)),
     "names.untrimmed": Saboteur(name("schedule", lambda value: value.removesuffix("\n"))),
     "names.case": Saboteur(
         name("schedule", lambda value: value if value.isascii() else value.lower())
@@ -121,7 +121,9 @@ SABOTEURS = {
         also={"notify.channel": "it listens to such a long name as well"},
     ),
     "names.kinds": Saboteur(
-        core("names:backing_queue", lambda real, value: "x" if value == "x" else real(value))
+        core(
+            "support.names:backing_queue", lambda real, value: "x" if value == "x" else real(value)
+        )
     ),
     # A job without a payload is taken for a signal.
     "names.kinds_wake": Saboteur(
@@ -138,7 +140,7 @@ SABOTEURS = {
     ),
     "names.labels": Saboteur(
         core(
-            "names:check_label",
+            "support.names:check_label",
             lambda real, kind, value: real(
                 kind, "7" if (kind, value) == ("consumer", 7) else value
             ),

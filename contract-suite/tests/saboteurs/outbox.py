@@ -6,7 +6,7 @@ from attrs import evolve
 from sabotage import Saboteur, constant, core, primitive
 
 from alkstore_core import EnqueueOpts, QueueOpts
-from alkstore_core.policy.options import PLAIN, OptionResolver
+from alkstore_core._policy.options import PLAIN, OptionResolver
 
 OUTBOX = "__alkstore_outbox:"
 RETAINING = OptionResolver(
@@ -145,10 +145,10 @@ async def _shared(real, queue, worker, limit):
 
 
 SABOTEURS = {
-    "outbox.stamps": Saboteur(constant("policy.options:OUTBOX", RETAINING)),
-    "outbox.options": Saboteur(core("requests:outbox_enqueue", _own_attempts), stateful=True),
+    "outbox.stamps": Saboteur(constant("_policy.options:OUTBOX", RETAINING)),
+    "outbox.options": Saboteur(core("_requests:outbox_enqueue", _own_attempts), stateful=True),
     "outbox.tx.commit": Saboteur(
-        core("txops:TxOps.outbox_enqueue_tx", _late_letters),
+        core("_tx_methods:TxOps.outbox_enqueue_tx", _late_letters),
         also={
             "outbox.stamps": "it looks at the ready time as well",
             "durability.outbox": "it delivers at once what was committed",
@@ -159,18 +159,18 @@ SABOTEURS = {
     ),
     "outbox.tx.names": Saboteur(
         core(
-            "txops:TxOps.outbox_enqueue_tx",
+            "_tx_methods:TxOps.outbox_enqueue_tx",
             lambda real, self, name, *args: real(self, "ab" if name == "a\0b" else name, *args),
         ),
         also={"names.nul": "it refuses the same names in every call"},
     ),
     "outbox.names": Saboteur(
-        core("names:backing_queue", lambda real, outbox: real(outbox)[:255]),
+        core("support.names:backing_queue", lambda real, outbox: real(outbox)[:255]),
         also={"names.longest": "two names that differ at their end become one"},
     ),
     "outbox.unreachable": Saboteur(
         core(
-            "txops:TxOps.get_job_tx",
+            "_tx_methods:TxOps.get_job_tx",
             lambda real, self, queue, job_id: real(
                 self, "x" if str(queue).startswith(OUTBOX) else queue, job_id
             ),

@@ -78,8 +78,8 @@ def _drops_subclass_fields(real, value, *args):
 
 
 SABOTEURS = {
-    "payloads.lossless": Saboteur(core("structuring:unstructure", _drops_subclass_fields)),
-    "payloads.bytes": Saboteur(core("requests:outbox_enqueue", _outbox)),
+    "payloads.lossless": Saboteur(core("_codec.structuring:unstructure", _drops_subclass_fields)),
+    "payloads.bytes": Saboteur(core("_requests:outbox_enqueue", _outbox)),
     "payloads.claimed": Saboteur(
         result(
             "read_from",
@@ -107,24 +107,24 @@ SABOTEURS = {
             lambda value: value[: 2**20],
         )
     ),
-    "payloads.depth": Saboteur(constant("structuring:MAX_DEPTH", 499)),
+    "payloads.depth": Saboteur(constant("_codec.structuring:MAX_DEPTH", 499)),
     "payloads.refused": Saboteur(encoded(lambda value: value == (), list)),
-    "payloads.refused_tx": Saboteur(core("txops:TxOps.publish_many_tx", _spoiled)),
+    "payloads.refused_tx": Saboteur(core("_tx_methods:TxOps.publish_many_tx", _spoiled)),
     "payloads.discretion": Saboteur(core("payload:encode_payload", _quoting)),
     "payloads.attrs": Saboteur(
         core(
-            "structuring:unstructure",
+            "_codec.structuring:unstructure",
             lambda real, value: {
                 name: field for name, field in real(value).items() if name != "note"
             },
         )
     ),
-    "payloads.dataclass": Saboteur(core("structuring:structure_value", _naive)),
-    "payloads.nested": Saboteur(core("jsontree:_plain_container", _only_high)),
-    "payloads.as_types": Saboteur(core("structuring:structure_value", _no_none)),
+    "payloads.dataclass": Saboteur(core("_codec.structuring:structure_value", _naive)),
+    "payloads.nested": Saboteur(core("_codec.jsontree:_plain_container", _only_high)),
+    "payloads.as_types": Saboteur(core("_codec.structuring:structure_value", _no_none)),
     "payloads.as_mismatch": Saboteur(
         core(
-            "structuring:structure_value",
+            "_codec.structuring:structure_value",
             lambda real, value, target: (
                 int(value) if target is int and isinstance(value, str) else real(value, target)
             ),

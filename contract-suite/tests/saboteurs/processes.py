@@ -5,7 +5,7 @@ import asyncio
 from rowops import write
 from sabotage import Saboteur, arguments, core, engine, primitive, spec
 
-from alkstore_core.policy.options import PLAIN
+from alkstore_core._policy.options import PLAIN
 from alkstore_core.spi import Entry
 
 
@@ -93,7 +93,7 @@ SABOTEURS = {
         spec(visibility_timeout_s=lambda seconds: 5 if seconds == 1 else seconds)
     ),
     "processes.killed.transaction": Saboteur(
-        core("runtime:Runtime._settle", _closing_commits),
+        core("_runtime.lifecycle:Runtime._settle", _closing_commits),
         also={
             "lifecycle.close.transactions": "closing rolls open transactions back",
             "lifecycle.close.under_way": "there a transaction is open, too",
@@ -119,9 +119,9 @@ SABOTEURS = {
         arguments("acquire", lambda name, owner, ttl: (name, owner, 5 if ttl == 1 else ttl)),
         also={"time.at_least": "a lock for a second is not free after two"},
     ),
-    "processes.scheduler": Saboteur(core("scheduler:_Runner._standby", _standby_fires)),
+    "processes.scheduler": Saboteur(core("_scheduler:_Runner._standby", _standby_fires)),
     "processes.killed.leader": Saboteur(
-        core("policy.boundaries:due_boundaries", _forgets_a_long_rest),
+        core("_policy.run_times:due_boundaries", _forgets_a_long_rest),
         also={"scheduler.catch_up.each": "a schedule of one second rests for longer there"},
         stateful=True,
     ),

@@ -4,9 +4,9 @@ from sabotage import Saboteur, arguments, core, primitive, statement
 from sqlalchemy import delete, update
 
 from alkstore_core import DatabaseError, JobState
-from alkstore_core.sql import queues
-from alkstore_core.sql._dialect import Elements, unindexed
-from alkstore_core.sql._jobs import argument, of_queue, under_claims
+from alkstore_core.sql.dialect import Elements, unindexed
+from alkstore_core.sql.expressions import argument, of_queue, under_claims
+from alkstore_core.sql.ops import queues
 from alkstore_core.sql.tables import PROCESSING, jobs
 
 
@@ -125,11 +125,15 @@ SABOTEURS = {
     "queues.ack_batch.strangers": Saboteur(primitive("ack_ids", _pending_too), stateful=True),
     "queues.ack_batch.worker": Saboteur(primitive("ack_ids", _any_case)),
     "queues.ack_batch.lapsed": Saboteur(
-        statement("queues:ACK_MANY", lambda _: _late_too(jobs.c.attempts == argument("attempt"))),
+        statement(
+            "ops.queues:ACK_MANY", lambda _: _late_too(jobs.c.attempts == argument("attempt"))
+        ),
         stateful=True,
     ),
     "queues.ack_batch.ids_lapsed": Saboteur(
-        statement("queues:ACK_IDS", lambda _: _late_too(jobs.c.worker_id == argument("worker_id"))),
+        statement(
+            "ops.queues:ACK_IDS", lambda _: _late_too(jobs.c.worker_id == argument("worker_id"))
+        ),
         stateful=True,
     ),
     "queues.ack_batch.reclaimed": Saboteur(primitive("ack", _newer_too), stateful=True),
@@ -149,7 +153,7 @@ SABOTEURS = {
         also={"queues.heartbeat_batch.extends": "it gives three back"},
     ),
     "queues.release_batch.fenced": Saboteur(
-        statement("queues:RELEASE", lambda _: queues.RELEASE_UNSEEN),
+        statement("ops.queues:RELEASE", lambda _: queues.RELEASE_UNSEEN),
         also={"queues.release.lapsed": "a late release counts too"},
         stateful=True,
     ),
@@ -164,7 +168,7 @@ SABOTEURS = {
     ),
     "queues.heartbeat_batch.fenced": Saboteur(
         statement(
-            "queues:EXTEND_MANY",
+            "ops.queues:EXTEND_MANY",
             lambda _: (
                 update(jobs).where(under_claims()).values(queues.extended).returning(jobs.c.id)
             ),

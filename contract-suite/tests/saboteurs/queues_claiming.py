@@ -18,7 +18,7 @@ from sqlalchemy import case, literal_column
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql._dialect import NOW
+from alkstore_core.sql.dialect import NOW
 from alkstore_core.sql.tables import jobs
 
 GREATEST = literal_column(str(2**63 - 1))
@@ -27,7 +27,7 @@ MINUS_ONE = literal_column("-1")
 
 def ordered(*order):
     """Claim in another order."""
-    return statement("claims:BEST", lambda best: best.order_by(None).order_by(*order))
+    return statement("ops.claims:BEST", lambda best: best.order_by(None).order_by(*order))
 
 
 async def _processing(real, queue):
@@ -110,11 +110,11 @@ SABOTEURS = {
         stateful=True,
     ),
     "queues.claim.order_due": Saboteur(
-        statement("claims:PROMOTE", lambda promote: promote.values(run_at=NOW)), stateful=True
+        statement("ops.claims:PROMOTE", lambda promote: promote.values(run_at=NOW)), stateful=True
     ),
     "queues.claim.order_lapsed": Saboteur(
         # To the back of the queue.
-        statement("claims:TURN_BACK", lambda turn_back: turn_back.values(run_at=NOW)),
+        statement("ops.claims:TURN_BACK", lambda turn_back: turn_back.values(run_at=NOW)),
         also={
             "queues.claim.lapsed": "a reclaimed job keeps its ready time",
             "queues.heartbeat_batch.fenced": "it reclaims the first of several",
@@ -123,7 +123,7 @@ SABOTEURS = {
     ),
     "queues.claim.order_retried": Saboteur(
         statement(
-            "queues:REQUEUE",
+            "ops.queues:REQUEUE",
             lambda requeue: requeue.values(priority=jobs.c.priority - literal_column("1")),
         ),
         also={
@@ -178,7 +178,7 @@ SABOTEURS = {
     ),
     "queues.claim.lapsed": Saboteur(
         statement(
-            "claims:TURN_BACK",
+            "ops.claims:TURN_BACK",
             lambda turn_back: turn_back.values(last_error=literal_column("'lapsed'")),
         ),
         stateful=True,

@@ -8,8 +8,8 @@ from sabotage import Saboteur, arguments, primitive, result, statement
 from sqlalchemy import false, insert, select
 
 from alkstore_core import JobState
-from alkstore_core.sql import dead_letters
-from alkstore_core.sql._jobs import argument, one_claim
+from alkstore_core.sql.expressions import argument, one_claim
+from alkstore_core.sql.ops import dead_letters
 from alkstore_core.sql.tables import dead_jobs, jobs
 
 
@@ -17,7 +17,7 @@ def redriven(without="", condition=dead_letters.one_dead):
     """Redrive without a column, or other jobs."""
     fresh = {name: value for name, value in dead_letters._fresh.items() if name != without}
     return statement(
-        "dead_letters:REDRIVE",
+        "ops.dead_letters:REDRIVE",
         lambda _: (
             insert(jobs)
             .from_select(list(fresh), select(*fresh.values()).where(condition))
@@ -78,7 +78,7 @@ SABOTEURS = {
         redriven(condition=dead_jobs.c.id == argument("id")), stateful=True
     ),
     "queues.redrive.once": Saboteur(
-        statement("dead_letters:DROP_DEAD", lambda drop: drop.where(false())),
+        statement("ops.dead_letters:DROP_DEAD", lambda drop: drop.where(false())),
         also={"queues.redrive.fresh": "the dead job is still there"},
         stateful=True,
     ),

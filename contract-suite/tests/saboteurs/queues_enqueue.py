@@ -5,7 +5,7 @@ from rowops import write
 from sabotage import Saboteur, arguments, core, engine, primitive, result, spec
 
 from alkstore_core import CodecError, DatabaseError, JobState
-from alkstore_core.policy.options import PLAIN
+from alkstore_core._policy.options import PLAIN
 
 LAST = 2**63 - 1
 
@@ -122,7 +122,7 @@ SABOTEURS = {
     ),
     "queues.enqueue.delay_wins": Saboteur(
         core(
-            "policy.options:OptionResolver.resolve",
+            "_policy.options:OptionResolver.resolve",
             lambda real, self, opts=None: real(
                 self,
                 evolve(opts, delay=None)
@@ -134,7 +134,7 @@ SABOTEURS = {
     ),
     "queues.enqueue.attempts_clamped": Saboteur(
         core(
-            "policy.options:_attempts",
+            "_policy.options:_attempts",
             lambda real, n: 1 - n if type(n) is int and -10 < n < 0 else real(n),
         ),
         stateful=True,
@@ -182,7 +182,7 @@ SABOTEURS = {
     ),
     "queues.enqueue_many.empty": Saboteur(
         core(
-            "txops:TxOps.enqueue_many_tx",
+            "_tx_methods:TxOps.enqueue_many_tx",
             lambda real, self, queue, data, opts=None: real(self, queue, data or [None], opts),
         ),
         also={

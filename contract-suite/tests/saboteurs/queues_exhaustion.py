@@ -6,7 +6,7 @@ from sabotage import Saboteur, arguments, constant, core, primitive
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql.dead_letters import bury_ids
+from alkstore_core.sql.ops.dead_letters import bury_ids
 
 
 async def _burying_is_enough(real, queue, worker, limit):
@@ -65,7 +65,7 @@ def _not_begun(real, self, coroutine, *args, **kwargs):
 
 SABOTEURS = {
     "queues.claim.exhausted": Saboteur(
-        constant("sql.claims:EXHAUSTED", "no attempts left"),
+        constant("sql.ops.claims:EXHAUSTED", "no attempts left"),
         also={"queues.dead.kept": "one of its deaths is by exhaustion"},
         stateful=True,
     ),
@@ -105,7 +105,7 @@ SABOTEURS = {
         },
     ),
     "queues.claim.cancelled_at_answer": Saboteur(
-        core("runtime:Runtime.spawn", _not_begun),
+        core("_runtime.lifecycle:Runtime.spawn", _not_begun),
         also={
             "queues.claim.cancelled": "some of its cancellations come as late",
             "queues.claim.cancelled_batch": "some of its cancellations come as late",

@@ -8,7 +8,7 @@ from sqlalchemy import null
 
 from alkstore_core import DatabaseError, JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql._dialect import NOW
+from alkstore_core.sql.dialect import NOW
 from alkstore_core.sql.tables import jobs
 
 
@@ -131,14 +131,14 @@ SABOTEURS = {
     "queues.heartbeat.repeats": Saboteur(primitive("extend", _five_beats)),
     "queues.heartbeat.only_deadline": Saboteur(
         statement(
-            "queues:EXTEND",
+            "ops.queues:EXTEND",
             lambda extend: extend.values(attempts=jobs.c.attempts, claimed_at=null()),
         ),
         stateful=True,
     ),
     "queues.retry.pending": Saboteur(
         # A new job in the old one's place.
-        statement("queues:REQUEUE", lambda requeue: requeue.values(created_at=NOW)),
+        statement("ops.queues:REQUEUE", lambda requeue: requeue.values(created_at=NOW)),
         stateful=True,
     ),
     "queues.retry.delay": Saboteur(
@@ -168,7 +168,7 @@ SABOTEURS = {
         constant("jobs:EXHAUSTED", "no attempts left"), stateful=True
     ),
     "queues.retry.expiry": Saboteur(
-        statement("queues:REQUEUE", lambda requeue: requeue.values(expires_at=null())),
+        statement("ops.queues:REQUEUE", lambda requeue: requeue.values(expires_at=null())),
         also={
             "copy.jobs": "one of its jobs was retried",
             "queues.retry.pending": "a retried job keeps its expiry",
@@ -194,7 +194,7 @@ SABOTEURS = {
     ),
     "queues.fail.text": Saboteur(constant("jobs:FAILED", "error"), stateful=True),
     "queues.release.restores": Saboteur(
-        statement("queues:RELEASE", lambda release: release.values(last_error=null())),
+        statement("ops.queues:RELEASE", lambda release: release.values(last_error=null())),
         stateful=True,
     ),
     "queues.release.unlimited": Saboteur(

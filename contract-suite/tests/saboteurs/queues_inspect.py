@@ -5,7 +5,7 @@ from sabotage import Saboteur, arguments, primitive, result, statement
 from sqlalchemy import delete, select, union_all
 
 from alkstore_core import JobState
-from alkstore_core.sql._jobs import argument, job_columns
+from alkstore_core.sql.expressions import argument, job_columns
 from alkstore_core.sql.tables import dead_jobs, jobs
 
 
@@ -72,7 +72,7 @@ SABOTEURS = {
     ),
     "queues.get.own": Saboteur(
         statement(
-            "queues:GET_JOB",
+            "ops.queues:GET_JOB",
             lambda _: union_all(
                 select(*job_columns).where(jobs.c.id == argument("id")),
                 select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
@@ -97,7 +97,9 @@ SABOTEURS = {
     ),
     "queues.cancel.live": Saboteur(primitive("delete_job", _delayed_stay), stateful=True),
     "queues.cancel.own": Saboteur(
-        statement("queues:DELETE_JOB", lambda _: delete(jobs).where(jobs.c.id == argument("id"))),
+        statement(
+            "ops.queues:DELETE_JOB", lambda _: delete(jobs).where(jobs.c.id == argument("id"))
+        ),
         stateful=True,
     ),
     "queues.stats.disjoint": Saboteur(

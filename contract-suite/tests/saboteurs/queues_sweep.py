@@ -5,15 +5,15 @@ from rowops import run, write
 from sabotage import Saboteur, arguments, primitive, result, statement
 
 from alkstore_core import JobState
-from alkstore_core.sql import dead_letters
-from alkstore_core.sql._jobs import expired, job_ids, of_queue, up_to
+from alkstore_core.sql.expressions import expired, job_ids, of_queue, up_to
+from alkstore_core.sql.ops import dead_letters
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, jobs
 
 
 def sweeping(*states):
     """The sweep knows these states only."""
     return statement(
-        "dead_letters:PAST_EXPIRY",
+        "ops.dead_letters:PAST_EXPIRY",
         lambda _: up_to("limit", job_ids(of_queue, jobs.c.state.in_(states), expired)),
     )
 

@@ -141,14 +141,16 @@ SABOTEURS = {
     ),
     "receivers.sever": Saboteur(facts(receiver_closes_on="loss")),
     "receivers.several": Saboteur(
-        core("wakes:QueueWakes.announce", _only_the_first),
+        core("_runtime.queue_wakes:QueueWakes.announce", _only_the_first),
         also={"concurrency.tasks": "its workers wait for one queue"},
         stateful=True,
     ),
     "receivers.stop": Saboteur(
-        core("receiving:_end_on", _noted_only),
+        core("_runtime.receiver:_end_on", _noted_only),
         also={"receivers.stop.thread": "its receivers wait as well"},
     ),
-    "receivers.stop.before": Saboteur(core("receiving:Receiver.__init__", _stop_is_for_later)),
+    "receivers.stop.before": Saboteur(
+        core("_runtime.receiver:Receiver.__init__", _stop_is_for_later)
+    ),
     "receivers.stop.thread": Saboteur(core("stop:StopToken.stop", _deaf_to_threads)),
 }

@@ -4,10 +4,10 @@ from attrs import evolve
 from sabotage import Saboteur, core, primitive, result
 
 from alkstore_core import DatabaseError, InvalidSpec
-from alkstore_core.names import SCHEDULER_LOCK
-from alkstore_core.policy.every import parse_every
-from alkstore_core.policy.options import PLAIN
-from alkstore_core.requests import SCHEDULES
+from alkstore_core._policy.interval import parse_every
+from alkstore_core._policy.options import PLAIN
+from alkstore_core._requests import SCHEDULES
+from alkstore_core.support.names import SCHEDULER_LOCK
 
 START = 1_700_000_000
 _SPEC = PLAIN.resolve()
@@ -79,7 +79,7 @@ async def _a_second_early(real, self, names, now):
 def fired(**changes):
     """A schedule that fires is taken for one with other fields."""
     return core(
-        "scheduler:_Runner._fire_one",
+        "_scheduler:_Runner._fire_one",
         lambda real, self, session, plan, now: real(
             self,
             session,
@@ -110,7 +110,7 @@ def due(fires=lambda fires, interval: fires, cap=lambda interval: 64):
         found = real(next_fire_at, interval, now, cap(interval))
         return found._replace(fires=fires(found.fires, interval))
 
-    return core("policy.boundaries:due_boundaries", boundaries)
+    return core("_policy.run_times:due_boundaries", boundaries)
 
 
 async def _undone_by_release(real, name, token, **wake):
@@ -188,7 +188,7 @@ def released(when):
         if when(self):
             await real(self, token)
 
-    return core("scheduler:_Runner._release", release)
+    return core("_scheduler:_Runner._release", release)
 
 
 def waking(when):
@@ -202,10 +202,10 @@ def waking(when):
 
 
 SABOTEURS = {
-    "scheduler.grammar.valid": Saboteur(core("policy.every:parse_every", _one_space)),
+    "scheduler.grammar.valid": Saboteur(core("_policy.interval:parse_every", _one_space)),
     "scheduler.grammar.invalid": Saboteur(
         core(
-            "policy.every:parse_every",
+            "_policy.interval:parse_every",
             lambda real, spec: real(spec.removesuffix("\n") if isinstance(spec, str) else spec),
         )
     ),
@@ -217,21 +217,21 @@ SABOTEURS = {
     "scheduler.same_spec": Saboteur(primitive("put_schedule", _attempts_stay), stateful=True),
     "scheduler.changed_spec": Saboteur(primitive("put_schedule", _never_later), stateful=True),
     "scheduler.unschedule": Saboteur(primitive("delete_schedule", _delete_any_case)),
-    "scheduler.target": Saboteur(core("requests:schedule", _reserved_target)),
+    "scheduler.target": Saboteur(core("_requests:schedule", _reserved_target)),
     "scheduler.no_runner": Saboteur(primitive("claim", _claim_fires), stateful=True),
     # The payload as another encoder writes it.
     "scheduler.fire.boundary": Saboteur(
         fired(payload=lambda plan: plan.payload.replace(b":", b": ")), stateful=True
     ),
     "scheduler.fire.not_before": Saboteur(
-        core("scheduler:_Runner._fire", _a_second_early),
+        core("_scheduler:_Runner._fire", _a_second_early),
         also={"scheduler.catch_up.cap": "there a second is left to the next boundary"},
         stateful=True,
     ),
     "scheduler.fire.stamps": Saboteur(fired(expires=lambda plan: None), stateful=True),
     "scheduler.fire.ordinary": Saboteur(
         core(
-            "policy.options:OptionResolver.resolve_scheduled",
+            "_policy.options:OptionResolver.resolve_scheduled",
             lambda real, self, opts=None: evolve(real(self, opts), delay=1),
         ),
         also={"scheduler.fire.stamps": "it looks at the ready time"},
@@ -258,10 +258,10 @@ SABOTEURS = {
     "scheduler.once.consumed": Saboteur(
         primitive("release_lock", _undone_by_release), stateful=True
     ),
-    "scheduler.isolation": Saboteur(core("scheduler:_Runner._fire_one", _picky)),
+    "scheduler.isolation": Saboteur(core("_scheduler:_Runner._fire_one", _picky)),
     "scheduler.many": Saboteur(result("list_schedules", lambda plans: plans[:64])),
     "scheduler.two_runners": Saboteur(
-        core("scheduler:_Runner._standby", _standby_fires),
+        core("_scheduler:_Runner._standby", _standby_fires),
         also={"scheduler.standby": "there a runner stands by as well"},
         stateful=True,
     ),
@@ -270,27 +270,27 @@ SABOTEURS = {
         stateful=True,
     ),
     "scheduler.takeover": Saboteur(
-        core("scheduler:_Runner._standby", _twice_as_long), stateful=True
+        core("_scheduler:_Runner._standby", _twice_as_long), stateful=True
     ),
     "scheduler.lost": Saboteur(
-        core("scheduler:_Runner._lose", lambda real, self: setattr(self, "_token", None)),
+        core("_scheduler:_Runner._lose", lambda real, self: setattr(self, "_token", None)),
         also={"scheduler.takeover": "the former leader does not end"},
         stateful=True,
     ),
     "scheduler.lease": Saboteur(
-        core("scheduler:_Runner._take", _a_new_lease_each_time),
+        core("_scheduler:_Runner._take", _a_new_lease_each_time),
         also={"scheduler.lease.idle": "it looks between two leases, where there is none"},
         stateful=True,
     ),
     "scheduler.lease.idle": Saboteur(
-        core("scheduler:_Runner._tick", _sleeps_to_the_boundary), stateful=True
+        core("_scheduler:_Runner._tick", _sleeps_to_the_boundary), stateful=True
     ),
     "scheduler.stop": Saboteur(
-        core("scheduler:_Runner._release", _stop_lets_it_lapse), stateful=True
+        core("_scheduler:_Runner._release", _stop_lets_it_lapse), stateful=True
     ),
-    "scheduler.stop.before": Saboteur(core("scheduler:_Runner.run", _once_before_stopping)),
+    "scheduler.stop.before": Saboteur(core("_scheduler:_Runner.run", _once_before_stopping)),
     "scheduler.stop.standby": Saboteur(
-        core("scheduler:_Runner.run", _stop_ends_all), stateful=True
+        core("_scheduler:_Runner.run", _stop_ends_all), stateful=True
     ),
     "scheduler.cancelled": Saboteur(
         released(lambda runner: runner._stop.stopped or not runner._runtime.is_open)

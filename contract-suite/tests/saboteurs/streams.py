@@ -127,7 +127,7 @@ SABOTEURS = {
     "streams.publish.key": Saboteur(keys(lambda key: None if key in {"null", "None"} else key)),
     "streams.publish.key_refused": Saboteur(
         core(
-            "names:check_label",
+            "support.names:check_label",
             lambda real, kind, label: label if (kind, label) == ("key", " ") else real(kind, label),
         )
     ),

@@ -4,8 +4,8 @@ from attrs import evolve
 from sabotage import Saboteur, arguments, core, engine, primitive, result
 
 from alkstore_core import DatabaseError, JobState
-from alkstore_core.sql import streams
 from alkstore_core.sql.op import Mode
+from alkstore_core.sql.ops import streams
 
 PREFIX = "__alkstore_"
 
@@ -50,7 +50,7 @@ def _one_at_a_time(real, self):
 SABOTEURS = {
     "transactions.arguments": Saboteur(
         core(
-            "requests:publish_with_key",
+            "_requests:publish_with_key",
             lambda real, stream, key, *rest: real(stream, "None" if key is None else key, *rest),
         )
     ),
@@ -164,7 +164,9 @@ SABOTEURS = {
         ),
         stateful=True,
     ),
-    "transactions.shared_handle": Saboteur(core("opentx:OpenTx.__aenter__", _one_at_a_time)),
+    "transactions.shared_handle": Saboteur(
+        core("_runtime.transaction:OpenTx.__aenter__", _one_at_a_time)
+    ),
     "transactions.time": Saboteur(
         engine("begin", _time_stands_still),
         also={

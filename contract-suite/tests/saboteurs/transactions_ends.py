@@ -5,9 +5,10 @@ import weakref
 
 from sabotage import Saboteur, core, primitive
 
-from alkstore_core import AlkstoreError, CodecError, DatabaseError, InvalidName, requests
-from alkstore_core.opentx import spent
-from alkstore_core.runtime import quietly
+from alkstore_core import AlkstoreError, CodecError, DatabaseError, InvalidName
+from alkstore_core import _requests as requests
+from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._runtime.transaction import spent
 
 PREFIX = "__alkstore_"
 
@@ -134,7 +135,7 @@ def goes_on_after(how):
         name, payloads, spec, wake = requests.enqueue(queue, payload, opts, tx.runtime)
         return (await tx.runtime.engine.auto.insert_jobs(name, payloads, spec, wake=wake))[0]
 
-    return core("txops:TxOps.enqueue_tx", enqueue_tx)
+    return core("_tx_methods:TxOps.enqueue_tx", enqueue_tx)
 
 
 async def _refusal_spoils(real, self, channel, payload=None):
@@ -204,7 +205,7 @@ def waits_for_itself(name):
         if call != name:
             await real(self, call, *args, **urgent)
 
-    return core("runtime:Runtime.turn", turn)
+    return core("_runtime.lifecycle:Runtime.turn", turn)
 
 
 def _last_first(real, self, lease):
@@ -215,7 +216,7 @@ def _last_first(real, self, lease):
 
 SABOTEURS = {
     "transactions.begin.cancelled": Saboteur(
-        core("opentx:begin", _begun_for_nobody),
+        core("_runtime.transaction:begin", _begun_for_nobody),
         also={
             "cancellation.leaks": "it cancels begins",
             "cancellation.transaction": "it cancels begins",
@@ -237,7 +238,9 @@ SABOTEURS = {
     "transactions.cancelled": Saboteur(
         core("transactions:Transaction.__aexit__", _cancelled_is_committed)
     ),
-    "transactions.commit.cancelled": Saboteur(core("opentx:OpenTx.commit", _commit_gives_up)),
+    "transactions.commit.cancelled": Saboteur(
+        core("_runtime.transaction:OpenTx.commit", _commit_gives_up)
+    ),
     "transactions.dropped": Saboteur(
         core("transactions:_dropped", _lost_is_committed), stateful=True
     ),
@@ -259,7 +262,7 @@ SABOTEURS = {
         },
     ),
     "transactions.refused": Saboteur(
-        core("txops:TxOps.notify_tx", _refusal_spoils),
+        core("_tx_methods:TxOps.notify_tx", _refusal_spoils),
         also={
             "payloads.refused_tx": "it is refused in a transaction as well",
             "notify.payload.codec": "it is refused in a transaction as well",
@@ -273,7 +276,9 @@ SABOTEURS = {
         },
         stateful=True,
     ),
-    "transactions.rollback.cancelled": Saboteur(core("opentx:OpenTx.rollback", _undo_gives_up)),
+    "transactions.rollback.cancelled": Saboteur(
+        core("_runtime.transaction:OpenTx.rollback", _undo_gives_up)
+    ),
     "transactions.spent.commit": Saboteur(goes_on_after("committed"), stateful=True),
     "transactions.spent.rollback": Saboteur(goes_on_after("rolled back"), stateful=True),
     "transactions.transaction.commits": Saboteur(

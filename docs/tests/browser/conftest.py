@@ -93,7 +93,7 @@ class Served:
 @pytest.fixture
 def served(tmp_path, monkeypatch):
     """A status page that refreshes itself ten times a second."""
-    monkeypatch.setattr("alkstore_core.web.rendering.REFRESH_S", REFRESH_S)
+    monkeypatch.setattr("alkstore_core.web._rendering.REFRESH_S", REFRESH_S)
     made = Served(tmp_path / "app.db")
     yield made
     made.end()

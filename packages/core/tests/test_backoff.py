@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from alkstore_core.policy.backoff import backoff_delay
+from alkstore_core._policy.backoff import backoff_delay
 
 CURVE = [
     (5, 1, 2, 5),

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from alkstore_core.policy.boundaries import due_boundaries
+from alkstore_core._policy.run_times import due_boundaries
 
 LAST = 9_223_372_036_854_775_807
 

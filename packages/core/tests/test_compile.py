@@ -6,7 +6,7 @@ import pytest
 from sqlalchemy import Column, Integer, MetaData, Table, delete, insert, select, update
 from sqlalchemy.dialects import postgresql, sqlite
 
-from alkstore_core.sql.compile import Compiler
+from alkstore_core.sql.drivers.compile import Compiler
 
 table = Table("t", MetaData(), Column("id", Integer, primary_key=True), Column("v", Integer))
 

@@ -19,7 +19,7 @@ from alkstore_core import (
     TxHandle,
 )
 from alkstore_core.worker import Consumer, Fail, Outcome, PoisonedEvent, Retry, ending
-from alkstore_core.worker.alarm import Backoff
+from alkstore_core.worker._timers import Backoff
 
 
 @attrs.frozen

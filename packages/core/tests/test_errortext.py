@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from alkstore_core.policy.errortext import storable_error
+from alkstore_core._policy.error_text import storable_error
 
 
 class BrokenError(Exception):

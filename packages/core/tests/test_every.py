@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from alkstore_core._policy.interval import parse_every
 from alkstore_core.errors import InvalidSpec
-from alkstore_core.policy.every import parse_every
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pickle
 import pytest
 
 from alkstore_core.errors import InvalidName, ReservedName
-from alkstore_core.names import backing_queue, check_label, check_name
+from alkstore_core.support.names import backing_queue, check_label, check_name
 
 KINDS = ["channel", "stream", "queue", "outbox", "lock", "schedule"]
 LABELS = ["worker id", "owner", "consumer", "key"]

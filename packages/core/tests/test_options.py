@@ -2,10 +2,10 @@
 
 import pytest
 
+from alkstore_core._policy.options import OUTBOX, PLAIN, OptionResolver
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.headers import decode_headers, encode_headers
 from alkstore_core.jobspec import JobSpec
-from alkstore_core.policy.options import OUTBOX, PLAIN, OptionResolver
 from alkstore_core.values import EnqueueOpts, QueueOpts, ScheduleOpts
 
 PLAIN_SPEC = JobSpec(

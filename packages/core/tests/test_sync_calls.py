@@ -12,7 +12,8 @@ from dict_engine import DictEngine
 from interrupting import in_thread, interrupt_at, interrupt_twice_at, opened
 
 from alkstore_core import AlkstoreError, CodecError, DatabaseError, ManualClock, QueueOpts, Store
-from alkstore_core.sync import SyncStore, calls
+from alkstore_core._blocking import calls
+from alkstore_core.sync import SyncStore
 
 
 def outcome(function, *args):

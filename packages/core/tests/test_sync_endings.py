@@ -9,8 +9,8 @@ from interrupting import in_thread, interrupt_twice_at, opened
 
 from alkstore_core import DatabaseError
 from alkstore_core.sync import SyncLock, SyncTxHandle
-from alkstore_core.sync.receivers import SyncReceiver
-from alkstore_core.sync.transactions import SyncTransaction
+from alkstore_core.sync._receivers import SyncReceiver
+from alkstore_core.sync._transactions import SyncTransaction
 
 
 @pytest.fixture

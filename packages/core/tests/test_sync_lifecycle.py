@@ -14,9 +14,9 @@ import pytest
 from dict_engine import DictEngine
 
 from alkstore_core import Closed, DatabaseError, ManualClock, Store
+from alkstore_core._blocking.calls import Call
+from alkstore_core._blocking.portal import Portal
 from alkstore_core.sync import SyncStore
-from alkstore_core.sync.calls import Call
-from alkstore_core.sync.portal import Portal
 
 HERE = Path(__file__).parent
 

@@ -10,7 +10,7 @@ import pytest
 from alkstore_core import DatabaseError, StopToken
 from alkstore_core.sync import SyncJobHandle
 from alkstore_core.worker import App, PoisonedEvent, Worker
-from alkstore_core.worker import running as running_module
+from alkstore_core.worker import _service as running_module
 
 
 @pytest.fixture(autouse=True)

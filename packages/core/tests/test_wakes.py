@@ -232,8 +232,8 @@ async def test_burst_of_wakes_is_few_questions(engine, store):
 
 async def test_whoever_was_woken_goes_first(engine, store, monkeypatch):
     """A wake leaves the database to those that claim on it; due times are asked for later."""
-    monkeypatch.setattr("alkstore_core.wakes.ASK_AGAIN", 1e6)
-    monkeypatch.setattr("alkstore_core.wakes.ASK_AT_MOST", 3600)
+    monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AGAIN", 1e6)
+    monkeypatch.setattr("alkstore_core._runtime.queue_wakes.ASK_AT_MOST", 3600)
     queue, loop = store.queue("q"), asyncio.get_running_loop()
     async with queue.wakes() as wakes:
         await until(lambda: wakes._runtime.queue_wakes._nudge is not None)

@@ -8,7 +8,7 @@ from dict_engine import until
 
 from alkstore_core import DatabaseError, JobHandle, JobState, QueueOpts
 from alkstore_core.worker import ClaimLost
-from alkstore_core.worker import pulse as pulse_module
+from alkstore_core.worker._jobs import heartbeat as pulse_module
 
 
 def job(engine, number=1):

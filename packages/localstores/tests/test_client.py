@@ -10,8 +10,8 @@ import pytest
 import pytest_asyncio
 
 from alkstore_localstores import LocalStoreError
+from alkstore_localstores._queue.messages import QueueMessage, QueueStats
 from alkstore_localstores.client import LocalHttpQueue
-from alkstore_localstores.messages import QueueMessage, QueueStats
 
 TOKEN = "secret-token"
 

@@ -13,11 +13,13 @@ import pytest
 from conftest import Refused, runners
 
 from alkstore_core.sql.op import Mode
-from alkstore_localstores import LocalKv, LocalStoreError, files, queue_ops
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import QUEUE
-from alkstore_localstores.messages import Payload
-from alkstore_localstores.opening import Opener
+from alkstore_localstores import LocalKv, LocalStoreError
+from alkstore_localstores._queue import ops as queue_ops
+from alkstore_localstores._queue.messages import Payload
+from alkstore_localstores._storage import files
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import QUEUE
+from alkstore_localstores._storage.opening import Opener
 
 
 async def test_a_closed_store_says_so(tmp_path, driver):
@@ -276,8 +278,8 @@ def test_a_read_only_directory_is_refused(tmp_path, driver, spawn):
 FORKS = """
 import asyncio, os, sys
 from alkstore_localstores import LocalKv, LocalStoreError
-from alkstore_localstores.formats import KV
-from alkstore_localstores.opening import Opener
+from alkstore_localstores._storage.formats import KV
+from alkstore_localstores._storage.opening import Opener
 def child(driver, path):
     try:
         Opener(path, KV, driver).connect()

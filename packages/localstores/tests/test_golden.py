@@ -13,9 +13,9 @@ import pytest
 from sqlalchemy import Delete, Insert, Select, Update
 from sqlalchemy.dialects import sqlite
 
-from alkstore_localstores import kv_ops
-from alkstore_localstores.formats import COMPILER, KV, QUEUE
-from alkstore_localstores.opening import make_tables
+from alkstore_localstores._kv import ops as kv_ops
+from alkstore_localstores._storage.formats import COMPILER, KV, QUEUE
+from alkstore_localstores._storage.opening import make_tables
 
 GOLDEN = Path(__file__).parent / "golden"
 
@@ -41,8 +41,16 @@ def text(sql):
     return "\n".join(line.rstrip() for line in sql.strip().expandtabs(4).splitlines()) + ";\n"
 
 
-@pytest.mark.parametrize("module", ["kv_ops", "queue_ops", "inspection_ops", "formats"])
-def test_statements(module):
+@pytest.mark.parametrize(
+    ("golden", "module"),
+    [
+        ("kv_ops", "_kv.ops"),
+        ("queue_ops", "_queue.ops"),
+        ("inspection_ops", "_maintenance.inspection_ops"),
+        ("formats", "_storage.formats"),
+    ],
+)
+def test_statements(golden, module):
     """The statements of each module compile to what is written in its file."""
     dialect = sqlite.dialect(paramstyle="named")
     found = statements(module)
@@ -50,7 +58,7 @@ def test_statements(module):
     parts = [
         f"-- {name}\n{text(str(value.compile(dialect=dialect)))}" for name, value in found.items()
     ]
-    check(module, "\n".join(parts))
+    check(golden, "\n".join(parts))
 
 
 @pytest.mark.parametrize("format_", [KV, QUEUE], ids=["kv", "queue"])

@@ -9,10 +9,10 @@ import pytest
 from conftest import Refused
 
 from alkstore_localstores import LocalKv, LocalStoreError
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import QUEUE
-from alkstore_localstores.guard import Guard, _lock, is_live, is_locked
-from alkstore_localstores.holders import refuse_live
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import QUEUE
+from alkstore_localstores._storage.guard import Guard, _lock, is_live, is_locked
+from alkstore_localstores._storage.holders import refuse_live
 
 # Files and locks, whichever interpreter it is.
 pytestmark = pytest.mark.once
@@ -228,7 +228,7 @@ def test_a_lock_file_that_is_replaced_meanwhile_is_not_taken_for_the_lock(tmp_pa
             os.unlink(path)  # noqa: PTH108 - as the guard does
         return descriptor
 
-    monkeypatch.setattr("alkstore_localstores.guard.os.open", open_then_lose)
+    monkeypatch.setattr("alkstore_localstores._storage.guard.os.open", open_then_lose)
     held = Guard(database, 1)
     assert is_locked(f"{database}-tshm")
     held.release()

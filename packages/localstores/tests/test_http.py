@@ -8,12 +8,12 @@ import socket
 import aiohttp
 import pytest
 
+from alkstore_localstores._queue.messages import text_payload
+from alkstore_localstores._queue.protocol import BODY_LIMIT, write_request
 from alkstore_localstores.client import LocalHttpQueue
-from alkstore_localstores.messages import text_payload
-from alkstore_localstores.owner.app import create_app
+from alkstore_localstores.owner._app import create_app
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
-from alkstore_localstores.protocol import BODY_LIMIT, write_request
 
 TEXT = {"type": "text", "data": "x"}
 

@@ -9,9 +9,9 @@ import sqlite3
 import pytest
 
 from alkstore_localstores import LocalKv, LocalStoreError
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import QUEUE
-from alkstore_localstores.inspection import inspect_file
+from alkstore_localstores._maintenance.inspection import inspect_file
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import QUEUE
 
 
 async def fill(home, driver):

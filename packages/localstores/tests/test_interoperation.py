@@ -9,8 +9,8 @@ import sqlite3
 import pytest
 
 from alkstore_localstores import LocalKv
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import KV, QUEUE
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import KV, QUEUE
 
 # Files and locks, whichever interpreter it is.
 pytestmark = pytest.mark.once

@@ -10,9 +10,9 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from alkstore_localstores import LocalStoreError
-from alkstore_localstores.drivers import find
-from alkstore_localstores.jsontext import DEPTH_LIMIT, dumps, loads, parse, rewrite
-from alkstore_localstores.owner.state import check_resource
+from alkstore_localstores._queue.jsontext import DEPTH_LIMIT, dumps, loads, parse, rewrite
+from alkstore_localstores._storage.driver_lookup import find
+from alkstore_localstores.owner._state import check_resource
 
 texts = st.text(st.characters(exclude_categories=["Cs"]))
 floats = st.floats(allow_nan=False, allow_infinity=False)

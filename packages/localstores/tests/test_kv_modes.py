@@ -6,7 +6,7 @@ import sys
 
 import pytest
 
-from alkstore_core.sql import _sqlite_wal
+from alkstore_core.sql.drivers import sqlite_wal as _sqlite_wal
 from alkstore_localstores import LocalKv, LocalStoreError
 
 

@@ -9,11 +9,12 @@ from pathlib import Path
 
 import pytest
 
-from alkstore_localstores import LocalStoreError, migration
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import QUEUE
-from alkstore_localstores.migration import migrate_legacy
-from alkstore_localstores.owner.state import OwnerLock, StateDirectory
+from alkstore_localstores import LocalStoreError
+from alkstore_localstores._maintenance import migration
+from alkstore_localstores._maintenance.migration import migrate_legacy
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import QUEUE
+from alkstore_localstores.owner._state import OwnerLock, StateDirectory
 
 
 def send(path, *texts) -> None:

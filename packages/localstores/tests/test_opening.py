@@ -12,11 +12,11 @@ import sys
 import pytest
 
 from alkstore_localstores import LocalKv, LocalStoreError
-from alkstore_localstores.files import StoreFile
-from alkstore_localstores.formats import KV, QUEUE
-from alkstore_localstores.opening import make_directory
-from alkstore_localstores.owner.state import OwnerLock, StateDirectory
-from alkstore_localstores.owner.tokens import Tokens
+from alkstore_localstores._storage.files import StoreFile
+from alkstore_localstores._storage.formats import KV, QUEUE
+from alkstore_localstores._storage.opening import make_directory
+from alkstore_localstores.owner._state import OwnerLock, StateDirectory
+from alkstore_localstores.owner._tokens import Tokens
 
 META = "CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL)"
 TABLE = (
@@ -309,7 +309,7 @@ def test_an_unknown_driver_is_refused(tmp_path):
 def test_a_driver_that_is_not_installed_is_refused(tmp_path, monkeypatch):
     """It names the extra to install."""
     monkeypatch.setitem(sys.modules, "turso", None)
-    monkeypatch.delitem(sys.modules, "alkstore_localstores.turso_driver", raising=False)
+    monkeypatch.delitem(sys.modules, "alkstore_localstores._storage.turso_driver", raising=False)
     with pytest.raises(LocalStoreError, match=r"alkstore-localstores\[turso\]") as caught:
         LocalKv(tmp_path, driver="turso")
     assert caught.value.code == "BINDING_SETUP_FAILED"
@@ -423,8 +423,8 @@ async def test_a_log_is_read_where_there_are_no_links(path, refuses, tmp_path, n
 
 async def test_a_file_that_is_locked_for_good_is_refused(home, path, driver, monkeypatch, spawn):
     """After a while, with what to do; nothing waits for ever."""
-    monkeypatch.setattr("alkstore_localstores.probe.BUSY_SECONDS", 0.2)
-    monkeypatch.setattr("alkstore_localstores.drivers.BUSY_SECONDS", 0.2)
+    monkeypatch.setattr("alkstore_localstores._storage.probe.BUSY_SECONDS", 0.2)
+    monkeypatch.setattr("alkstore_localstores._storage.drivers.BUSY_SECONDS", 0.2)
     make(path, "PRAGMA journal_mode=wal", *marked("localkv.v2"), TABLE)
     other = spawn("actor.py", "sqlite", path)
     other.do("open")

@@ -10,13 +10,13 @@ import pytest
 from conftest import Served, runners
 
 from alkstore_localstores import LocalStoreError
-from alkstore_localstores.messages import QueueStats
-from alkstore_localstores.owner.admin import ask, carry_out
+from alkstore_localstores._queue.local import LocalQueue
+from alkstore_localstores._queue.messages import QueueStats
+from alkstore_localstores.owner._admin import ask, carry_out
+from alkstore_localstores.owner._state import OwnerLock, StateDirectory
+from alkstore_localstores.owner._tokens import Tokens
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
-from alkstore_localstores.owner.state import OwnerLock, StateDirectory
-from alkstore_localstores.owner.tokens import Tokens
-from alkstore_localstores.queue import LocalQueue
 
 TEXT = {"type": "text", "data": "x"}
 

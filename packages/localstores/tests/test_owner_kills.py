@@ -11,7 +11,7 @@ import pytest
 
 from alkstore_localstores import LocalStoreError
 from alkstore_localstores.client import LocalHttpQueue
-from alkstore_localstores.owner.admin import ask
+from alkstore_localstores.owner._admin import ask
 
 PRODUCERS = 8
 CONSUMERS = 8

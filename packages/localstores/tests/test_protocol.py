@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from alkstore_localstores.jsontext import parse
-from alkstore_localstores.messages import (
+from alkstore_localstores._queue.jsontext import parse
+from alkstore_localstores._queue.messages import (
     ACKNOWLEDGED,
     SENT,
     AckOutcome,
@@ -17,8 +17,7 @@ from alkstore_localstores.messages import (
     json_payload,
     text_payload,
 )
-from alkstore_localstores.owner.openapi import document
-from alkstore_localstores.protocol import (
+from alkstore_localstores._queue.protocol import (
     BODY_LIMIT,
     Request,
     read_acked,
@@ -32,6 +31,7 @@ from alkstore_localstores.protocol import (
     write_request,
     write_stats,
 )
+from alkstore_localstores.owner._openapi import document
 
 texts = st.text(st.characters(exclude_categories=["Cs"]))
 integers = st.integers(-(2**63), 2**64 - 1)

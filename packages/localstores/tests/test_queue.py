@@ -11,9 +11,10 @@ import pytest_asyncio
 from sqlalchemy import text
 
 from alkstore_core.sql.op import Mode
-from alkstore_localstores import LocalStoreError, queue_ops
-from alkstore_localstores.messages import QueueMessage, QueueStats
-from alkstore_localstores.queue import LocalQueue
+from alkstore_localstores import LocalStoreError
+from alkstore_localstores._queue import ops as queue_ops
+from alkstore_localstores._queue.local import LocalQueue
+from alkstore_localstores._queue.messages import QueueMessage, QueueStats
 
 LEASE = 30_000
 

@@ -6,8 +6,8 @@ import pytest
 from conftest import Refused
 
 from alkstore_localstores import LocalStoreError
-from alkstore_localstores.owner.admin import ask
-from alkstore_localstores.queue import LocalQueue
+from alkstore_localstores._queue.local import LocalQueue
+from alkstore_localstores.owner._admin import ask
 
 # Files and locks, whichever interpreter it is.
 pytestmark = pytest.mark.once

@@ -5,10 +5,10 @@ import weakref
 
 import pytest
 
-from alkstore_core.sql.dbapi import Fault
+from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_localstores import LocalKv, LocalStoreError
-from alkstore_localstores.guard import is_locked
-from alkstore_localstores.turso_driver import TursoConnection, TursoDbapi, TursoError
+from alkstore_localstores._storage.guard import is_locked
+from alkstore_localstores._storage.turso_driver import TursoConnection, TursoDbapi, TursoError
 
 
 class PanicException(BaseException):

@@ -44,4 +44,4 @@ def statements(store, database):
 @pytest.fixture
 def impatient(monkeypatch):
     """Writers that wait for another store's transaction give up after a moment."""
-    monkeypatch.setattr("alkstore_mem.database.BUSY_TIMEOUT", 0.05)
+    monkeypatch.setattr("alkstore_mem._database.BUSY_TIMEOUT", 0.05)

@@ -12,8 +12,8 @@ import pytest
 
 from alkstore_core import Closed, DatabaseError, Store, open_store
 from alkstore_mem import MemDatabase, MemStore
-from alkstore_mem.database import _image
-from alkstore_mem.engine import _compiler
+from alkstore_mem._database import _image
+from alkstore_mem._engine import _compiler
 
 
 async def use(store):

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-import alkstore_mem.database as memory
+import alkstore_mem._database as memory
 from alkstore_core import DatabaseError
 from alkstore_mem import MemDatabase, MemStore
 

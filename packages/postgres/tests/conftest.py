@@ -13,7 +13,7 @@ from proxy import Proxy
 from server import GIVEN_SERVER, Cluster, Databases
 
 from alkstore_postgres import PostgresStore
-from alkstore_postgres.signals import PostgresSignals
+from alkstore_postgres._notify.signals import PostgresSignals
 
 PROCS = Path(__file__).parent / "procs"
 

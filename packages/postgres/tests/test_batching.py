@@ -8,8 +8,11 @@ from opentelemetry.sdk.trace import TracerProvider
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock, QueueOpts
 from alkstore_core.otel import instrument
-from alkstore_postgres import PostgresOpts, PostgresStore, coalescing, driver, session
-from alkstore_postgres.connections import Connections
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres import _session as session
+from alkstore_postgres._connection import batching as coalescing
+from alkstore_postgres._connection import driver
+from alkstore_postgres._connection.pool import Connections
 
 JOBS, EVENTS = "alkstore.__alkstore_jobs", "alkstore.__alkstore_events"
 COMMITS = "SELECT count(DISTINCT xmin::text) FROM {}"

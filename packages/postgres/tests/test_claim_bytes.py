@@ -7,8 +7,9 @@ import pytest
 
 from alkstore_core import EnqueueOpts, StopToken, open_store
 from alkstore_core.spi import CLAIM_BYTES
-from alkstore_core.worker import Worker, _slots
-from alkstore_postgres import claims
+from alkstore_core.worker import Worker
+from alkstore_core.worker._jobs import slots as _slots
+from alkstore_postgres._ops import claims
 
 
 @pytest.fixture(params=["sqlite", "postgres", "postgres with a claim cursor"])

@@ -10,7 +10,8 @@ import pytest
 from proxy import Deaf
 
 from alkstore_core import DatabaseError
-from alkstore_postgres import PostgresOpts, PostgresStore, schema
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres import _schema as schema
 from alkstore_postgres.cli import main
 
 

@@ -5,8 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from alkstore_postgres import coalescing
-from alkstore_postgres.coalescing import SHARED, SWIFT, Batching, Coalescer
+from alkstore_postgres._connection import batching as coalescing
+from alkstore_postgres._connection.batching import SHARED, SWIFT, Batching, Coalescer
 
 MANY = 2 * SHARED
 

@@ -11,7 +11,7 @@ import sys
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteStore
 

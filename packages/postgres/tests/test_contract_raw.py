@@ -5,9 +5,9 @@ from typing import get_args
 import pytest
 
 from alkstore_contract import RawWorkload
-from alkstore_contract.bench_rounds import WORKLOADS, Pace, sample
+from alkstore_contract._bench.rounds import WORKLOADS, Pace, sample
+from alkstore_postgres._baseline import POOL, raw_pool, raw_rows
 from alkstore_postgres.contract import SERVER, PostgresHarness
-from alkstore_postgres.contract_raw import POOL, raw_pool, raw_rows
 
 TINY = Pace(rounds=3, slices=1, seconds=0.001, wakes=2)
 BY_NAME = {workload.name: workload for workload in WORKLOADS}

@@ -10,10 +10,11 @@ from sqlalchemy import create_engine
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core.spi import CLAIM_BYTES, Fired, Topic
-from alkstore_postgres import PostgresOpts, PostgresStore, listener
-from alkstore_postgres._catch_up import CatchUp, ended_between
-from alkstore_postgres._notifier import Notifier
-from alkstore_postgres.channels import channel_of
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._notify import listener
+from alkstore_postgres._notify.catch_up import CatchUp, ended_between
+from alkstore_postgres._notify.channels import channel_of
+from alkstore_postgres._notify.notifier import Notifier
 
 QUEUE, STREAM = Topic("queue", "q"), Topic("stream", "s")
 
@@ -123,7 +124,7 @@ async def test_open_and_rolled_back_transactions_wake_nobody(store, heard):
 async def test_close_sends_pending_wakes(postgres_url, heard, monkeypatch):
     """A script that enqueues and exits still notifies."""
     monkeypatch.setattr(Notifier, "_start", lambda _: None)
-    monkeypatch.setattr("alkstore_postgres._notifier.CLOSE_TIMEOUT", 20)
+    monkeypatch.setattr("alkstore_postgres._notify.notifier.CLOSE_TIMEOUT", 20)
     async with PostgresStore(postgres_url) as script:
         await script.queue("q").enqueue(1)
     assert QUEUE == await heard()

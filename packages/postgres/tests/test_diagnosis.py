@@ -1,6 +1,6 @@
 """What `diagnose` tells an operator."""
 
-from alkstore_postgres import diagnosis
+from alkstore_postgres import _diagnosis as diagnosis
 
 
 async def test_a_forgotten_publisher_is_named(store, sql, monkeypatch):

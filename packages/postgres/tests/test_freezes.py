@@ -11,7 +11,7 @@ from sqlalchemy import text
 from waiting import BLOCKED, until
 
 from alkstore_core import ManualClock, StopToken, TxHandle
-from alkstore_core._leased import CURRENT_LEASE, LeaseId
+from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.worker import Consumer
 from alkstore_postgres import PostgresStore
 

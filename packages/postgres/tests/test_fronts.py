@@ -10,8 +10,10 @@ from sqlalchemy import text
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock
-from alkstore_core.sql.compile import Compiler
-from alkstore_postgres import PostgresOpts, PostgresStore, claims, fronts
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._ops import claim_cursor as fronts
+from alkstore_postgres._ops import claims
 
 pytestmark = pytest.mark.once
 

@@ -11,27 +11,27 @@ import pytest
 from sqlalchemy import CompoundSelect, Delete, Insert, Select, Update
 from sqlalchemy.dialects.postgresql import asyncpg, psycopg
 
-from alkstore_core.sql.compile import Compiler
+from alkstore_core.sql.drivers.compile import Compiler
 
 GOLDEN = Path(__file__).parent / "golden"
 MODULES = (
-    "alkstore_core.sql.inspection",
-    "alkstore_core.sql.locks",
-    "alkstore_core.sql.queues",
-    "alkstore_core.sql.schedules",
-    "alkstore_core.sql.streams",
-    "alkstore_core.sql.transfer",
-    "alkstore_postgres._catch_up",
-    "alkstore_postgres._eviction",
-    "alkstore_postgres._notifier",
-    "alkstore_postgres._notifying",
-    "alkstore_postgres._offsets",
-    "alkstore_postgres.claims",
-    "alkstore_postgres.dead_letters",
-    "alkstore_postgres.diagnosis",
-    "alkstore_postgres.locks",
-    "alkstore_postgres.queues",
-    "alkstore_postgres.streams",
+    "alkstore_core.sql.ops.inspection",
+    "alkstore_core.sql.ops.locks",
+    "alkstore_core.sql.ops.queues",
+    "alkstore_core.sql.ops.schedules",
+    "alkstore_core.sql.ops.streams",
+    "alkstore_core.sql.ops.transfer",
+    "alkstore_postgres._notify.catch_up",
+    "alkstore_postgres._ops.eviction",
+    "alkstore_postgres._notify.notifier",
+    "alkstore_postgres._notify.gate",
+    "alkstore_postgres._ops.offsets",
+    "alkstore_postgres._ops.claims",
+    "alkstore_postgres._ops.dead_letters",
+    "alkstore_postgres._diagnosis",
+    "alkstore_postgres._ops.locks",
+    "alkstore_postgres._ops.queues",
+    "alkstore_postgres._ops.streams",
 )
 
 
@@ -66,7 +66,7 @@ def test_statements(module):
         for name, statement in statements(module).items()
     )
     owner, _, noun = module.rpartition(".")
-    path = GOLDEN / f"{'core_' if owner == 'alkstore_core.sql' else ''}{noun}.sql"
+    path = GOLDEN / f"{'core_' if owner == 'alkstore_core.sql.ops' else ''}{noun.lstrip('_')}.sql"
     if os.environ.get("ALKSTORE_UPDATE_GOLDEN"):
         path.write_text(content, encoding="utf-8")
     assert path.read_text(encoding="utf-8") == content

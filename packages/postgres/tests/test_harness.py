@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from alkstore_core.names import RECONNECTED
+from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres.contract import SERVER, PostgresHarness
 
 

@@ -12,8 +12,8 @@ import time
 
 import pytest
 
-from alkstore_core.requests import SCHEDULES as SCHEDULES_TOPIC
-from alkstore_postgres.channels import channel_of
+from alkstore_core._requests import SCHEDULES as SCHEDULES_TOPIC
+from alkstore_postgres._notify.channels import channel_of
 
 pytestmark = pytest.mark.once
 

@@ -5,7 +5,8 @@ import asyncio
 import pytest
 from sqlalchemy import event
 
-from alkstore_postgres import PostgresOpts, PostgresStore, connections
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._connection import pool as connections
 
 
 @pytest.fixture

@@ -12,8 +12,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import Closed, DatabaseError
 from alkstore_core.spi import Fired, Topic
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.channels import channel_of
-from alkstore_postgres.outside import make_lasting
+from alkstore_postgres._connection.dedicated import make_lasting
+from alkstore_postgres._notify.channels import channel_of
 
 X = Topic("channel", "x")
 

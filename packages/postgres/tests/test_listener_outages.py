@@ -12,9 +12,10 @@ import psycopg
 import pytest
 
 from alkstore_core import DatabaseError
-from alkstore_core.names import RECONNECTED
 from alkstore_core.spi import Fired, Topic
-from alkstore_postgres import PostgresOpts, PostgresStore, listener
+from alkstore_core.support.names import RECONNECTED
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._notify import listener
 
 pytestmark = pytest.mark.once
 

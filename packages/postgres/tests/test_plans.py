@@ -7,18 +7,12 @@ import re
 import pytest
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
-from alkstore_core.sql import inspection
-from alkstore_core.sql import queues as core_queues
-from alkstore_core.sql.compile import Compiler
-from alkstore_postgres import (
-    PostgresOpts,
-    PostgresStore,
-    _offsets,
-    claims,
-    dead_letters,
-    queues,
-    streams,
-)
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_core.sql.ops import inspection
+from alkstore_core.sql.ops import queues as core_queues
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._ops import claims, dead_letters, queues, streams
+from alkstore_postgres._ops import offsets as _offsets
 
 pytestmark = pytest.mark.once
 

@@ -5,11 +5,11 @@ import asyncio
 import pytest
 
 from alkstore_core import DatabaseError, StopToken
-from alkstore_core.names import RECONNECTED
-from alkstore_core.requests import SCHEDULES
+from alkstore_core._requests import SCHEDULES
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.polling import PollingSignals
+from alkstore_postgres._notify.polling import PollingSignals
 
 POLLING = PostgresOpts(poll_interval=0.02)
 S = Topic("stream", "s")
@@ -168,7 +168,7 @@ async def test_nothing_is_looked_at_for_nobody(tables):
 
 async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
     """However many looks fail, subscribers stay and are told once one succeeds."""
-    monkeypatch.setattr("alkstore_postgres.polling.LATEST", 0.005)
+    monkeypatch.setattr("alkstore_postgres._notify.polling.LATEST", 0.005)
     subscription = await tables.signals.subscribe(S)
     tables.failing = True
     await looked(tables, 40)

@@ -26,8 +26,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import DatabaseError
 from alkstore_core.sql.tables import channels, meta
 from alkstore_core.sql.tables import metadata as tables
+from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.migrations import VERSION_TABLE, head, leave_out, scripts
-from alkstore_postgres.schema import ensure_schema, revision_of
 
 pytestmark = pytest.mark.once
 
@@ -39,7 +39,7 @@ OPEN = """
 import asyncio, sys
 from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_postgres.migrations import scripts
-from alkstore_postgres.schema import ensure_schema
+from alkstore_postgres._schema import ensure_schema
 
 async def main():
     engine = create_async_engine(sys.argv[1])

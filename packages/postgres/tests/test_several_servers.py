@@ -11,9 +11,9 @@ import pytest
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
-from alkstore_core.names import RECONNECTED
+from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.urls import Place, places
+from alkstore_postgres._connection.urls import Place, places
 
 QUICK = PostgresOpts(connect_timeout=1.0)
 

@@ -10,7 +10,10 @@ from sqlalchemy import text
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
-from alkstore_postgres import PostgresOpts, PostgresStore, driver, engine, transactions
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres import _engine as engine
+from alkstore_postgres import _transactions as transactions
+from alkstore_postgres._connection import driver
 
 pytestmark = pytest.mark.once
 

@@ -9,7 +9,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.spi import Topic
 from alkstore_core.sql.op import Mode
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.channels import channel_of
+from alkstore_postgres._notify.channels import channel_of
 
 PICKY = """
 CREATE FUNCTION picky() RETURNS trigger LANGUAGE plpgsql AS $$

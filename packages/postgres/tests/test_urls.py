@@ -8,8 +8,14 @@ from psycopg import pq
 
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.servers import Servers
-from alkstore_postgres.urls import Place, apply_url_options, describe, for_asyncpg, places
+from alkstore_postgres._connection.hosts import Servers
+from alkstore_postgres._connection.urls import (
+    Place,
+    apply_url_options,
+    describe,
+    for_asyncpg,
+    places,
+)
 
 UNOPENED = "postgresql://me:secret@db.invalid/shop"
 

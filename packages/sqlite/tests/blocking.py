@@ -15,7 +15,7 @@ import traceback
 import pytest
 
 OTHERS = ("aiosqlite", "sqlalchemy", "sqlite3", "contextlib", "threading")
-BLOCKING_KINDS = {("alkstore_sqlite.prepare", "_begin_immediate")}
+BLOCKING_KINDS = {("alkstore_sqlite._prepare", "_begin_immediate")}
 
 
 def _blame(frame):

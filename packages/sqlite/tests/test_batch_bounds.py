@@ -9,7 +9,7 @@ import attrs
 import pytest
 
 from alkstore_core import EnqueueOpts, QueueOpts
-from alkstore_core.sql import runner
+from alkstore_core.sql.drivers import group_commit as runner
 from alkstore_sqlite import _cleanup
 
 

@@ -9,10 +9,11 @@ from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql import _sqlite_wal
-from alkstore_core.sql._sqlite_wal import Checkpointer
-from alkstore_sqlite import SqliteStore, diagnosis, prepare_engine
-from alkstore_sqlite.connections import connect
+from alkstore_core.sql.drivers import sqlite_wal as _sqlite_wal
+from alkstore_core.sql.drivers.sqlite_wal import Checkpointer
+from alkstore_sqlite import SqliteStore, prepare_engine
+from alkstore_sqlite import _diagnosis as diagnosis
+from alkstore_sqlite._connections import connect
 
 BLOCK = "x" * 100_000
 

@@ -21,8 +21,8 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core import EnqueueOpts, QueueOpts, ScheduleOpts
-from alkstore_core.cli import examination
-from alkstore_core.cli.root import root
+from alkstore_core.cli._commands import doctor_checks as examination
+from alkstore_core.cli._root import root
 from alkstore_sqlite import SqliteStore
 
 pytestmark = pytest.mark.once
@@ -816,9 +816,9 @@ def test_a_worker_tells_of_jobs_that_it_does_not_serve(do, start, tmp_path, wron
             [],
             [
                 f"app.db: queue {wrong!r}",
-                "WARNING alkstore_core.cli.worker: jobs wait in queue 'mail'",
+                "WARNING alkstore_core.cli._commands.worker: jobs wait in queue 'mail'",
                 f"wait in outbox {wrong!r}",
-                "WARNING alkstore_core.cli.worker: schedule 'tidy' fills queue 'tidying'",
+                "WARNING alkstore_core.cli._commands.worker: schedule 'tidy' fills queue 'tidying'",
             ],
         ),
         (["--url", "sqlite:///other.db"], ["there was no file", f"other.db: queue {wrong!r}"]),

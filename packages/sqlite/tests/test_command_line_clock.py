@@ -7,8 +7,8 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core import EnqueueOpts, ManualClock, QueueOpts, open_store
-from alkstore_core.cli import opening
-from alkstore_core.cli.root import root
+from alkstore_core.cli import _open_store as opening
+from alkstore_core.cli._root import root
 from alkstore_sqlite import SqliteStore
 
 DAY = 86_400

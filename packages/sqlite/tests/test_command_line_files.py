@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core.cli import mapfile
-from alkstore_core.cli.root import root
+from alkstore_core.cli._commands import copy_map as mapfile
+from alkstore_core.cli._root import root
 from alkstore_core.worker import App
 from alkstore_sqlite import SqliteStore
 
@@ -138,7 +138,7 @@ def test_a_target_that_cannot_be_is_told(copy, tmp_path, part):
 @pytest.mark.parametrize("command", [["status"], ["worker", "json:loads"]], ids=" ".join)
 def test_a_database_that_nobody_can_look_for_is_told(tmp_path, monkeypatch, command):
     """With the path and what the system says."""
-    monkeypatch.setattr("alkstore_core.cli.worker.load", lambda _: App())
+    monkeypatch.setattr("alkstore_core.cli._commands.worker.load", lambda _: App())
     url = f"sqlite:///{tmp_path / ('n' * 300)}"
 
     done = CliRunner().invoke(root, [*command, "--url", url])

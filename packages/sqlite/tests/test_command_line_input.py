@@ -3,7 +3,7 @@
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncStore
 from alkstore_sqlite import SqliteStore
 

@@ -8,7 +8,7 @@ import sys
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from alkstore_sqlite import SqliteStore
 
 COMMAND = [sys.executable, "-c", "from alkstore_core.cli import main; main()"]

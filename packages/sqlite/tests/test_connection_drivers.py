@@ -8,9 +8,9 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import DatabaseError
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, Entry
-from alkstore_core.sql import claims, dead_letters, locks, queues, streams, transfer
-from alkstore_core.sql.connection_drivers import AsyncConnectionDriver
+from alkstore_core.sql.drivers.connections import AsyncConnectionDriver
 from alkstore_core.sql.op import Mode
+from alkstore_core.sql.ops import claims, dead_letters, locks, queues, streams, transfer
 from alkstore_core.sql.tables import metadata
 from alkstore_sqlite import prepare_engine
 

@@ -14,11 +14,12 @@ from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Topic
-from alkstore_core.sql import connection_drivers
-from alkstore_core.sql.compile import Compiler
-from alkstore_sqlite import SqliteOpts, SqliteStore, watcher
-from alkstore_sqlite.connections import open_plain
-from alkstore_sqlite.probe import TableProbe
+from alkstore_core.sql.drivers import connections as connection_drivers
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_sqlite import SqliteOpts, SqliteStore
+from alkstore_sqlite import _watcher as watcher
+from alkstore_sqlite._connections import open_plain
+from alkstore_sqlite._probe import TableProbe
 
 
 async def soon(awaitable):

@@ -5,8 +5,9 @@ import sqlite3
 import pytest
 from sqlalchemy import text
 
-from alkstore_sqlite import prepare, transactions
-from alkstore_sqlite.prepare import BEGIN
+from alkstore_sqlite import _prepare as prepare
+from alkstore_sqlite import _transactions as transactions
+from alkstore_sqlite._prepare import BEGIN
 
 WITHOUT_GAPS = [(0.06, 0.0, 4, 3), (0.02, 0.0, 4, 1)]
 POOLED = pytest.mark.parametrize(

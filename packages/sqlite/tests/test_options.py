@@ -97,7 +97,7 @@ async def test_poll_interval_is_the_watchers_nap(path, opts, seconds, monkeypatc
         loop.call_soon_threadsafe(naps.put_nowait, length)
         sleep(0.001)
 
-    monkeypatch.setattr("alkstore_sqlite.watcher.time.sleep", nap)
+    monkeypatch.setattr("alkstore_sqlite._watcher.time.sleep", nap)
     async with SqliteStore(path, opts=opts) as store, store.listen("x"):
         assert {seconds} == {await naps.get() for _ in range(3)}
 

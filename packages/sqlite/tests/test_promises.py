@@ -8,7 +8,7 @@ import pytest
 from alkstore_core import DatabaseError, EnqueueOpts, JobState, QueueOpts
 from alkstore_core.streams import EventReceiver
 from alkstore_sqlite import SqliteStore
-from alkstore_sqlite.signals import SqliteSignals
+from alkstore_sqlite._signals import SqliteSignals
 
 HEADERS = {"trace": "7", "ä": "☃"}
 

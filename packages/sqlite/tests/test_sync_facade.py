@@ -11,7 +11,7 @@ from sqlalchemy.orm import Session
 from alkstore_core import DatabaseError, QueueOpts
 from alkstore_core.overview import overview
 from alkstore_core.sync import SyncStore
-from alkstore_core.sync.transactions import SyncTransaction
+from alkstore_core.sync._transactions import SyncTransaction
 from alkstore_sqlite import SqliteStore, prepare_engine
 
 

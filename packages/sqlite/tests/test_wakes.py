@@ -12,10 +12,10 @@ from types import SimpleNamespace
 import pytest
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock, QueueOpts, StopToken
-from alkstore_core.sql.signals import CHANNELS_SINCE
+from alkstore_core.sql.ops.signals import CHANNELS_SINCE
 from alkstore_sqlite import SqliteStore
-from alkstore_sqlite import watcher as watcher_module
-from alkstore_sqlite.probe import TableProbe
+from alkstore_sqlite import _watcher as watcher_module
+from alkstore_sqlite._probe import TableProbe
 
 
 async def soon(awaitable):

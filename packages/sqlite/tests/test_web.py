@@ -12,9 +12,9 @@ import pytest
 from click.testing import CliRunner
 from conftest import COMPILED
 
-from alkstore_core.cli.root import root
+from alkstore_core.cli._root import root
 from alkstore_core.web import serve, status_app
-from alkstore_core.web.server import _OwnHost
+from alkstore_core.web._server import _OwnHost
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
 pytestmark = pytest.mark.once

@@ -3,7 +3,7 @@
 import collections
 
 from alkstore_core import StopToken
-from alkstore_core.sql.runner import Runner
+from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_core.worker import Worker
 from alkstore_sqlite import SqliteStore
 

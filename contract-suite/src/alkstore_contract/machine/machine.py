@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
+from alkstore_contract._pending import turns
 from alkstore_contract.case import START
 from alkstore_contract.expect import UnmetError
 from alkstore_contract.machine.actors import Actor, Answer, attempt, settled
@@ -31,7 +32,6 @@ from alkstore_contract.machine.steps import (
     which,
 )
 from alkstore_contract.model import Database
-from alkstore_contract.pending import turns
 from alkstore_core import DatabaseError, ManualClock
 
 if TYPE_CHECKING:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from attrs import define, field
 from hypothesis import strategies as st
 
+from alkstore_contract._pending import turns
 from alkstore_contract.expect import UnmetError
 from alkstore_contract.machine import sources
 from alkstore_contract.machine.actors import Answer, attempt, settled
@@ -17,7 +18,6 @@ from alkstore_contract.machine.steps import step, where, which, who
 from alkstore_contract.machine.streaming import CONSUMERS, STREAMS, Streaming, consumers, streams
 from alkstore_contract.machine.transacting import CHANNELS
 from alkstore_contract.model.wakes import Listener, Subscriber
-from alkstore_contract.pending import turns
 from alkstore_core import PayloadTooLarge, StopToken
 
 if TYPE_CHECKING:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._tx_effects import EVERYTHING, NOTHING, traces, write_everything
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite.lifecycle import CALLS
-from alkstore_contract.traces import EVERYTHING, NOTHING, traces, write_everything
 from alkstore_core import StopToken
 
 if TYPE_CHECKING:

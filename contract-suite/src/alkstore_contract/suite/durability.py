@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._tx_effects import write_everything
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._elsewhere import elsewhere, in_a_process
-from alkstore_contract.traces import write_everything
 from alkstore_core import EnqueueOpts, JobState, QueueOpts, ScheduleOpts
 
 if TYPE_CHECKING:

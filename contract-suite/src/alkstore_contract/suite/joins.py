@@ -5,17 +5,17 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_contract.expect import expect, expect_equal, expect_raises
-from alkstore_contract.pending import expect_no_wake, expect_waiting
-from alkstore_contract.properties import prop
-from alkstore_contract.suite.transactions_ends import USES
-from alkstore_contract.traces import (
+from alkstore_contract._pending import expect_no_wake, expect_waiting
+from alkstore_contract._tx_effects import (
     CHANNEL,
     done,
     expect_everything,
     expect_nothing,
     write_everything,
 )
+from alkstore_contract.expect import expect, expect_equal, expect_raises
+from alkstore_contract.properties import prop
+from alkstore_contract.suite.transactions_ends import USES
 from alkstore_core import Closed, CodecError, DatabaseError, InvalidName, Wake
 
 if TYPE_CHECKING:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
+from alkstore_contract._pending import end, expect_no_wake, expect_waiting
 from alkstore_contract.expect import expect_equal, expect_raises
-from alkstore_contract.pending import end, expect_no_wake, expect_waiting
 from alkstore_contract.properties import prop
 from alkstore_core import CodecError, PayloadTooLarge, Wake
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._tx_effects import expect_nothing, write_everything
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._elsewhere import client, elsewhere, time_passes
-from alkstore_contract.traces import expect_nothing, write_everything
 from alkstore_core import QueueOpts, StopToken
 
 if TYPE_CHECKING:

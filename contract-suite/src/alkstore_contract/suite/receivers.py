@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_contract._pending import end, expect_waiting, turns
 from alkstore_contract.expect import expect, expect_equal
-from alkstore_contract.pending import end, expect_waiting, turns
 from alkstore_contract.properties import prop
 from alkstore_core import DatabaseError, StopToken, Wake
 

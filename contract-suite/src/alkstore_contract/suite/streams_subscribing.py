@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
+from alkstore_contract._pending import expect_waiting
 from alkstore_contract.expect import expect, expect_equal
-from alkstore_contract.pending import expect_waiting
 from alkstore_contract.properties import prop
 
 if TYPE_CHECKING:

@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract.expect import expect, expect_equal
-from alkstore_contract.properties import prop
-from alkstore_contract.traces import (
+from alkstore_contract._tx_effects import (
     expect_everything,
     expect_nothing,
     write_everything,
 )
+from alkstore_contract.expect import expect, expect_equal
+from alkstore_contract.properties import prop
 from alkstore_core import EnqueueOpts, QueueOpts
 
 if TYPE_CHECKING:

@@ -6,15 +6,15 @@ import asyncio
 import gc
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract.expect import expect, expect_equal, expect_raises
-from alkstore_contract.pending import end, expect_no_wake, turns
-from alkstore_contract.properties import prop
-from alkstore_contract.traces import (
+from alkstore_contract._pending import end, expect_no_wake, turns
+from alkstore_contract._tx_effects import (
     CHANNEL,
     expect_everything,
     expect_nothing,
     write_everything,
 )
+from alkstore_contract.expect import expect, expect_equal, expect_raises
+from alkstore_contract.properties import prop
 from alkstore_core import DatabaseError
 
 if TYPE_CHECKING:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
+from alkstore_contract._pending import expect_waiting, turns
+from alkstore_contract._tx_effects import NOTHING, expect_nothing, traces
 from alkstore_contract.expect import expect, expect_equal, expect_raises
-from alkstore_contract.pending import expect_waiting, turns
 from alkstore_contract.properties import prop
-from alkstore_contract.traces import NOTHING, expect_nothing, traces
 from alkstore_core import (
     AlkstoreError,
     CodecError,

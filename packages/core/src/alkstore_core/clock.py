@@ -8,11 +8,11 @@ import threading
 import time
 from typing import TYPE_CHECKING, Protocol
 
-from alkstore_core._durations import (
+from alkstore_core.integers import saturating_add
+from alkstore_core.support.durations import (
     to_seconds,
     whole_seconds,
 )
-from alkstore_core.integers import saturating_add
 
 if TYPE_CHECKING:
     from datetime import timedelta

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from alkstore_core._durations import whole_seconds
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.durations import whole_seconds
 
 I64_MIN = -(2**63)
 I64_MAX = 2**63 - 1

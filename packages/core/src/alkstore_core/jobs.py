@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, final
 
-from alkstore_core._durations import (
+from alkstore_core._policy.backoff import backoff_delay
+from alkstore_core._policy.error_text import storable_error
+from alkstore_core.integers import check_duration, check_i64
+from alkstore_core.spi import Claim, Topic
+from alkstore_core.support.durations import (
     whole_seconds,
 )
-from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.policy.backoff import backoff_delay
-from alkstore_core.policy.errortext import storable_error
-from alkstore_core.spi import Claim, Topic
 
 if TYPE_CHECKING:
     from collections.abc import Callable
     from datetime import timedelta
 
-    from alkstore_core.runtime import Runtime
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.values import Job
 
 EXHAUSTED = "max attempts exceeded"

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Self, final
 
+from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.integers import check_duration
-from alkstore_core.runtime import quietly
 
 if TYPE_CHECKING:
     from datetime import timedelta
     from types import TracebackType
 
-    from alkstore_core.runtime import Runtime
+    from alkstore_core._runtime.lifecycle import Runtime
 
 
 @final

@@ -5,16 +5,16 @@ from __future__ import annotations
 import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
-from alkstore_core import requests
+from alkstore_core import _requests as requests
 from alkstore_core.errors import DatabaseError
-from alkstore_core.names import backing_queue
 from alkstore_core.queues import JobSource
+from alkstore_core.support.names import backing_queue
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable
 
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.runtime import Runtime
     from alkstore_core.values import EnqueueOpts
 
 

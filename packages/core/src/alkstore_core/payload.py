@@ -1,7 +1,7 @@
 """Payloads: JSON in compact UTF-8 bytes, the same bytes on every engine.
 
 What comes back equals what went in; a value of which that is not true is refused before a row
-is written. `alkstore_core.jsontree` holds the rule, this module the fast way through it.
+is written. `alkstore_core._codec.jsontree` holds the rule, this module the fast way through it.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
 
 from alkstore_core._codec.decoding import build_hooks
 from alkstore_core._codec.fields import difference, name_of
+from alkstore_core._codec.jsontree import MAX_DIGITS, is_plain, to_plain
+from alkstore_core._codec.structuring import structure_value, unstructure
 from alkstore_core.errors import CodecError, InvalidArgument
-from alkstore_core.jsontree import MAX_DIGITS, is_plain, to_plain
-from alkstore_core.structuring import structure_value, unstructure
 
 if TYPE_CHECKING:
     from collections.abc import Callable

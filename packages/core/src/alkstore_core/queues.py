@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
-from alkstore_core._durations import (
-    unix_time,
-)
-from alkstore_core.claiming import claim
+from alkstore_core._runtime.claim import claim
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.jobs import JobHandle
-from alkstore_core.names import check_label
 from alkstore_core.payload import encode_payloads, encode_stored
 from alkstore_core.spi import Topic
+from alkstore_core.support.durations import (
+    unix_time,
+)
+from alkstore_core.support.names import check_label
 from alkstore_core.values import JobState
 from alkstore_core.wakes import WakeReceiver
 
@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import datetime, timedelta
 
+    from alkstore_core._policy.options import OptionResolver
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.policy.options import OptionResolver
-    from alkstore_core.runtime import Runtime
     from alkstore_core.spi import Claim
     from alkstore_core.stop import StopToken
     from alkstore_core.values import EnqueueOpts, Job, QueueStats

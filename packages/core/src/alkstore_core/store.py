@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
-from alkstore_core import requests, scheduler
+from alkstore_core import _requests as requests
+from alkstore_core import _scheduler as scheduler
+from alkstore_core._policy.options import PLAIN, OptionResolver
+from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core.completion import Attaching
-from alkstore_core.copying.mark import MARK
+from alkstore_core.copying._marker import MARK
 from alkstore_core.integers import check_duration
 from alkstore_core.locks import Lock
-from alkstore_core.names import RESERVED_PREFIX, backing_queue, check_label, check_name
 from alkstore_core.outboxes import Outbox
-from alkstore_core.policy.options import PLAIN, OptionResolver
 from alkstore_core.queues import Queue
-from alkstore_core.runtime import Runtime
 from alkstore_core.spi import Topic
 from alkstore_core.streams import StreamHandle
+from alkstore_core.support.names import RESERVED_PREFIX, backing_queue, check_label, check_name
 from alkstore_core.transactions import BeginTx, Transaction, TxHandle
 from alkstore_core.values import Finding
 from alkstore_core.wakes import WakeReceiver

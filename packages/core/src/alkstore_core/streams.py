@@ -7,19 +7,19 @@ import logging
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final, final
 
-from alkstore_core import requests
-from alkstore_core._checkpoint import Checkpoint
+from alkstore_core import _requests as requests
+from alkstore_core._runtime.checkpoint import Checkpoint
+from alkstore_core._runtime.receiver import Receiver
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
-from alkstore_core.names import check_label
-from alkstore_core.receiving import Receiver
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.names import check_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from alkstore_core.runtime import Runtime
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import Subscription
     from alkstore_core.stop import StopToken
     from alkstore_core.values import ConsumerPosition, StreamBounds, StreamEvent

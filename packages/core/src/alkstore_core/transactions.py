@@ -7,16 +7,16 @@ import contextlib
 import weakref
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._runtime.transaction import OpenTx, begin
+from alkstore_core._tx_methods import TxOps
 from alkstore_core.errors import DatabaseError
-from alkstore_core.opentx import OpenTx, begin
-from alkstore_core.runtime import quietly
-from alkstore_core.txops import TxOps
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
     from types import TracebackType
 
-    from alkstore_core.runtime import Runtime
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import Session
 
 

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 import attrs
 from attrs import field, frozen
 
-from alkstore_core._durations import (
+from alkstore_core.payload import structure
+from alkstore_core.support.durations import (
     optional_whole_seconds,
     unix_time,
     whole_seconds,
 )
-from alkstore_core.payload import structure
 
 if TYPE_CHECKING:
     from collections.abc import Callable

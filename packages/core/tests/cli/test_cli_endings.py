@@ -18,9 +18,9 @@ from alkstore_core import (
     InvalidSpec,
     __version__,
 )
-from alkstore_core.cli.opening import name_of
-from alkstore_core.cli.root import PARTS, root
-from alkstore_core.cli.statuses import Refused, status_of
+from alkstore_core.cli._errors import Refused, status_of
+from alkstore_core.cli._open_store import name_of
+from alkstore_core.cli._root import PARTS, root
 from alkstore_core.worker import PoisonedEvent
 
 HOST = "postgresql://me:hunter2@host/db"
@@ -212,8 +212,8 @@ def test_every_part_has_its_help(part):
 
 HANGING = """
 import asyncio, sys
-from alkstore_core.cli.ending import run_until_told
-from alkstore_core.cli.statuses import status_of
+from alkstore_core.cli._shutdown import run_until_told
+from alkstore_core.cli._errors import status_of
 
 async def work(stop):
     try:

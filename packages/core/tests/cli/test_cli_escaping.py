@@ -5,7 +5,13 @@ import sys
 
 import pytest
 
-from alkstore_core.cli.escaping import payload_fields, payload_line, payload_text, safe, shown
+from alkstore_core.cli._render.escaping import (
+    payload_fields,
+    payload_line,
+    payload_text,
+    safe,
+    shown,
+)
 
 
 @pytest.mark.parametrize(

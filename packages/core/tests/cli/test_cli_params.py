@@ -6,7 +6,7 @@ import click
 import pytest
 
 from alkstore_core import CodecError
-from alkstore_core.cli.params import (
+from alkstore_core.cli._params import (
     I64,
     LIMIT,
     OFFSET,

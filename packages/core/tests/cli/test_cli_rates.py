@@ -4,8 +4,8 @@ import pytest
 from attrs import evolve
 
 from alkstore_core import QueueStats, StreamBounds
-from alkstore_core.cli.amounts import age, rate
-from alkstore_core.cli.looks import Look, Rates
+from alkstore_core.cli._render.numbers import age, rate
+from alkstore_core.cli._snapshots import Look, Rates
 from alkstore_core.overview import ConsumerOverview, Overview, QueueOverview, StreamOverview
 
 STATS = QueueStats(

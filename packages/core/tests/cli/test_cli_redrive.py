@@ -1,6 +1,6 @@
 """Redriving all dead jobs comes to an end."""
 
-from alkstore_core.cli.dead import redriven
+from alkstore_core.cli._commands.dead import redriven
 
 
 async def test_what_dies_again_is_not_redriven_again(store):

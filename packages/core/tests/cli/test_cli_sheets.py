@@ -6,7 +6,7 @@ import pytest
 from rich.cells import cell_len
 from rich.console import Console
 
-from alkstore_core.cli.sheets import Column, Sheet
+from alkstore_core.cli._render.tables import Column, Sheet
 
 NAMES = ["mail", "a queue with a long name", "漢字"]
 

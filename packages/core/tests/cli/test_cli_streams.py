@@ -6,7 +6,7 @@ import json
 import pytest
 
 from alkstore_core import DatabaseError
-from alkstore_core.cli import streams
+from alkstore_core.cli._commands import streams
 from alkstore_core.spi import Session
 
 

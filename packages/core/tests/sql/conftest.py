@@ -6,9 +6,9 @@ import pytest
 from sqlalchemy import create_engine
 
 from alkstore_core.jobspec import JobSpec
-from alkstore_core.sql.claims import claim
-from alkstore_core.sql.connection_drivers import run_on
-from alkstore_core.sql.queues import insert_jobs
+from alkstore_core.sql.drivers.connections import run_on
+from alkstore_core.sql.ops.claims import claim
+from alkstore_core.sql.ops.queues import insert_jobs
 from alkstore_core.sql.tables import metadata
 
 

@@ -4,8 +4,8 @@ import pytest
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql import claims, queues, transfer
-from alkstore_core.sql.connection_drivers import run_on
+from alkstore_core.sql.drivers.connections import run_on
+from alkstore_core.sql.ops import claims, queues, transfer
 
 FOREVER = 2**63 - 1
 

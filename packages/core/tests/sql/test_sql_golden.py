@@ -20,7 +20,7 @@ NOUNS = (
     "dead_letters",
     "inspection",
     "locks",
-    "merging",
+    "batching",
     "queues",
     "schedules",
     "signals",
@@ -31,7 +31,7 @@ NOUNS = (
 
 def statements(noun):
     """The statements of a module, by name."""
-    module = importlib.import_module(f"alkstore_core.sql.{noun}")
+    module = importlib.import_module(f"alkstore_core.sql.ops.{noun}")
     kinds = (Select, CompoundSelect, Insert, Update, Delete)
     return {
         name: value

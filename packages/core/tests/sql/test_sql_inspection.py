@@ -4,7 +4,7 @@ import pytest
 
 from alkstore_core import JobState, QueueStats
 from alkstore_core.spi import Claim, Entry
-from alkstore_core.sql import dead_letters, inspection, queues, streams
+from alkstore_core.sql.ops import dead_letters, inspection, queues, streams
 
 FOREVER = 2**63 - 1
 

@@ -1,7 +1,7 @@
 """Locks: who holds them, for how long, under which token."""
 
 from alkstore_core import LockInfo
-from alkstore_core.sql import locks
+from alkstore_core.sql.ops import locks
 
 FOREVER = 2**63 - 1
 

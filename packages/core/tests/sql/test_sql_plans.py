@@ -7,8 +7,8 @@ import pytest
 from sqlalchemy.dialects import sqlite
 
 from alkstore_core.spi import Entry
-from alkstore_core.sql import claims, dead_letters, inspection, queues, signals, streams
-from alkstore_core.sql.compile import Compiler
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_core.sql.ops import claims, dead_letters, inspection, queues, signals, streams
 
 READY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_ready (queue=?)"
 DELAYED = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_delayed"

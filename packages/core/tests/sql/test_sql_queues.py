@@ -4,7 +4,7 @@ import pytest
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim
-from alkstore_core.sql import queues
+from alkstore_core.sql.ops import queues
 
 FOREVER = 2**63 - 1
 

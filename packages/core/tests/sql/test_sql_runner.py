@@ -10,11 +10,11 @@ from sqlalchemy import Column, Integer, MetaData, Table, bindparam, insert, sele
 from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql import runner as runner_module
-from alkstore_core.sql.compile import Compiler
-from alkstore_core.sql.merging import Merge
+from alkstore_core.sql.drivers import group_commit as runner_module
+from alkstore_core.sql.drivers.compile import Compiler
+from alkstore_core.sql.drivers.group_commit import Fault, Runner
 from alkstore_core.sql.op import Mode
-from alkstore_core.sql.runner import Fault, Runner
+from alkstore_core.sql.ops.batching import Merge
 
 notes = Table("notes", MetaData(), Column("number", Integer, primary_key=True))
 PUT = insert(notes).values(number=bindparam("n", type_=Integer))

@@ -2,7 +2,7 @@
 
 from alkstore_core import Schedule
 from alkstore_core.spi import ScheduleEntry
-from alkstore_core.sql import schedules
+from alkstore_core.sql.ops import schedules
 
 FOREVER = 2**63 - 1
 

@@ -4,7 +4,7 @@ import pytest
 
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Claim, Entry, Session, Topic
-from alkstore_core.sql.connection_drivers import ConnectionDriver
+from alkstore_core.sql.drivers.connections import ConnectionDriver
 from alkstore_core.sql.session import SqlSession, SqlTxSession
 
 CHANNEL = Topic("channel", "c")

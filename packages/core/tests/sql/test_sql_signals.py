@@ -3,7 +3,7 @@
 import json
 
 from alkstore_core.spi import Entry, Topic
-from alkstore_core.sql import signals, streams
+from alkstore_core.sql.ops import signals, streams
 
 
 def channel(name):

@@ -4,7 +4,7 @@ import itertools
 
 import pytest
 
-from alkstore_core.sql.streaks import FREE_SHARE, STREAK_SECONDS, Streak
+from alkstore_core.sql.drivers.fairness import FREE_SHARE, STREAK_SECONDS, Streak
 
 
 def pauses(busy, gap, groups):

@@ -4,7 +4,7 @@ import pytest
 
 from alkstore_core import ConsumerPosition, StreamBounds, StreamEvent
 from alkstore_core.spi import Entry
-from alkstore_core.sql import streams
+from alkstore_core.sql.ops import streams
 
 FOREVER = 2**63 - 1
 

@@ -4,7 +4,7 @@ import pytest
 
 from alkstore_core import JobState
 from alkstore_core.spi import Claim, Entry, Record, ScheduleEntry
-from alkstore_core.sql import dead_letters, inspection, queues, schedules, streams, transfer
+from alkstore_core.sql.ops import dead_letters, inspection, queues, schedules, streams, transfer
 
 
 def test_jobs_keep_their_fields(db, put, take):

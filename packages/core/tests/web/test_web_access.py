@@ -8,8 +8,8 @@ import pytest
 from webforms import TOKEN
 
 from alkstore_core.errors import DatabaseError
-from alkstore_core.web import app
-from alkstore_core.web.access import SESSION_S
+from alkstore_core.web import _app as app
+from alkstore_core.web._access import SESSION_S
 
 PATHS = [
     "/",

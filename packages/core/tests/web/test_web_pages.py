@@ -300,7 +300,7 @@ async def test_many_readers(client, store, engine):
 
 async def test_silent_database(client, engine, monkeypatch, store):
     """A database that does not answer is not waited for for ever, and asked once by all."""
-    monkeypatch.setattr("alkstore_core.web.app.ANSWER_S", 0.01)
+    monkeypatch.setattr("alkstore_core.web._app.ANSWER_S", 0.01)
     gate = engine.hold("before", "names")
     browser = await client()
     for _ in range(3):

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 
-from alkstore_core.web import shown
+from alkstore_core.web import _filters as shown
 
 
 @pytest.mark.parametrize(

@@ -3,11 +3,11 @@
 from importlib.metadata import version as _version
 from typing import TYPE_CHECKING as _CHECKED
 
+from alkstore_localstores._kv.store import KvEntry, KvPage, LocalKv
+from alkstore_localstores._queue.interface import Queue
+from alkstore_localstores._queue.local import LocalQueue
+from alkstore_localstores._queue.messages import AckOutcome, QueueMessage, QueueStats, SendOutcome
 from alkstore_localstores.errors import LocalStoreError
-from alkstore_localstores.interface import Queue
-from alkstore_localstores.kv import KvEntry, KvPage, LocalKv
-from alkstore_localstores.messages import AckOutcome, QueueMessage, QueueStats, SendOutcome
-from alkstore_localstores.queue import LocalQueue
 
 if _CHECKED:
     from alkstore_localstores.client import LocalHttpQueue

@@ -14,8 +14,10 @@ import os
 import sys
 from typing import TYPE_CHECKING
 
-from alkstore_localstores import cli_files, cli_kv, cli_queue
-from alkstore_localstores.cli_output import show_error
+from alkstore_localstores._commands import files as cli_files
+from alkstore_localstores._commands import kv as cli_kv
+from alkstore_localstores._commands import queue as cli_queue
+from alkstore_localstores._commands.output import show_error
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
 
 if TYPE_CHECKING:

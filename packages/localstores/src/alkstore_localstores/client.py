@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Any, Final, Self, TypeVar
 import aiohttp
 from yarl import URL
 
-from alkstore_core._durations import to_seconds
-from alkstore_localstores import protocol
+from alkstore_core.support.durations import to_seconds
+from alkstore_localstores._queue import protocol
+from alkstore_localstores._queue.interface import Queue
+from alkstore_localstores._queue.jsontext import parse
 from alkstore_localstores.bindings import QueueBinding, check_queue_binding, queue_binding
 from alkstore_localstores.errors import (
     BINDING_CONFIG_INVALID,
@@ -19,14 +21,12 @@ from alkstore_localstores.errors import (
     QUEUE_OPERATION_FAILED,
     LocalStoreError,
 )
-from alkstore_localstores.interface import Queue
-from alkstore_localstores.jsontext import parse
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
     from datetime import timedelta
 
-    from alkstore_localstores.messages import (
+    from alkstore_localstores._queue.messages import (
         AckOutcome,
         Payload,
         QueueMessage,

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from alkstore_mem.database import MemDatabase
+    from alkstore_mem._database import MemDatabase
     from alkstore_mem.store import MemStore, engine_from_url
 
     __version__: str
@@ -23,9 +23,9 @@ def __getattr__(name: str) -> Any:
 
         value: Any = version("alkstore-mem")
     elif name in __all__:
-        from alkstore_mem import database, store  # noqa: PLC0415 - see above
+        from alkstore_mem import _database, store  # noqa: PLC0415 - see above
 
-        value = getattr(database if name == "MemDatabase" else store, name)
+        value = getattr(_database if name == "MemDatabase" else store, name)
     else:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     globals()[name] = value

@@ -7,8 +7,8 @@ import itertools
 from typing import TYPE_CHECKING, ClassVar
 
 from alkstore_contract import Facts, Harness
-from alkstore_mem.contract_raw import RawRows
-from alkstore_mem.database import MemDatabase
+from alkstore_mem._baseline import RawRows
+from alkstore_mem._database import MemDatabase
 from alkstore_mem.store import MemStore
 
 if TYPE_CHECKING:

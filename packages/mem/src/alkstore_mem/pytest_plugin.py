@@ -29,7 +29,7 @@ def alk_clock() -> ManualClock:
 @pytest.fixture
 def alk_store(request: pytest.FixtureRequest, alk_clock: ManualClock) -> Iterator[MemStore]:
     """A store of this test's own, empty, on the time of `alk_clock`; opened by its first call."""
-    from alkstore_mem.testing.stores import SelfOpeningStore  # noqa: PLC0415
+    from alkstore_mem.testing._stores import SelfOpeningStore  # noqa: PLC0415
 
     for name in request.fixturenames:
         # The loop of pytest-asyncio: what is set up before this is there until this is closed.

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from alkstore_core import InvalidArgument, Store
 from alkstore_core.integers import check_class
-from alkstore_mem.database import MemDatabase
-from alkstore_mem.engine import MemEngine
+from alkstore_mem._database import MemDatabase
+from alkstore_mem._engine import MemEngine
 
 if TYPE_CHECKING:
     from alkstore_core import Clock

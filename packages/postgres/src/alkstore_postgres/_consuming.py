@@ -1,4 +1,3 @@
-
 """The session methods that consumers rely on: stream reads, offsets and lease ownership."""
 
 from __future__ import annotations
@@ -7,7 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.session import SqlSession
-from alkstore_postgres import _offsets, locks, streams
+from alkstore_postgres._ops import locks, streams
+from alkstore_postgres._ops import offsets as _offsets
 
 if TYPE_CHECKING:
     from collections.abc import Callable

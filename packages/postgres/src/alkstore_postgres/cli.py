@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from alkstore_core import DatabaseError
-from alkstore_postgres.connections import own_engine
+from alkstore_postgres._connection.hosts import check_server
+from alkstore_postgres._connection.pool import own_engine
+from alkstore_postgres._connection.urls import apply_url_options, describe, places
+from alkstore_postgres._schema import LOCK_PATIENCE, ensure_schema, revision_of
 from alkstore_postgres.migrations import as_sql, head, scripts
 from alkstore_postgres.opts import PostgresOpts
-from alkstore_postgres.schema import LOCK_PATIENCE, ensure_schema, revision_of
-from alkstore_postgres.servers import check_server
-from alkstore_postgres.urls import apply_url_options, describe, places
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

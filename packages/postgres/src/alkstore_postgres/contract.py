@@ -25,10 +25,10 @@ from sqlalchemy.orm import Session
 
 from alkstore_contract import BENCH_PAGE, BENCH_PAYLOAD, Caller, Facts, Harness
 from alkstore_core import encode_payload
-from alkstore_postgres.contract_raw import raw_run
+from alkstore_postgres._baseline import raw_run
+from alkstore_postgres._connection.urls import dsn
 from alkstore_postgres.opts import PostgresOpts
 from alkstore_postgres.store import PostgresStore
-from alkstore_postgres.urls import dsn
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator

@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 from attrs.validators import optional
 
-from alkstore_core._durations import optional_seconds, to_seconds
+from alkstore_core.support.durations import optional_seconds, to_seconds
 
 LONGEST_NAME: Final = 63
 

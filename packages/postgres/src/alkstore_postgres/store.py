@@ -9,9 +9,9 @@ from sqlalchemy.ext.asyncio import AsyncEngine
 from alkstore_core import InvalidArgument
 from alkstore_core.integers import check_class
 from alkstore_core.sql.store import SqlStore
-from alkstore_postgres.engine import PostgresEngine
+from alkstore_postgres._connection.urls import apply_url_options
+from alkstore_postgres._engine import PostgresEngine
 from alkstore_postgres.opts import PostgresOpts
-from alkstore_postgres.urls import apply_url_options
 
 if TYPE_CHECKING:
     from alkstore_core import Clock

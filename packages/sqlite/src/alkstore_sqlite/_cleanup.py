@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import BigInteger, bindparam, delete, func, or_, select
 
-from alkstore_core.sql import dead_letters, streams
-from alkstore_core.sql._dialect import Elements
-from alkstore_core.sql._jobs import argument, as_json, up_to
+from alkstore_core.sql.dialect import Elements
+from alkstore_core.sql.expressions import argument, as_json, up_to
 from alkstore_core.sql.op import Mode
+from alkstore_core.sql.ops import dead_letters, streams
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.tables import dead_jobs, events, jobs
 

@@ -13,14 +13,14 @@ from sqlalchemy.sql.expression import UnaryExpression
 from sqlalchemy.sql.operators import custom_op
 
 from alkstore_core import DatabaseError, InvalidArgument
-from alkstore_core.sql import streams
-from alkstore_core.sql._joining.adapters import Adapter, state_of
-from alkstore_core.sql._joining.owners import is_autocommit
-from alkstore_core.sql.compile import Request
+from alkstore_core.sql.drivers.compile import Request
+from alkstore_core.sql.joining.adapters import Adapter, state_of
+from alkstore_core.sql.joining.owners import is_autocommit
 from alkstore_core.sql.op import Mode, Op, Result
+from alkstore_core.sql.ops import streams
 from alkstore_core.sql.tables import channels
-from alkstore_sqlite.connections import FileIdentity, other_link
-from alkstore_sqlite.prepare import FILE, no_transaction
+from alkstore_sqlite._connections import FileIdentity, other_link
+from alkstore_sqlite._prepare import FILE, no_transaction
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -15,10 +15,10 @@ from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
 
 from alkstore_contract import BENCH_PAGE, BENCH_PAYLOAD, Caller, Facts, Harness
-from alkstore_sqlite.connections import connect
-from alkstore_sqlite.contract_raw import RawRows, runs
+from alkstore_sqlite._baseline import RawRows, runs
+from alkstore_sqlite._connections import connect
+from alkstore_sqlite._prepare import prepare_engine
 from alkstore_sqlite.opts import SqliteOpts
-from alkstore_sqlite.prepare import prepare_engine
 from alkstore_sqlite.store import SqliteStore
 
 if TYPE_CHECKING:

@@ -6,7 +6,7 @@ from typing import Literal, get_args
 
 import attrs
 
-from alkstore_core._durations import to_seconds
+from alkstore_core.support.durations import to_seconds
 
 Synchronous = Literal["FULL", "NORMAL"]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core.sql.store import SqlStore
+from alkstore_sqlite._diagnosis import advisories
+from alkstore_sqlite._engine import SqliteEngine
 from alkstore_sqlite._urls import parse
-from alkstore_sqlite.diagnosis import advisories
-from alkstore_sqlite.engine import SqliteEngine
 from alkstore_sqlite.opts import SqliteOpts
 
 if TYPE_CHECKING:

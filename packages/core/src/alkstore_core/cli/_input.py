@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 
 from alkstore_core import CodecError, decode_payload, encode_payload
-from alkstore_core.cli.statuses import Refused, say
+from alkstore_core.cli._errors import Refused, say
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -15,7 +15,7 @@ except ModuleNotFoundError as _missing:
         name=_missing.name,
     ) from _missing
 
-from alkstore_core.otel.consuming import trace_events, trace_jobs
-from alkstore_core.otel.producing import instrument
+from alkstore_core.otel._consumer import trace_events, trace_jobs
+from alkstore_core.otel._producer import instrument
 
 __all__ = ["instrument", "trace_events", "trace_jobs"]

@@ -13,7 +13,7 @@ except ModuleNotFoundError as _missing:
         name=_missing.name,
     ) from _missing
 
-from alkstore_core.prometheus.handling import WorkerMetrics
-from alkstore_core.prometheus.serving import metrics_app, metrics_text
+from alkstore_core.prometheus._endpoint import metrics_app, metrics_text
+from alkstore_core.prometheus._worker_metrics import WorkerMetrics
 
 __all__ = ["WorkerMetrics", "metrics_app", "metrics_text"]

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._tx_methods import TxOps
 from alkstore_core.queues import unwrapped
-from alkstore_core.sql._joining.adapters import run_blocking
-from alkstore_core.sql._joining.calls import JoinedCall
-from alkstore_core.sql._joining.owners import Owner, owner_of
-from alkstore_core.txops import TxOps
+from alkstore_core.sql.joining.adapters import run_blocking
+from alkstore_core.sql.joining.calls import JoinedCall
+from alkstore_core.sql.joining.owners import Owner, owner_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.queues import Queue, Wrapper
-    from alkstore_core.runtime import Runtime
-    from alkstore_core.sql.store import SqlEngine
+    from alkstore_core.sql.engine import SqlEngine
     from alkstore_core.store import Store
     from alkstore_core.values import EnqueueOpts, Job, StreamEvent
 

@@ -6,7 +6,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.spi import CLAIM_BYTES, Session, TxSession
-from alkstore_core.sql import (
+from alkstore_core.sql.op import Mode
+from alkstore_core.sql.ops import (
     claims,
     dead_letters,
     inspection,
@@ -17,7 +18,6 @@ from alkstore_core.sql import (
     streams,
     transfer,
 )
-from alkstore_core.sql.op import Mode
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
         TopicKind,
     )
     from alkstore_core.sql.op import Driver, Op
-    from alkstore_core.sql.signals import Marks
+    from alkstore_core.sql.ops.signals import Marks
     from alkstore_core.values import (
         ConsumerPosition,
         Job,

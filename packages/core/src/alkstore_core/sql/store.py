@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from abc import abstractmethod
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from alkstore_core.errors import AlkstoreError, DatabaseError
-from alkstore_core.spi import Engine
-from alkstore_core.sql._joining.owners import owner_of
-from alkstore_core.sql.faults import refused
+from alkstore_core.sql.drivers.faults import refused
 from alkstore_core.sql.join import JoinedSyncTx, JoinedTx
+from alkstore_core.sql.joining.owners import owner_of
 from alkstore_core.sql.session import SqlTxSession
 from alkstore_core.store import Store
 from alkstore_core.transactions import BeginTx, Transaction, TxHandle
@@ -22,52 +20,14 @@ if TYPE_CHECKING:
     from sqlalchemy.orm import Session as OrmSession
     from sqlalchemy.orm import scoped_session
 
-    from alkstore_core.sql._joining.adapters import Adapter
-    from alkstore_core.sql._joining.protocols import (
+    from alkstore_core.sql.engine import SqlEngine
+    from alkstore_core.sql.joining.protocols import (
         AsyncDriverConnection,
         AsyncpgConnection,
         DriverConnection,
     )
-    from alkstore_core.sql.op import Driver
-    from alkstore_core.sql.session import SqlSession
 
 T = TypeVar("T")
-
-
-class SqlEngine(Engine):
-    """What a SQL engine adds to the seam, so that a caller's own transaction can carry ops."""
-
-    schema: str | None = None
-    """The schema that holds the tables, in a database that has schemas."""
-
-    @abstractmethod
-    def read_clock(self) -> int | None:
-        """The time that ops get as `now`, or `None` for the database's; from any thread."""
-
-    @abstractmethod
-    def check_joinable(self, connection: Connection) -> None:
-        """Refuse a caller's connection that cannot carry ops safely. Called in a transaction.
-
-        Raises:
-            DatabaseError: it is not prepared, or not on this store's database.
-
-        """
-
-    def adapt_connection(self, raw: object, managed: Connection | None) -> Adapter | None:  # noqa: ARG002
-        """Return an adapter for a driver's connection, or `None` if the engine has none for it.
-
-        A SQLAlchemy connection without an adapter is still joined if `check_joinable` accepts it.
-
-        Args:
-            raw: The driver's connection, or any other object that was passed to `join`.
-            managed: The SQLAlchemy connection that wraps it, if any.
-
-        """
-        return None
-
-    @abstractmethod
-    def joined_session(self, driver: Driver) -> SqlSession:
-        """A session in a transaction that somebody else commits: it wakes nobody by itself."""
 
 
 class SqlTxHandle(TxHandle):

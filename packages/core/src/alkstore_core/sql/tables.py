@@ -28,7 +28,7 @@ from sqlalchemy import (
 )
 from sqlalchemy.schema import CreateIndex, CreateTable
 
-from alkstore_core.sql._dialect import Bytes
+from alkstore_core.sql.dialect import Bytes
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -3,14 +3,14 @@
 The calls of the asynchronous surface under the same names, as plain methods.
 """
 
-from alkstore_core.sync.jobs import SyncJobHandle
-from alkstore_core.sync.locks import SyncLock
-from alkstore_core.sync.outboxes import SyncDelivery, SyncOutbox
-from alkstore_core.sync.queues import SyncJobSource, SyncQueue
-from alkstore_core.sync.receivers import SyncEventReceiver, SyncWakeReceiver
-from alkstore_core.sync.store import SyncStore
-from alkstore_core.sync.streams import SyncStreamHandle
-from alkstore_core.sync.transactions import SyncTransaction, SyncTxHandle
+from alkstore_core.sync._jobs import SyncJobHandle
+from alkstore_core.sync._locks import SyncLock
+from alkstore_core.sync._outboxes import SyncDelivery, SyncOutbox
+from alkstore_core.sync._queues import SyncJobSource, SyncQueue
+from alkstore_core.sync._receivers import SyncEventReceiver, SyncWakeReceiver
+from alkstore_core.sync._store import SyncStore
+from alkstore_core.sync._streams import SyncStreamHandle
+from alkstore_core.sync._transactions import SyncTransaction, SyncTxHandle
 
 __all__ = [
     "SyncDelivery",

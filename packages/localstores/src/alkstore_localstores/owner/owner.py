@@ -8,22 +8,22 @@ import logging
 from typing import TYPE_CHECKING, Self
 
 from alkstore_core.completion import to_the_end
+from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.errors import (
     INVALID_INPUT,
     LOCAL_QUEUE_OWNER_NOT_READY,
     LocalStoreError,
 )
-from alkstore_localstores.owner.state import OwnerLock, StateDirectory, check_resource
-from alkstore_localstores.owner.tokens import Tokens
-from alkstore_localstores.queue import LocalQueue
+from alkstore_localstores.owner._state import OwnerLock, StateDirectory, check_resource
+from alkstore_localstores.owner._tokens import Tokens
 
 if TYPE_CHECKING:
     import os
     from collections.abc import Callable
     from types import TracebackType
 
-    from alkstore_localstores.drivers import DriverName
-    from alkstore_localstores.messages import QueueStats
+    from alkstore_localstores._queue.messages import QueueStats
+    from alkstore_localstores._storage.drivers import DriverName
 
 _log = logging.getLogger(__name__)
 

@@ -14,15 +14,15 @@ import uvicorn
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 
 from alkstore_localstores.errors import INVALID_INPUT, LOCAL_FILESYSTEM_ERROR, LocalStoreError
-from alkstore_localstores.owner.admin import AdminServer
-from alkstore_localstores.owner.app import create_app, error_response
+from alkstore_localstores.owner._admin import AdminServer
+from alkstore_localstores.owner._app import create_app, error_response
 from alkstore_localstores.owner.owner import QueueOwner
 
 if TYPE_CHECKING:
     import os
     from collections.abc import AsyncIterator, Callable, Iterator
 
-    from alkstore_localstores.drivers import DriverName
+    from alkstore_localstores._storage.drivers import DriverName
 
 REQUEST_SECONDS: Final = 30.0
 """A new connection has this long to send a request, and a request to arrive with all its body.

@@ -8,8 +8,8 @@ import asyncio
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from alkstore_core import JobHandle, Store
-from alkstore_core.runtime import Runtime
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
+from alkstore_core.support.testing import Runtime
 from alkstore_core.sync import SyncStore
 
 if TYPE_CHECKING:

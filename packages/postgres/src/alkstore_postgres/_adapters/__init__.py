@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from alkstore_core.sql._joining.adapters import Adapter
-    from alkstore_postgres.joining import Home
+    from alkstore_core.sql.joining.adapters import Adapter
+    from alkstore_postgres._identity import Home
 
 _MODULES: Final = {name: f"{__name__}.for_{name}" for name in ("asyncpg", "psycopg", "psycopg2")}
 _load = functools.cache(importlib.import_module)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.sql._joining.adapters import Adapter, ConnectionState
+from alkstore_core.sql.joining.adapters import Adapter, ConnectionState
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core.sql.op import Mode, Op
-    from alkstore_postgres.joining import Home
+    from alkstore_postgres._identity import Home
 
 
 class PostgresAdapter(Adapter):

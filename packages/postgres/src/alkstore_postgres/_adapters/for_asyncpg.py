@@ -8,15 +8,15 @@ import asyncpg
 from sqlalchemy.dialects.postgresql.asyncpg import PGDialect_asyncpg
 
 from alkstore_core import InvalidArgument
-from alkstore_core.sql._joining.adapters import state_of
-from alkstore_core.sql.compile import Request
+from alkstore_core.sql.drivers.compile import Request
+from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
 from alkstore_postgres._adapters.adapter import PostgresAdapter
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from alkstore_postgres.joining import Home
+    from alkstore_postgres._identity import Home
 
 _SAMPLES: Final = (2**62 + 1, " Aé ", b"A\xff", True)
 # The constants catch a codec that restores the value on reading but stores something else.

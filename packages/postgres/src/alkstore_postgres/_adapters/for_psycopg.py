@@ -10,15 +10,15 @@ from psycopg.pq import Format, TransactionStatus
 from psycopg.rows import tuple_row
 from sqlalchemy.dialects.postgresql.psycopg import PGDialect_psycopg
 
-from alkstore_core.sql._joining.adapters import state_of
+from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
 from alkstore_postgres._adapters.adapter import PostgresAdapter
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from alkstore_core.sql.compile import Request
-    from alkstore_postgres.joining import Home
+    from alkstore_core.sql.drivers.compile import Request
+    from alkstore_postgres._identity import Home
 
 # Not `psycopg.adapters`, which the application may have changed.
 _defaults = AdaptersMap(types=psycopg.postgres.types)

@@ -8,15 +8,15 @@ import psycopg2  # type: ignore[import-untyped]
 from psycopg2 import extensions
 from sqlalchemy.dialects.postgresql.psycopg2 import PGDialect_psycopg2
 
-from alkstore_core.sql._joining.adapters import state_of
+from alkstore_core.sql.joining.adapters import state_of
 from alkstore_core.sql.op import Result
 from alkstore_postgres._adapters.adapter import PostgresAdapter
 
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from alkstore_core.sql.compile import Request
-    from alkstore_postgres.joining import Home
+    from alkstore_core.sql.drivers.compile import Request
+    from alkstore_postgres._identity import Home
 
 
 def _read_bytes(value: str | None, cursor: object) -> bytes | None:

@@ -1,0 +1,1 @@
+"""Build, verify and display conformance reports."""

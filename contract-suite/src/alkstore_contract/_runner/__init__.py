@@ -1,0 +1,1 @@
+"""Run properties in child processes and collect the results."""

@@ -1,0 +1,1 @@
+"""Run asynchronous calls for synchronous callers, on a background event loop."""

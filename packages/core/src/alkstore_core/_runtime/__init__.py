@@ -1,0 +1,1 @@
+"""The state and coordination behind an open store and its handles."""

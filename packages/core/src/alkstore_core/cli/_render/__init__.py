@@ -1,0 +1,1 @@
+"""Format command output for terminals and scripts."""

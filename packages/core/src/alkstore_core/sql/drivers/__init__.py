@@ -1,0 +1,1 @@
+"""Compile operations and execute them on a connection."""

@@ -1,0 +1,245 @@
+"""What manages a joined transaction: the application itself, SQLAlchemy or Django."""
+
+from __future__ import annotations
+
+import sys
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING, Any
+
+from sqlalchemy import Connection, Engine
+from sqlalchemy.exc import DBAPIError
+from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession, async_scoped_session
+from sqlalchemy.orm import Session, scoped_session
+from sqlalchemy.util import greenlet_spawn
+
+from alkstore_core.errors import DatabaseError, InvalidArgument
+from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter
+
+if TYPE_CHECKING:
+    from alkstore_core.sql.engine import SqlEngine
+
+
+class Owner(ABC):
+    """Provides the connection for each call of a joined object."""
+
+    is_async = False
+    is_per_thread = False
+    """Whether each thread gets its own connection, so that calls can overlap."""
+
+    @property
+    @abstractmethod
+    def in_transaction(self) -> bool:
+        """Whether a call would wait for the application's commit. Begins no transaction."""
+
+    @abstractmethod
+    async def acquire(self) -> Adapter:
+        """Return the adapter for one call."""
+
+    def release(self) -> None:  # noqa: B027 - optional
+        """Finish the call that `acquire` started."""
+
+    def began(self) -> None:  # noqa: B027 - optional
+        """Record that the current call opened a transaction of its own."""
+
+    async def failed(self, error: Exception) -> Exception:
+        """Report a driver's error and return it as the application's own code would see it."""
+        return error
+
+
+def owner_of(target: Any, engine: SqlEngine) -> Owner:
+    """Return the owner for the argument of `join`.
+
+    Raises:
+        InvalidArgument: The engine cannot join such an object.
+
+    """
+    if isinstance(target, (scoped_session, async_scoped_session)):
+        target = target()
+    if isinstance(target, (Connection, Session, AsyncConnection, AsyncSession)):
+        return SqlAlchemyOwner(target, engine)
+    if (adapter := engine.adapt_connection(target, None)) is not None:
+        return DriverOwner(adapter)
+    # By attribute, because `django.db.connection` is a proxy.
+    if "django.db" in sys.modules and hasattr(target, "in_atomic_block"):
+        return DjangoOwner(target, engine)
+    raise InvalidArgument(
+        f"cannot join a {type(target).__module__}.{type(target).__name__}: join takes a SQLAlchemy "
+        "session or connection, Django's connection, or a driver's connection to this store's "
+        "database (Postgres: asyncpg, psycopg, psycopg2; SQLite: sqlite3, aiosqlite). "
+        "Take a connection from a pool or an engine first"
+    )
+
+
+class DriverOwner(Owner):
+    """A driver's connection that the application uses directly.
+
+    Threads or tasks may share it. Their calls take turns, so that one call does not mistake the
+    transaction of another for the application's and return before its write is committed.
+    """
+
+    def __init__(self, adapter: Adapter) -> None:
+        self._adapter = adapter
+        self._state = adapter.state
+        self.is_async = adapter.is_async
+
+    @property
+    def in_transaction(self) -> bool:
+        return self._adapter.in_transaction and not self._state.in_own_transaction
+
+    async def acquire(self) -> Adapter:
+        if self.is_async:
+            await self._state.task_lock.acquire()
+        else:
+            self._state.thread_lock.acquire()
+        return self._adapter
+
+    def began(self) -> None:
+        self._state.in_own_transaction = True
+
+    def release(self) -> None:
+        self._state.in_own_transaction = False
+        (self._state.task_lock if self.is_async else self._state.thread_lock).release()
+
+
+class SqlAlchemyOwner(Owner):
+    """A session or connection, held to the transaction in which it was first used."""
+
+    def __init__(
+        self, target: Connection | Session | AsyncConnection | AsyncSession, engine: SqlEngine
+    ) -> None:
+        self.is_async = not isinstance(target, (Connection, Session))
+        self._target = target
+        self._engine = engine
+        self._root: object = None
+        self._adapter: Adapter | None = None
+        self._connection: Connection
+        self._in_own_transaction = False
+
+    @property
+    def in_transaction(self) -> bool:
+        target = self._sync_target()
+        if self._adapter is not None and target.get_transaction() is self._root:
+            return not self._in_own_transaction and self._adapter.in_transaction
+        bind = target.get_bind() if isinstance(target, Session) else target
+        if isinstance(bind, Engine):
+            return not is_autocommit(bind)
+        return self._adapt(bind).in_transaction
+
+    async def acquire(self) -> Adapter:
+        target = self._sync_target()
+        self.check(target)
+        if isinstance(target, Connection) and target.in_transaction():
+            connection = target
+        elif self.is_async:
+            connection = await greenlet_spawn(_begin, target)
+        else:
+            connection = _begin(target)
+        innermost = connection.get_nested_transaction() or connection.get_transaction()
+        if innermost is None or not innermost.is_valid:
+            raise DatabaseError("the joined transaction has failed or ended; roll it back")
+        if self._adapter is None:
+            self._connection = connection
+            self._adapter = self._adapt(connection)
+            self._root = target.get_transaction()
+        return self._adapter
+
+    def began(self) -> None:
+        self._in_own_transaction = True
+
+    def release(self) -> None:
+        self._in_own_transaction = False
+
+    def check(self, target: Connection | Session) -> None:
+        """Raise `DatabaseError` if the joined transaction has ended."""
+        if self._root is not None and target.get_transaction() is not self._root:
+            raise DatabaseError(
+                "the transaction that this object joined has ended; one joined object serves one "
+                "transaction: call store.join again in the next one"
+            )
+
+    async def failed(self, error: Exception) -> Exception:
+        connection = self._connection
+        dialect: Any = connection.dialect
+        base = dialect.loaded_dbapi.Error
+        if not isinstance(error, base):
+            return error
+        lost = connection.invalidated or dialect.is_disconnect(error, connection.connection, None)
+        if lost and self.is_async:
+            await greenlet_spawn(connection.invalidate, error)
+        elif lost:
+            connection.invalidate(error)
+        wrapped: Exception = DBAPIError.instance(
+            None, None, error, base, connection_invalidated=lost, dialect=dialect
+        )
+        return wrapped
+
+    def _sync_target(self) -> Connection | Session:
+        target = self._target
+        if isinstance(target, (Connection, Session)):
+            return target
+        if isinstance(target, AsyncSession):
+            return target.sync_session
+        if target.sync_connection is None:
+            raise InvalidArgument("the joined AsyncConnection is not started; await it first")
+        return target.sync_connection
+
+    def _adapt(self, connection: Connection) -> Adapter:
+        adapter = self._engine.adapt_connection(connection.connection.driver_connection, connection)
+        return adapter or SqlAlchemyAdapter(connection, self._engine.check_joinable)
+
+
+def _begin(target: Connection | Session) -> Connection:
+    if isinstance(target, Session):
+        # On every call: a session emits a pending SAVEPOINT only when asked for its connection.
+        return target.connection()
+    target.begin()
+    return target
+
+
+def is_autocommit(bind: Connection | Engine) -> bool:
+    """Return whether SQLAlchemy was given the isolation level AUTOCOMMIT."""
+    # SQLAlchemy has no public accessor for the level given to `create_engine`.
+    default = getattr(bind.dialect, "_on_connect_isolation_level", None)
+    return str(bind.get_execution_options().get("isolation_level", default)).upper() == "AUTOCOMMIT"
+
+
+class DjangoOwner(Owner):
+    """Django's connection, which may reconnect between calls and differs between threads."""
+
+    is_per_thread = True
+
+    def __init__(self, connection: Any, engine: SqlEngine) -> None:
+        self._django = connection
+        self._engine = engine
+
+    @property
+    def in_transaction(self) -> bool:
+        return not self._django.get_autocommit()
+
+    async def acquire(self) -> Adapter:
+        # Opening a cursor connects and runs Django's health, thread and async-safety checks.
+        with self._django.cursor() as cursor:
+            django = cursor.db
+        django.validate_no_broken_transaction()
+        adapter = self._engine.adapt_connection(django.connection, None)
+        if adapter is None:
+            raise InvalidArgument(
+                f"Django's connection {django.alias!r} is on {django.vendor}, which is not this "
+                "store's database"
+            )
+        if django.in_atomic_block and not adapter.in_transaction:
+            raise DatabaseError(
+                "the database has rolled back the transaction of this atomic block after an "
+                "error; leave the block and begin another"
+            )
+        return adapter
+
+    async def failed(self, error: Exception) -> Exception:
+        if self._django.in_atomic_block:
+            self._django.set_rollback(True)
+        try:
+            # This also makes Django check the connection before it reuses it.
+            with self._django.wrap_database_errors:
+                raise error  # noqa: TRY301
+        except Exception as wrapped:  # noqa: BLE001 - becomes the cause of our error
+            return wrapped

@@ -1,0 +1,1 @@
+"""The SQL of each engine operation, written once for all drivers."""

@@ -1,0 +1,143 @@
+"""Ops of several callers that can be one: the other half of group commit.
+
+Fifty producers that enqueue one job each in the same turn cost one statement, not fifty. Only
+ops that mean the same when they are run together are listed here; when a merged op fails its
+callers' ops run one by one, so an error still finds the caller it belongs to.
+"""
+
+from __future__ import annotations
+
+from itertools import chain, islice
+from operator import attrgetter, itemgetter
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from sqlalchemy import case, func, insert, select
+
+from alkstore_core.sql.dialect import NOW, Elements, later
+from alkstore_core.sql.expressions import ZERO, argument, as_json, many_claims
+from alkstore_core.sql.ops import queues, streams
+from alkstore_core.sql.rows import ascending
+from alkstore_core.sql.tables import DELAYED, READY, jobs
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence, Sized
+
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi import Claim, Entry
+    from alkstore_core.sql.op import Op
+
+Arguments = tuple[Any, ...]
+
+
+class Merge(NamedTuple):
+    """How calls of one op become a single op."""
+
+    key: Callable[[Arguments], Hashable]
+    """Calls of equal key may be merged."""
+
+    run: Callable[[Sequence[Arguments]], Op[list[Any]]]
+    """The one op for all of them; it gives each call's value, in order."""
+
+    size: Callable[[Arguments], int] = lambda _: 0
+    """Estimates the bytes that one call adds to the merged statement."""
+
+
+_ROW_BYTES = 64
+
+
+def jobs_size(arguments: Arguments) -> int:
+    """Estimate the bytes of an `insert_jobs` call."""
+    _, payloads, spec = arguments
+    return sum(map(len, payloads)) + len(payloads) * (_ROW_BYTES + len(spec.headers or ""))
+
+
+def events_size(arguments: Arguments) -> int:
+    """Estimate the bytes of an `append` call."""
+    return sum(
+        _ROW_BYTES + len(payload) + len(key or "") + len(headers or "")
+        for payload, key, headers in arguments[1]
+    )
+
+
+def split_ids(ids: Iterable[int], batches: Iterable[Sized]) -> list[list[int]]:
+    """Split the ids of a merged insert into consecutive slices, one for each call."""
+    remaining = iter(ids)
+    return [list(islice(remaining, len(batch))) for batch in batches]
+
+
+_COPIED = (
+    "priority",
+    "max_attempts",
+    "visibility_timeout_s",
+    "backoff_base_s",
+    "dead_letter_retention_s",
+)
+_options = attrgetter("headers", "delay", "run_at", "expires", *_COPIED)
+
+_jobs = Elements("jobs")
+_delay, _run_at, _expires = map(_jobs.integer_at, (2, 3, 4))
+_values: dict[str, Any] = {
+    "queue": argument("queue"),
+    "payload": _jobs.blob_at(0),
+    "headers": _jobs.text_at(1),
+    "state": case((_delay > ZERO, DELAYED), (_run_at > NOW, DELAYED), else_=READY),
+    "run_at": func.coalesce(later(_delay), _run_at, NOW),
+    "created_at": NOW,
+    "expires_at": later(_expires),
+    "attempts": ZERO,
+    **{name: _jobs.integer_at(position) for position, name in enumerate(_COPIED, 5)},
+}
+
+INSERT_MIXED = (
+    insert(jobs)
+    .from_select(list(_values), select(*_values.values()).order_by(_jobs.ordinal))
+    .returning(jobs.c.id)
+)
+"""Inserts jobs that each have their own options and headers."""
+
+
+def _insert_jobs(calls: Sequence[tuple[str, Sequence[bytes], JobSpec]]) -> Op[list[list[int]]]:
+    queue, _, spec = calls[0]
+    if all(call[2] is spec or call[2] == spec for call in calls):
+        payloads = [payload for call in calls for payload in call[1]]
+        ids = yield from queues.insert_jobs(queue, payloads, spec)
+    else:
+        rows = [(payload.decode(), *_options(call[2])) for call in calls for payload in call[1]]
+        result = yield INSERT_MIXED, {"queue": queue, "jobs": as_json(rows)}
+        ids = ascending(result, len(rows))
+    return split_ids(ids, (call[1] for call in calls))
+
+
+def _append(calls: Sequence[tuple[str, Sequence[Entry]]]) -> Op[list[list[int]]]:
+    entries = list(chain.from_iterable(call[1] for call in calls))
+    offsets = yield from streams.append(calls[0][0], entries)
+    return split_ids(offsets, (call[1] for call in calls))
+
+
+ACK_EACH = queues.ACK_MANY.returning(jobs.c.id)
+
+
+def _ack(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
+    claims = {claim for call in calls for claim in call[1]}
+    acked: set[tuple[int, int]] = set()
+    for row in many_claims(calls[0][0], claims):
+        acked.update((id_, row["attempt"]) for (id_,) in (yield ACK_EACH, row).rows)
+    return count_acks(acked, (call[1] for call in calls))
+
+
+def count_acks(acked: set[tuple[int, int]], batches: Iterable[Sequence[Claim]]) -> list[int]:
+    """Count each call's claims in `acked`, removing them from it."""
+    # Of two calls with one claim the first has acked it, as if they had run one by one.
+    counts: list[int] = []
+    for wanted in batches:
+        mine = acked.intersection(wanted)
+        acked -= mine
+        counts.append(len(mine))
+    return counts
+
+
+MERGES: Mapping[Callable[..., Op[Any]], Merge] = {
+    queues.insert_jobs: Merge(itemgetter(0), _insert_jobs, jobs_size),
+    queues.ack: Merge(itemgetter(0), _ack),
+    streams.append: Merge(itemgetter(0), _append, events_size),
+}

@@ -1,0 +1,1 @@
+"""Code shared with alkstore's other packages, which pin core exactly. It is not public API."""

@@ -1,0 +1,1 @@
+"""Claim jobs, run their handlers and record the outcomes."""

@@ -1,0 +1,1 @@
+"""Consume streams and save offsets."""

@@ -1,0 +1,1 @@
+"""Connect to Postgres and execute operations."""

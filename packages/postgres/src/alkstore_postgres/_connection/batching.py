@@ -1,0 +1,245 @@
+"""Run concurrent calls as one statement, so that they share a round trip and a commit.
+
+While a statement runs, further calls with the same key wait, and the next statement carries them
+all. Each caller still returns only after its own commit. Calls with different keys do not wait
+for each other.
+
+Callers that were answered together call again together. With all of them in one statement, this
+process and the server would take turns; so when the disk is fast, two statements share them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeVar
+
+import asyncpg
+
+from alkstore_core.sql.op import Mode, Op
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine, Hashable, Iterator, Mapping, Sequence
+
+    from alkstore_postgres._connection.pool import Lease
+
+T = TypeVar("T")
+
+LANES: Final = 2
+"""Concurrent statements per key: while one waits for the disk the other one computes."""
+
+MOST: Final = 1000
+"""Calls per statement."""
+
+MAX_BYTES: Final = 8 * 2**20
+"""Payload bytes per statement. A larger payload is sent alone."""
+
+SHARED: Final = 20
+"""Calls that are worth two statements."""
+
+SWIFT: Final = 30e-6
+"""Seconds of a statement for each call under way, below which two take turns better than one.
+
+Two of them are two commits. That pays off while the disk takes less time than the calls
+themselves: about 20 µs each in this process, and half of that in the server."""
+
+_TIMEOUTS: Final = (TimeoutError, asyncpg.QueryCanceledError, asyncpg.LockNotAvailableError)
+
+
+class RefusedError(Exception):
+    """The server refused a statement, the transaction is undone; `__cause__` tells why."""
+
+
+class Batching(NamedTuple):
+    """How calls of one op are combined. A call is the tuple of its arguments."""
+
+    key: Callable[[Any], Hashable]
+    """Calls with equal keys can share a statement."""
+
+    run: Callable[[Sequence[Any]], Op[list[Any]]]
+    """The op for several calls. It returns each call's result, in order."""
+
+    size: Callable[[Any], int]
+    """The bytes that a call adds to the statement."""
+
+    locks_rows: bool = False
+    """Whether one call's locked row can make the whole statement time out."""
+
+
+def by_size(items: Sequence[T], size: Callable[[T], int]) -> Iterator[Sequence[T]]:
+    """Split items, in order, into parts that have at most `MAX_BYTES` or a single item."""
+    start = total = 0
+    for index, length in enumerate(map(size, items)):
+        total += length
+        if total > MAX_BYTES and index > start:
+            yield items[start:index]
+            start, total = index, length
+    yield items[start:]
+
+
+class _Call:
+    __slots__ = ("args", "future")
+
+    def __init__(self, future: asyncio.Future[Any], args: tuple[Any, ...]) -> None:
+        self.future = future
+        self.args = args
+
+
+class _Group:
+    """The calls of one key."""
+
+    __slots__ = ("batching", "key", "lanes", "op", "starting", "waiting")
+
+    def __init__(self, key: Hashable, op: Callable[..., Op[Any]], batching: Batching) -> None:
+        self.key = key
+        self.op = op
+        self.batching = batching
+        self.waiting: list[_Call] = []
+        self.lanes = 0
+        self.starting = False
+
+
+class Coalescer:
+    """Gathers calls of equal key and performs them together."""
+
+    def __init__(
+        self,
+        merges: Mapping[Callable[..., Op[Any]], Batching],
+        take: Callable[[], Coroutine[Any, Any, Lease]],
+        perform: Callable[..., Coroutine[Any, Any, Any]],
+        start: Callable[[Coroutine[Any, Any, None]], object],
+        translate: Callable[[BaseException], BaseException],
+    ) -> None:
+        """Prepare.
+
+        `take` gives a connection and `perform` runs an op on it, `start` makes a task that the
+        store waits for, `translate` gives the error that a caller gets.
+        """
+        self._merges = merges
+        self._take = take
+        self._perform = perform
+        self._start = start
+        self._translate = translate
+        self._groups: dict[Hashable, _Group] = {}
+        self._under_way = 0
+        self._pace = float("inf")
+        """Seconds for each call under way that the latest statement took."""
+
+    def takes(self, op: Callable[..., Op[Any]]) -> bool:
+        """Whether calls of this op can be one."""
+        return op in self._merges
+
+    def call(self, op: Callable[..., Op[T]], args: tuple[Any, ...]) -> asyncio.Future[T]:
+        """Add a call. One that is cancelled before its statement began is never made."""
+        future: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+        batching = self._merges[op]
+        key = (op, batching.key(args))
+        group = self._groups.get(key)
+        if group is None:
+            group = self._groups[key] = _Group(key, op, batching)
+        group.waiting.append(_Call(future, args))
+        self._open_lane(group)
+        return future
+
+    def _open_lane(self, group: _Group) -> None:
+        if group.lanes < LANES and not group.starting:
+            group.lanes += 1
+            # It starts in the loop's next iteration, with the calls that are made until then.
+            group.starting = True
+            self._start(self._lane(group))
+
+    async def _lane(self, group: _Group) -> None:
+        group.starting = False
+        try:
+            while group.waiting:
+                # The connection comes first: calls made or cancelled during that wait count.
+                try:
+                    lease = await self._take()
+                except Exception as error:  # noqa: BLE001 - passed on to the callers
+                    self._fail(group.waiting, error)
+                    group.waiting = []
+                    continue
+                await self._send(group, self._next(group), lease)
+        finally:
+            group.lanes -= 1
+            if not group.lanes and not group.waiting:
+                del self._groups[group.key]
+
+    def _next(self, group: _Group) -> Sequence[_Call]:
+        """Remove and return the calls for the next statement."""
+        count, size = len(group.waiting), group.batching.size
+        if group.lanes == len(self._groups) == 1 and count >= SHARED and self._pace < SWIFT:
+            count = (count + 1) // LANES
+        calls: Sequence[_Call] = group.waiting[: min(count, MOST)]
+        if count > 1:
+            calls = next(by_size(calls, lambda call: size(call.args)))
+        del group.waiting[: len(calls)]
+        if group.waiting:
+            self._open_lane(group)
+        return calls
+
+    async def _send(self, group: _Group, calls: Sequence[_Call], lease: Lease | None) -> None:
+        """Run calls. A refused batch is halved until only the calls at fault get the error."""
+        batches = [calls]
+        while batches:
+            try:
+                lease = lease or await self._take()
+            except Exception as error:  # noqa: BLE001 - passed on to the callers
+                self._fail(calls, error)
+                return
+            batch = [call for call in batches.pop() if not call.future.done()]
+            last_waiting = group.waiting[-1] if group.waiting else None
+            try:
+                await self._execute(group, batch, lease)
+            except BaseException as error:
+                if len(batch) == 1 or not isinstance(error, RefusedError):
+                    self._fail(batch, error)
+                else:
+                    batches += batch[len(batch) // 2 :], batch[: len(batch) // 2]
+                if not isinstance(error, Exception):
+                    self._fail(calls, error)
+                    raise
+                if isinstance(error.__cause__, _TIMEOUTS):
+                    self._timed_out(group, calls, last_waiting, error)
+                    return
+            lease = None
+
+    def _timed_out(
+        self, group: _Group, calls: Sequence[_Call], last_waiting: _Call | None, error: Exception
+    ) -> None:
+        """Deal with all calls that waited through a timeout now, so that timeouts never add up."""
+        count = group.waiting.index(last_waiting) + 1 if last_waiting in group.waiting else 0
+        overdue = [call for call in (*calls, *group.waiting[:count]) if not call.future.done()]
+        del group.waiting[:count]
+        if group.batching.locks_rows and isinstance(error, RefusedError):
+            for call in overdue:
+                self._start(self._send(group, [call], None))
+        else:
+            # These were undone or never sent, even if the statement's own outcome is unknown.
+            undone = RefusedError()
+            undone.__cause__ = error.__cause__
+            self._fail(overdue, undone)
+
+    async def _execute(self, group: _Group, calls: Sequence[_Call], lease: Lease) -> None:
+        if not calls:
+            await lease.give_back()
+            return
+        if len(calls) == 1:
+            values = [await self._perform(lease, Mode.WRITE, group.op, *calls[0].args)]
+        else:
+            self._under_way += len(calls)
+            begun, start = self._under_way, time.perf_counter()
+            try:
+                arguments = [call.args for call in calls]
+                values = await self._perform(lease, Mode.WRITE, group.batching.run, arguments)
+            finally:
+                self._pace = (time.perf_counter() - start) / max(begun, self._under_way)
+                self._under_way -= len(calls)
+        for call, value in zip(calls, values, strict=True):
+            if not call.future.done():
+                call.future.set_result(value)
+
+    def _fail(self, calls: Sequence[_Call], error: BaseException) -> None:
+        for call in calls:
+            if not call.future.done():
+                call.future.set_exception(self._translate(error))

@@ -1,0 +1,79 @@
+"""The SQLAlchemy connection of a store's own transaction."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from sqlalchemy import event
+from sqlalchemy.ext.asyncio import AsyncConnection
+
+from alkstore_core import DatabaseError
+from alkstore_postgres._connection.pool import GRACE
+
+if TYPE_CHECKING:
+    import asyncpg
+    from sqlalchemy import Connection
+    from sqlalchemy.ext.asyncio import AsyncTransaction
+
+ROLLED_BACK: Final = (
+    "nothing was committed: this transaction was rolled back on tx.connection, for example by an "
+    "ORM session's rollback() or a failed flush; begin another one, or use a savepoint "
+    "(begin_nested) to undo only a part"
+)
+
+
+class RollbackWatch:
+    """Carries out a rollback that the application requests through SQLAlchemy, and remembers it.
+
+    The store sends BEGIN and COMMIT itself and SQLAlchemy is in autocommit mode, in which it would
+    ignore the request.
+    """
+
+    def __init__(self, raw: asyncpg.Connection) -> None:
+        self.raw: asyncpg.Connection | None = raw
+        """The driver's connection, for as long as the transaction is the application's to use."""
+        self._rolled_back = False
+
+    def check(self) -> None:
+        """Raise `DatabaseError` if the application has rolled back."""
+        if self._rolled_back:
+            raise DatabaseError(ROLLED_BACK)
+
+    def __call__(self, connection: Connection) -> None:
+        """Handle SQLAlchemy's `rollback` event."""
+        raw = self.raw
+        if raw is None:
+            return
+        self._rolled_back = True
+        if connection.invalidated or raw.is_closed() or not raw.is_in_transaction():
+            return
+        adapter: Any = connection.connection.dbapi_connection
+        try:
+            # Without a new transaction, each later statement of the block would commit by itself.
+            adapter.run_async(lambda _: raw.execute("ROLLBACK AND CHAIN", timeout=GRACE))
+        except Exception:  # noqa: BLE001 - closing the connection rolls back as well
+            raw.terminate()
+
+
+class TxConnection(AsyncConnection):
+    """A connection on which the application can roll back, but only the store can commit."""
+
+    watch: RollbackWatch | None = None
+
+    async def adopt(self, watch: RollbackWatch) -> None:
+        """Tell SQLAlchemy about the transaction that the store has begun."""
+        # An ORM session that finds no transaction begins its own, and rolls it back on close.
+        await super().begin()
+        self.watch = watch
+        event.listen(self.sync_connection, "rollback", watch)
+
+    def begin(self) -> AsyncTransaction:
+        """Begin a savepoint, because the transaction itself has already begun."""
+        return self.begin_nested()
+
+    async def close(self) -> None:
+        """Close the connection. If the transaction is still open, it must not reach the pool."""
+        if self.watch is not None and self.watch.raw is not None and not self.closed:
+            await self.rollback()
+            await self.invalidate()
+        await super().close()

@@ -1,0 +1,120 @@
+"""Translate a URL's query parameters for asyncpg.
+
+asyncpg sends every parameter it does not know to the server as a setting, so those meant for
+the client are removed here and applied separately.
+"""
+
+from __future__ import annotations
+
+import math
+import socket
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from alkstore_core.errors import InvalidArgument
+from alkstore_postgres._connection.url_security import translate_security
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+_IGNORED: Final = (
+    # libpq. The store always uses UTF-8, protocol 3.0 and the primary.
+    "client_encoding",
+    "load_balance_hosts",
+    "max_protocol_version",
+    # Tuning for the application's own driver or pool.
+    "async_fallback",
+    "command_timeout",
+    "conn_health_checks",
+    "conn_max_age",
+    "connection_limit",
+    "max_cacheable_statement_size",
+    "max_cached_statement_lifetime",
+    "pool_timeout",
+    "prepare_threshold",
+    "prepared_statement_cache_size",
+    "socket_timeout",
+    "statement_cache_size",
+    "uselibpqcompat",
+    # Labels that hosting providers add.
+    "supa",
+    "workaround",
+)
+
+_TCP_OPTIONS: Final = {
+    "keepalives_idle": "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE",
+    "keepalives_interval": "TCP_KEEPINTVL",
+    "keepalives_count": "TCP_KEEPCNT",
+    "tcp_user_timeout": "TCP_USER_TIMEOUT",
+}
+
+
+class Parameters(NamedTuple):
+    """A URL's parameters, grouped by where they apply."""
+
+    query: dict[str, str]
+    """Parameters that asyncpg reads or sends to the server."""
+
+    arguments: dict[str, Any]
+    """Keyword arguments for `asyncpg.connect`."""
+
+    socket_options: list[tuple[int, int, int]]
+    connect_timeout: float | None
+    pgbouncer: bool
+
+
+def translate(given: Mapping[str, str]) -> Parameters:
+    """Validate and group the parameters.
+
+    Raises:
+        InvalidArgument: A value is invalid, or asyncpg cannot apply a parameter.
+
+    """
+    query = {name: value for name, value in given.items() if name not in _IGNORED}
+    arguments = translate_security(query)
+    query.pop("hostaddr", None)  # Applied by `urls.places`.
+    if query.pop("min_protocol_version", "3.0") != "3.0":
+        raise InvalidArgument(
+            "asyncpg supports only protocol 3.0; remove min_protocol_version from the Postgres URL"
+        )
+    if fallback := query.pop("fallback_application_name", None):
+        query.setdefault("application_name", fallback)
+    # Poolers reject search_path as a startup parameter, so the default is not sent.
+    if (schema := query.pop("schema", "public")) != "public":
+        query.setdefault("search_path", '"{}"'.format(schema.replace('"', '""')))
+    if (path := query.pop("currentSchema", "public")) != "public":
+        query.setdefault("search_path", path)
+    pgbouncer = query.pop("pgbouncer", "false").lower()
+    if pgbouncer not in ("true", "1", "false", "0"):
+        raise InvalidArgument("pgbouncer in the Postgres URL must be true or false")
+    timeouts = [_pop_positive(query, name) for name in ("connect_timeout", "timeout")]
+    return Parameters(
+        socket_options=_pop_socket_options(query),
+        query=query,
+        arguments=arguments,
+        connect_timeout=timeouts[0] or timeouts[1],
+        pgbouncer=pgbouncer in ("true", "1"),
+    )
+
+
+def _pop_socket_options(query: dict[str, str]) -> list[tuple[int, int, int]]:
+    options: list[tuple[int, int, int]] = []
+    if any(name.startswith("keepalives") for name in query):
+        enabled = "keepalives" not in query or _pop_positive(query, "keepalives") is not None
+        options.append((socket.SOL_SOCKET, socket.SO_KEEPALIVE, int(enabled)))
+    for name, option in _TCP_OPTIONS.items():
+        if name == "tcp_user_timeout" and not query.get(name, "0").isdecimal():
+            continue  # With a unit, it is the server setting of the same name.
+        if (value := _pop_positive(query, name)) and hasattr(socket, option):
+            options.append((socket.IPPROTO_TCP, getattr(socket, option), math.ceil(value)))
+    return options
+
+
+def _pop_positive(query: dict[str, str], name: str) -> float | None:
+    """Remove a numeric parameter. Zero or less selects the default."""
+    try:
+        value = float(query.pop(name, "0"))
+    except ValueError:
+        value = math.nan
+    if not value < 2**31:
+        raise InvalidArgument(f"{name} in the Postgres URL must be a number below 2**31")
+    return value if value > 0 else None

@@ -1,0 +1,220 @@
+"""Connection URLs as libpq, SQLAlchemy and hosting providers spell them."""
+
+from __future__ import annotations
+
+import logging
+import os
+import re
+from typing import TYPE_CHECKING, Final, NamedTuple
+from urllib.parse import SplitResult, parse_qs, quote, unquote, urlencode, urlsplit
+
+import attrs
+
+from alkstore_core.errors import InvalidArgument
+from alkstore_postgres._connection.url_parameters import Parameters, translate
+from alkstore_postgres._connection.url_security import warn_if_ineffective
+from alkstore_postgres.opts import PostgresOpts
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+_log = logging.getLogger(__name__)
+
+_SCHEMES: Final = ("postgresql", "postgres", "postgis", "pgsql", "psql", "timescale", "timescaledb")
+_CREDENTIALS: Final = re.compile(r"^[^/?]*(?=@)")
+_SCHEME: Final = re.compile(r"[a-z][a-z0-9.+-]*", re.IGNORECASE)
+SHAPE: Final = "a Postgres URL is postgresql://user:password@host:port/database?sslmode=…"
+
+PORT: Final = 5432
+
+ATTRIBUTES: Final = ("any", "primary", "read-write")
+"""What `target_session_attrs` may ask for: everything else leads to servers that only read."""
+
+# A name, an address or the directory of a socket; IPv6 in brackets; a port.
+_PLACE: Final = re.compile(r"(?:\[(?P<six>[^\]]+)\]|(?P<host>[^:]*))(?::(?P<port>\d*))?")
+
+
+class Place(NamedTuple):
+    """One of several servers."""
+
+    host: str
+    port: int
+
+    def __str__(self) -> str:
+        """As messages name it."""
+        return f"{self.host}:{self.port}"
+
+
+def dsn(url: str) -> str:
+    """Return the URL with the scheme `postgresql` and percent-encoded credentials.
+
+    Raises:
+        InvalidArgument: It is not a Postgres URL. The message never contains the password.
+
+    """
+    scheme, separator, rest = url.strip().partition("://")
+    if not separator or not _SCHEME.fullmatch(scheme):
+        raise InvalidArgument(SHAPE)
+    if scheme.lower().partition("+")[0] not in _SCHEMES:
+        raise InvalidArgument(f"{scheme}:// is not the scheme of a Postgres URL; {SHAPE}")
+    return "postgresql://" + _CREDENTIALS.sub(lambda found: quote(found[0], safe="%:"), rest)
+
+
+def for_asyncpg(url: str) -> tuple[str, Parameters]:
+    """Return a URL that asyncpg accepts, and the translated parameters.
+
+    Raises:
+        InvalidArgument: A parameter is invalid or cannot be applied.
+
+    """
+    parameters = translate(_parameters(url))
+    parts = urlsplit(dsn(url))
+    return f"postgresql://{parts.netloc}{parts.path}?{urlencode(parameters.query)}", parameters
+
+
+def check(url: str) -> None:
+    """Validate the URL without connecting, and log the settings that have no effect.
+
+    Raises:
+        InvalidArgument: It is malformed, selects a read-only server, or has a parameter that
+            cannot be applied.
+
+    """
+    chosen = [place.host for place in places(url)]
+    wanted_attribute(url)
+    parameters = _parameters(url)
+    translate(parameters)
+    warn_if_ineffective(parameters)
+    parts = urlsplit(dsn(url))
+    for name, value in (
+        ("user", parts.username),
+        ("password", parts.password),
+        ("dbname", parts.path[1:]),
+        ("host", None if parameters.get("host") in chosen else parts.hostname),
+    ):
+        if value and parameters.get(name) not in (None, unquote(value)):
+            _log.warning("the Postgres URL gives two values for %s; the first is used", name)
+
+
+def apply_url_options(url: str, opts: PostgresOpts) -> PostgresOpts:
+    """Validate the URL and return `opts` with the URL's `connect_timeout` and `pgbouncer`.
+
+    Raises:
+        InvalidArgument: See `check`.
+
+    """
+    check(url)
+    if opts.listen_url and opts.listen_url != url:
+        try:
+            check(opts.listen_url)
+        except InvalidArgument as error:
+            # A process that only writes never connects to it.
+            _log.warning("listening will fail, because listen_url is invalid: %s", error)
+    parameters = translate(_parameters(url))
+    if parameters.connect_timeout and opts.connect_timeout == PostgresOpts().connect_timeout:
+        opts = attrs.evolve(opts, connect_timeout=parameters.connect_timeout)
+    return attrs.evolve(opts, pgbouncer=opts.pgbouncer or parameters.pgbouncer)
+
+
+def describe(url: str) -> str:
+    """Name the database for error messages, without the user and password."""
+    try:
+        places(url)  # In a malformed URL, part of the password may look like the host.
+    except InvalidArgument:
+        return "Postgres database"
+    parts = urlsplit(dsn(url))
+    where = parts.netloc.rpartition("@")[2] or ",".join(_query(url).get("host", []))
+    path = parts.path.lstrip("/")
+    return f"Postgres database {path or '(default)'} at {where or 'the default host'}"
+
+
+def application_name(url: str) -> str | None:
+    """Return the session name that the URL gives, if any."""
+    parameters = _parameters(url)
+    return parameters.get("application_name") or parameters.get("fallback_application_name")
+
+
+def wanted_attribute(url: str) -> str:
+    """Which of the servers will do, by `target_session_attrs`.
+
+    Raises:
+        InvalidArgument: it asks for a server on which nothing can be written.
+
+    """
+    wanted = _parameters(url).get("target_session_attrs") or os.environ.get("PGTARGETSESSIONATTRS")
+    if wanted is None:
+        return "any"
+    if wanted not in ATTRIBUTES:
+        raise InvalidArgument(
+            f"target_session_attrs is {wanted!r} in the Postgres URL: a store writes, so it takes "
+            f"{', '.join(ATTRIBUTES[:-1])} or {ATTRIBUTES[-1]}"
+        )
+    return wanted
+
+
+def places(url: str) -> tuple[Place, ...]:
+    """Return the servers to try, or none if there is one that asyncpg finds by itself.
+
+    Hosts come from the URL's authority, from the `host` parameter (comma-separated as in libpq,
+    or repeated as in SQLAlchemy), or from `PGHOST`. `hostaddr` replaces their addresses.
+
+    Raises:
+        InvalidArgument: A host or port is malformed, or their numbers differ.
+
+    """
+    named = _split(url).netloc.rpartition("@")[2]
+    for entry in named.split(","):
+        _place(entry, str(PORT))
+    query = _query(url)
+    host, address, port = (",".join(query.get(name, [])) for name in ("host", "hostaddr", "port"))
+    if named.startswith(":") or (named.partition(":")[0] == "localhost" and host.startswith("/")):
+        # The host is a placeholder, as in URLs for Cloud SQL sockets.
+        address = address or host
+    entries = (named or host or os.environ.get("PGHOST", "")).split(",")
+    if len(entries) == 1 and not address and not (named and port):
+        return ()
+    addresses = address.split(",") if address else [""] * len(entries)
+    ports = (port or os.environ.get("PGPORT") or str(PORT)).split(",")
+    entries, ports = (
+        given * len(addresses) if len(given) == 1 else given for given in (entries, ports)
+    )
+    if not len(entries) == len(ports) == len(addresses):
+        raise InvalidArgument("the Postgres URL has different numbers of hosts and ports; " + SHAPE)
+    found = tuple(map(_place, entries, ports, addresses))
+    if not all(place.host for place in found):
+        raise InvalidArgument("a host in the Postgres URL is empty; " + SHAPE)
+    return found
+
+
+def _place(entry: str, port: str, address: str = "") -> Place:
+    found = _PLACE.fullmatch(entry)
+    port = (found and found["port"]) or port
+    if found is None or not port.isdecimal() or int(port) >= 2**16:
+        raise InvalidArgument(
+            "invalid host or port in the Postgres URL (in a password, write / as %2F and ? as "
+            f"%3F); {SHAPE}"
+        )
+    return Place(address or unquote(found["six"] or found["host"]), int(port))
+
+
+def _split(url: str) -> SplitResult:
+    try:
+        return urlsplit(dsn(url))
+    except ValueError:
+        raise InvalidArgument(f"the URL cannot be used; {SHAPE}") from None
+
+
+def _query(url: str) -> Mapping[str, list[str]]:
+    parts = _split(url)
+    if "=" in parts.fragment:
+        # The parameters after it, which may include sslmode, would be lost.
+        raise InvalidArgument("the Postgres URL contains a #; write it as %23")
+    try:
+        return parse_qs(parts.query.strip("&"), strict_parsing=True)
+    except ValueError:
+        raise InvalidArgument(f"a parameter in the Postgres URL has no value; {SHAPE}") from None
+
+
+def _parameters(url: str) -> dict[str, str]:
+    """Return the last value of each parameter."""
+    return {name: values[-1] for name, values in _query(url).items()}

@@ -1,0 +1,170 @@
+"""Identifies a store's database, so that the store never writes to or listens on another."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import asyncpg
+from sqlalchemy import exc
+from sqlalchemy.util import await_only
+
+from alkstore_core import DatabaseError, InvalidArgument
+from alkstore_core.sql.drivers.compile import Request
+from alkstore_core.sql.drivers.faults import refused
+from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter, run_blocking
+from alkstore_core.sql.tables import jobs
+from alkstore_postgres._connection.dedicated import connect_like
+
+if TYPE_CHECKING:
+    from concurrent.futures import Future
+
+    from sqlalchemy import Connection
+
+    from alkstore_postgres._connection.pool import Connections
+
+# The schema name is in hexadecimal, which needs no quoting in any driver's parameter style.
+_IDENTIFY: Final = (
+    "SELECT current_database()::text, pg_database.oid::bigint, pg_class.oid::bigint, "
+    "(extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint "
+    "FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace, pg_database "
+    "WHERE datname = current_database() "
+    "AND nspname = convert_from(decode('{}', 'hex'), 'UTF8') AND relname = '{}'"
+)
+
+
+class _Identity(NamedTuple):
+    database: str
+    database_oid: int
+    table_oid: int
+    server_started: int
+
+    def matches(self, other: _Identity) -> bool:
+        """Compare by OIDs, which survive a restart, or by server, which survives a restore."""
+        return self.database == other.database and (
+            (self.database_oid, self.table_oid) == (other.database_oid, other.table_oid)
+            or self.server_started == other.server_started
+        )
+
+
+class Home:
+    """The identity of a store's tables. It is read again before a connection is rejected."""
+
+    def __init__(self, connections: Connections, schema: str, timeout: float) -> None:
+        """Prepare on the store's event loop; `of` reads the identity."""
+        self.schema = schema
+        self._connections = connections
+        self._timeout = timeout
+        self._loop = asyncio.get_running_loop()
+        self._sql = _IDENTIFY.format(schema.encode().hex(), jobs.name)
+        self._cache_key = f"alkstore_postgres_home:{schema}"
+        self._identity: _Identity
+        self._reading: Future[None] | None = None
+
+    @classmethod
+    async def of(cls, connections: Connections, schema: str, patience: float) -> Home:
+        """Read the identity of a pool's database, waiting at most `patience` seconds.
+
+        Raises:
+            DatabaseError: The schema has no tables.
+
+        """
+        home = cls(connections, schema, patience)
+        lease = await connections.take()
+        try:
+            row = await lease.raw.fetchrow(home._sql, timeout=patience)
+        except BaseException as error:
+            # It may be in the middle of its answer.
+            await lease.discard()
+            if isinstance(error, asyncpg.PostgresError | asyncpg.InterfaceError | OSError):
+                raise refused("the database", error) from error
+            raise
+        await lease.give_back()
+        if row is None:
+            raise DatabaseError(f"the database has no tables in the schema {schema!r}")
+        home._identity = _Identity(*row)
+        return home
+
+    async def verify(self, adapter: Adapter, cache: dict[str, Any]) -> None:
+        """Check a joined connection. With its `cache`, only the first check runs a query.
+
+        Raises:
+            InvalidArgument: It leads to another database.
+
+        """
+        if cache.get(self._cache_key) == self._identity:
+            return
+        rows = (await adapter.execute(Request(self._sql, (), gives_rows=True))).rows
+        found = _Identity(*rows[0]) if rows else None
+        if found is not None and not self._identity.matches(found):
+            if adapter.is_async:
+                await self._refresh()
+            elif adapter.dialect.is_async:
+                await_only(self._refresh())
+            else:
+                self._refresh_blocking()
+        if found is None or not self._identity.matches(found):
+            raise InvalidArgument(
+                "the joined connection is on another database than this store, or sees another "
+                f"schema {self.schema!r} there"
+            )
+        cache[self._cache_key] = self._identity
+
+    def check(self, connection: Connection) -> None:
+        """Check a SQLAlchemy connection on any driver.
+
+        Raises:
+            InvalidArgument: It leads to another database.
+
+        """
+        if connection.dialect.name != "postgresql":
+            raise InvalidArgument(
+                f"the joined connection is on {connection.dialect.name}, this store on Postgres"
+            )
+        try:
+            run_blocking(self.verify(SqlAlchemyAdapter(connection, self.check), connection.info))
+        except exc.SQLAlchemyError as error:
+            raise refused("the joined transaction", error) from error
+
+    async def check_listener(self, connection: asyncpg.Connection) -> None:
+        """Check that a connection would receive this store's notifications.
+
+        Raises:
+            InvalidArgument: It leads to another database.
+
+        """
+        row = await connection.fetchrow(self._sql)
+        if row is not None and not self._identity.matches(_Identity(*row)):
+            await self._refresh()
+        if row is None or not self._identity.matches(_Identity(*row)):
+            raise InvalidArgument(
+                "listen_url leads to another database than the store's own address"
+            )
+
+    async def _refresh(self) -> None:
+        await asyncio.shield(asyncio.wrap_future(self._start_reading()))
+
+    def _refresh_blocking(self) -> None:
+        reading = self._start_reading()
+        with contextlib.suppress(RuntimeError):
+            if asyncio.get_running_loop() is self._loop:
+                return  # Waiting would block the read itself. A later call sees its result.
+        reading.result(self._timeout)
+
+    def _start_reading(self) -> Future[None]:
+        if self._reading is None or self._reading.done():
+            self._reading = asyncio.run_coroutine_threadsafe(self._read(), self._loop)
+        return self._reading
+
+    async def _read(self) -> None:
+        # Not from the pool: the transactions waiting for this may hold all of a shared one.
+        async with asyncio.timeout(self._timeout):
+            connection = await connect_like(self._connections.engine)
+            try:
+                async with connection.transaction():
+                    row = await connection.fetchrow(self._sql)
+            finally:
+                connection.terminate()
+        if row is not None:
+            self._identity = _Identity(*row)

@@ -1,0 +1,137 @@
+"""Find committed work whose notification was lost, for example because its producer died.
+
+The poll runs on the listening connection, so it works while the pool is exhausted. On an idle
+database it is one statement, whatever the number of queues and streams.
+"""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING, Any, Final
+
+import asyncpg
+from sqlalchemy import Text, literal_column, select, tuple_
+
+from alkstore_core.spi import Topic
+from alkstore_core.sql.dialect import FOREVER, Elements
+from alkstore_core.sql.expressions import ONE, ZERO, as_json
+from alkstore_core.sql.tables import READY, events, jobs
+from alkstore_postgres._ops.claim_cursor import MADE_READY
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from sqlalchemy import Executable
+
+    from alkstore_core.sql.drivers.compile import Compiler
+
+_log = logging.getLogger(__name__)
+
+# Notifications arrive only between statements, so a poll must not wait for a locked table.
+_SETTINGS: Final = """
+SET lock_timeout = '20ms'; SET statement_timeout = '1s';
+SET default_transaction_isolation = 'read committed';
+SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off; SET enable_bitmapscan = off;
+SET enable_sort = off; SET jit = off
+"""
+
+SNAPSHOT = select(literal_column("CAST(pg_current_snapshot() AS text)", Text))
+
+_ranges = Elements("ranges")
+# The order forces the index on `made_ready`; any other plan reads the whole backlog.
+_made_ready = (
+    select(jobs.c.queue)
+    .where(jobs.c.state == READY, MADE_READY.between(_ranges.integer_at(0), _ranges.integer_at(1)))
+    .order_by(MADE_READY)
+    .correlate(_ranges.table)
+    .lateral("recent")
+)
+NEWLY_READY = select(_made_ready.c.queue).select_from(_ranges.table, _made_ready).distinct()
+
+_streams = Elements("streams")
+_position = tuple_(events.c.stream, events.c.offset)
+# As a range of pairs, so that the planner cannot walk back through other streams' offsets.
+LAST_OFFSETS = select(
+    _streams.text,
+    select(events.c.offset)
+    .where(_position > tuple_(_streams.text, ZERO), _position <= tuple_(_streams.text, FOREVER))
+    .order_by(events.c.stream.desc(), events.c.offset.desc())
+    .limit(ONE)
+    .offset(ZERO)
+    .correlate(_streams.table)
+    .scalar_subquery(),
+)
+
+
+def ended_between(earlier: str, later: str) -> list[tuple[int, int]]:
+    """Return inclusive ranges of the transaction ids that ended between two snapshots."""
+    (start, was_open), (end, is_open) = _parse(earlier), _parse(later)
+    ranges = [(xid, xid) for xid in sorted(was_open - is_open)]
+    for xid in sorted({*is_open, end}):
+        if xid > start:
+            ranges.append((start, xid - 1))
+        start = max(start, xid + 1)
+    return ranges
+
+
+def _parse(snapshot: str) -> tuple[int, set[int]]:
+    _, xmax, running = snapshot.split(":")
+    return int(xmax), {int(xid) for xid in running.split(",") if xid}
+
+
+class CatchUp:
+    """Reports the queues and streams that got new work since the previous poll."""
+
+    def __init__(self, compiler: Compiler) -> None:
+        self._compiler = compiler
+        self._connection: asyncpg.Connection | None = None
+        self._snapshot: str | None = None
+        self._offsets: dict[str, int | None] = {}
+        self._warned = False
+
+    async def poll(self, connection: asyncpg.Connection, topics: Iterable[Topic]) -> list[Topic]:
+        """Return the topics to wake. When it cannot tell, that is every queue and stream."""
+        watched = [topic for topic in topics if topic.kind in {"queue", "stream"}]
+        if not watched:
+            self._snapshot = None
+            return []
+        if connection is not self._connection:
+            # It may lead to another server, with other transaction ids and offsets.
+            self._connection, self._snapshot = connection, None
+            await connection.execute(_SETTINGS)
+        try:
+            return await self._changed(connection, watched)
+        except asyncpg.LockNotAvailableError:
+            return []
+        except asyncpg.PostgresError as error:
+            if connection.is_closed():
+                raise
+            if not self._warned:
+                self._warned = True
+                _log.warning("cannot check for missed wakes, waking all receivers: %s", error)
+            self._snapshot = None
+            return watched
+
+    async def _changed(self, connection: asyncpg.Connection, watched: list[Topic]) -> list[Topic]:
+        async def fetch(statement: Executable, **given: str) -> list[Any]:
+            request = self._compiler.request(statement, given)
+            rows: list[Any] = await connection.fetch(request.sql, *request.arguments)
+            return rows
+
+        previous = self._snapshot
+        ((snapshot,),) = await fetch(SNAPSHOT)
+        streams = [topic.name for topic in watched if topic.kind == "stream"]
+        changed: list[Topic] = []
+        if previous is not None and previous != snapshot and len(streams) < len(watched):
+            rows = await fetch(NEWLY_READY, ranges=as_json(ended_between(previous, snapshot)))
+            changed += (Topic("queue", name) for (name,) in rows)
+        offsets = self._offsets.copy() if previous == snapshot else {}
+        if unknown := [name for name in streams if name not in offsets]:
+            # An event that commits below the last one held its readers back, and they read
+            # again by themselves.
+            for name, last in await fetch(LAST_OFFSETS, streams=as_json(unknown)):
+                offsets[name] = last
+                if last is not None and last != self._offsets.get(name):
+                    changed.append(Topic("stream", name))
+        self._snapshot, self._offsets = snapshot, offsets
+        return watched if previous is None else changed

@@ -1,0 +1,1 @@
+"""The operations whose SQL differs on Postgres."""

@@ -1,0 +1,84 @@
+"""Locks: the token is drawn and the lease taken in one statement."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from sqlalchemy import BigInteger, Text, bindparam, exists, literal_column, select
+
+from alkstore_core.sql.dialect import NOW, later, upsert
+from alkstore_core.sql.expressions import ONE
+from alkstore_core.sql.ops import locks as core
+from alkstore_core.sql.tables import locks, sequences
+from alkstore_core.support.current_lease import LeaseId
+from alkstore_postgres._ops.eviction import evict
+from alkstore_postgres._ops.expressions import materialized
+
+if TYPE_CHECKING:
+    from alkstore_core.sql.op import Op
+
+LAST_HOLDER = select(locks.c.owner, locks.c.token, (locks.c.expires_at >= NOW).label("live")).where(
+    locks.c.name == bindparam("name", type_=Text)
+)
+
+# Wait for the lock's own row before touching the token counter, which all locks share.
+_previous = materialized(LAST_HOLDER.with_for_update(), "previous")
+_if_free = select(literal_column("'lock'", Text), ONE).where(~exists().where(_previous.c.live))
+
+# Whoever draws a token holds its row until the lease is committed, so tokens are in the order of
+# the leases, also where the leases are of one name and each is over in no time.
+_token = (
+    upsert(sequences)
+    .from_select(["name", "value"], _if_free)
+    .on_conflict_do_update(
+        index_elements=[sequences.c.name], set_={"value": sequences.c.value + ONE}
+    )
+    .returning(sequences.c.value)
+    .cte("token")
+)
+
+_take = upsert(locks).from_select(
+    ["name", "owner", "token", "expires_at"],
+    select(
+        bindparam("name", type_=Text),
+        bindparam("owner", type_=Text),
+        _token.c.value,
+        later(bindparam("ttl", type_=BigInteger)),
+    ),
+)
+
+TAKE = _take.on_conflict_do_update(
+    index_elements=[locks.c.name],
+    set_={name: _take.excluded[name] for name in ("owner", "token", "expires_at")},
+    where=locks.c.expires_at < NOW,
+).returning(locks.c.token)
+
+# A failover that loses a lease lets its token be issued again, to another owner.
+_owned = locks.c.owner == bindparam("holder", type_=Text)
+
+RENEW = core.RENEW.where(_owned)
+RELEASE = core.RELEASE_LOCK.where(_owned)
+
+
+def acquire_lock(name: str, owner: str, ttl: int) -> Op[int | None]:
+    """Take a free or expired lock; the owner of a live one gets its token again, unrefreshed."""
+    for held_by, token, live in (yield LAST_HOLDER, {"name": name}).rows:
+        if live:
+            return int(token) if held_by == owner else None
+        yield from evict(LeaseId(name, held_by, token))
+    rows = (yield TAKE, {"name": name, "owner": owner, "ttl": ttl}).rows
+    if rows:
+        return int(rows[0][0])
+    # Another caller was faster.
+    holder = (yield core.HOLDER, {"name": name}).rows
+    return next((int(token) for held_by, token in holder if held_by == owner), None)
+
+
+def renew_as(name: str, owner: str, token: int, ttl: int) -> Op[bool]:
+    """Renew a live lease of this owner."""
+    return (yield RENEW, {"name": name, "holder": owner, "token": token, "ttl": ttl}).count == 1
+
+
+def release_lock_as(name: str, owner: str, token: int) -> Op[bool]:
+    """End a live lease of this owner."""
+    return (yield RELEASE, {"name": name, "holder": owner, "token": token}).count == 1

@@ -1,0 +1,294 @@
+"""Streams: no reader passes an offset that can still commit.
+
+Offsets come from a sequence, and transactions do not commit in the order in which they drew
+them. So a publisher first notes how far the sequence was, in a shared advisory lock that it
+holds until its commit can be seen, and draws after that; a reader looks how far the sequence
+is, then for the least of the notes, then reads up to the lesser of both. An event below that is
+either visible or will never be: it was drawn before the reader's first look, so its publisher's
+note was there before the second; had the note still been there, the bound would be lower; it
+was gone, so its transaction had ended before the events were read.
+
+Publishers never wait for each other. See "The horizon" in `docs/architecture/engines.md`.
+"""
+
+from __future__ import annotations
+
+import functools
+from hashlib import blake2b
+from typing import TYPE_CHECKING, Any, Final
+
+from sqlalchemy import (
+    BigInteger,
+    Boolean,
+    Column,
+    Integer,
+    MetaData,
+    Table,
+    Text,
+    and_,
+    bindparam,
+    case,
+    cast,
+    column,
+    delete,
+    func,
+    insert,
+    literal_column,
+    or_,
+    select,
+    table,
+    tuple_,
+)
+
+from alkstore_core import DatabaseError
+from alkstore_core.sql.expressions import ZERO, as_json, up_to
+from alkstore_core.sql.ops import streams as core
+from alkstore_core.sql.rows import ascending, event_from_row
+from alkstore_core.sql.tables import events
+from alkstore_postgres._ops.expressions import among, locked, materialized
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from sqlalchemy import Insert, Select, TableClause
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.spi import Entry
+    from alkstore_core.sql.op import Op
+    from alkstore_core.values import StreamEvent
+
+
+# The sequence behind `events.offset`, by the name that Postgres gives it.
+_sequence = Table(
+    f"{events.name}_offset_seq",
+    MetaData(),
+    Column("last_value", BigInteger),
+    Column("is_called", Boolean),
+)
+last_offset: ColumnElement[int] = case((_sequence.c.is_called, _sequence.c.last_value), else_=ZERO)
+
+_WRAP: ColumnElement[int] = literal_column("2147483648", BigInteger)
+"""A note has 31 bits."""
+
+_AHEAD: ColumnElement[int] = literal_column("1048576", BigInteger)
+"""How many offsets may be drawn between a reader's two looks; all other distances are behind."""
+
+# A transaction reuses its first note for a stream, because each new value would take another entry
+# of the server's lock table. It records its notes as "tag=bound;" in transaction-local settings,
+# which the server discards together with the locks, also on a rollback to a savepoint.
+_SETTINGS: Final = 64
+"""Streams share this many settings, because a backend never frees a setting's name."""
+
+_setting = bindparam("setting", type_=Text)
+_tag = bindparam("tag", type_=Text)
+_END = literal_column("';'", Text)
+_recorded = func.current_setting(_setting, literal_column("true"))
+_after_tag = func.split_part(_recorded, _tag, literal_column("2"))
+_own_note = cast(
+    func.nullif(func.split_part(_after_tag, _END, literal_column("1")), literal_column("''")),
+    BigInteger,
+)
+
+_key = bindparam("note_key", type_=Integer)
+_noted = (
+    select(_own_note.label("own"), last_offset.label("tail"))
+    .cte("noted")
+    .prefix_with("MATERIALIZED")
+)
+_bound = func.coalesce(_noted.c.own, _noted.c.tail)
+_record = func.set_config(
+    _setting, func.concat(_recorded, _tag, _noted.c.tail, _END), literal_column("true")
+)
+_held = materialized(
+    select(
+        func.pg_advisory_xact_lock_shared(_key, cast(_bound % _WRAP, Integer)),
+        case((_noted.c.own.is_(None), _record)).label("recorded"),
+    ),
+    "held",
+)
+
+
+def _behind_note(values: dict[str, ColumnElement[Any]], *order: ColumnElement[int]) -> Insert:
+    """Insert what is selected beside the note, so that offsets are drawn after it is held."""
+    rows = select(*values.values()).select_from(_held).order_by(*order)
+    return insert(events).from_select(list(values), rows).returning(events.c.offset)
+
+
+APPEND = _behind_note(core.event_values)
+APPEND_MANY = _behind_note(core.entry_values, core.entries_given.ordinal)
+
+TAIL = select(
+    last_offset,
+    _own_note,
+    func.current_setting(literal_column("'transaction_isolation'"), type_=Text),
+    func.pg_is_in_recovery(type_=Boolean),
+)
+
+pg_locks: TableClause = table(
+    "pg_locks",
+    *(column(name) for name in ("locktype", "database", "classid", "objid", "objsubid", "pid")),
+)
+_databases = table("pg_database", column("oid"), column("datname"))
+_this_database = select(_databases.c.oid).where(_databases.c.datname == func.current_database())
+
+advisory_locks: Sequence[ColumnElement[bool]] = (
+    pg_locks.c.locktype == literal_column("'advisory'"),
+    pg_locks.c.database == _this_database.scalar_subquery(),
+)
+
+notes: Sequence[ColumnElement[bool]] = (*advisory_locks, pg_locks.c.objsubid == literal_column("2"))
+"""The locks that may be notes of this database's publishers."""
+
+stream_of_note: ColumnElement[int] = cast(pg_locks.c.classid, BigInteger)
+"""Whose note a lock is, by the stream's `unsigned_key`."""
+
+_tail = bindparam("tail", type_=BigInteger)
+_note = cast(pg_locks.c.objid, BigInteger)
+_before: ColumnElement[int] = _WRAP - _AHEAD
+_distance = ((_note - _tail + _before) % _WRAP + _WRAP) % _WRAP - _before
+
+HORIZON = select(_tail + func.min(_distance)).where(
+    *notes,
+    stream_of_note == bindparam("unsigned_key", type_=BigInteger),
+    # A prepared transaction has no process, and holds its notes all the same.
+    pg_locks.c.pid.is_distinct_from(func.pg_backend_pid()),
+)
+
+_place = tuple_(events.c.stream, events.c.offset)
+_stream = bindparam("stream", type_=Text)
+_far = literal_column(str(2**63 - 1), BigInteger)
+
+
+def _between(
+    after: ColumnElement[int], until: ColumnElement[int], *conditions: ColumnElement[bool]
+) -> Select[Any]:
+    """Events of a stream by offset. As a range of pairs, which only the index on both has.
+
+    Asked for one stream in the order of offsets, the planner may walk along all streams' offsets
+    instead, until it has found enough of this one.
+    """
+    found = select(*events.c).where(
+        _place > tuple_(_stream, after), _place <= tuple_(_stream, until), *conditions
+    )
+    return up_to("limit", found.order_by(events.c.stream, events.c.offset))
+
+
+_after = bindparam("after", type_=BigInteger)
+_saved = func.coalesce(core.GET_OFFSET.scalar_subquery(), ZERO)
+_upto = bindparam("bound", type_=BigInteger)
+
+# A visible row whose writer is still in progress was written by this transaction or one of its
+# savepoints. `xmin` has 32 bits, so it is widened by its distance from this transaction's id.
+_xid = cast(cast(func.pg_current_xact_id_if_assigned(), Text), BigInteger)
+_xmin = cast(cast(literal_column("xmin"), Text), BigInteger)
+_younger_by = (_xmin - _xid).bitwise_and(literal_column("4294967295", BigInteger))
+_status = func.pg_xact_status(func.xid8(cast(_xid + _younger_by, Text)))
+_recent = and_(events.c.offset > bindparam("own_note", type_=BigInteger), _younger_by < _WRAP)
+_own = case((_recent, _status == literal_column("'in progress'")))
+
+READ = _between(_after, _upto)
+READ_PAGE = _between(_after, func.coalesce(core.page_end(READ), _after))
+READ_FROM = _between(_saved, _upto)
+READ_WITH_OWN = _between(_after, _tail, or_(events.c.offset <= _upto, _own))
+
+lowest: Select[Any] = _between(-_far, bindparam("horizon", type_=BigInteger)).with_only_columns(
+    events.c.offset
+)
+_trimmed = materialized(lowest, "chosen")
+_gone = locked(events, among(events.c.offset, _trimmed), skip=True)
+TRIM = delete(events).where(among(events.c.offset, _gone))
+
+UNREADABLE: Final = (
+    "events cannot be read in a transaction at {}: its snapshot is older than the question which "
+    "events may still come, so some would be skipped; read outside of it, or at READ COMMITTED"
+)
+ON_STANDBY: Final = (
+    "events cannot be read on a standby: it does not know which transactions are still publishing "
+    "on the primary, so some events would be skipped; use a connection to the primary"
+)
+
+
+@functools.lru_cache(maxsize=4096)
+def note_key(schema: str, stream: str) -> int:
+    """The first half of a stream's advisory locks, a signed 32-bit number.
+
+    Two streams that share one make each other's readers wait, never skip.
+    """
+    digest = blake2b(f"{schema}\0{stream}".encode(), digest_size=4).digest()
+    return int.from_bytes(digest, "big", signed=True)
+
+
+def unsigned_key(schema: str, stream: str) -> int:
+    """The same number as `pg_locks` shows it."""
+    return note_key(schema, stream) & 0xFFFFFFFF
+
+
+@functools.lru_cache(maxsize=4096)
+def _note_record(schema: str, stream: str) -> Mapping[str, str]:
+    """Return the parameters that locate a transaction's record of its note for a stream."""
+    digest = blake2b(f"{schema}\0{stream}".encode(), digest_size=12).digest()
+    return {"setting": f"alkstore.notes_{digest[0] % _SETTINGS}", "tag": f"{digest.hex()}="}
+
+
+def append_events(schema: str, stream: str, entries: Sequence[Entry]) -> Op[list[int]]:
+    """Append events; return their offsets in input order."""
+    row: dict[str, Any] = {
+        "stream": stream,
+        "note_key": note_key(schema, stream),
+        **_note_record(schema, stream),
+    }
+    if len(entries) == 1:
+        row["payload"], row["key"], row["headers"] = entries[0]
+        return ascending((yield APPEND, row), 1)
+    row["entries"] = as_json((data.decode(), key, headers) for data, key, headers in entries)
+    return ascending((yield APPEND_MANY, row), len(entries))
+
+
+def trim_events(stream: str, horizon: int, limit: int) -> Op[int]:
+    """Delete up to `limit` events with an offset <= `horizon`, lowest first."""
+    return (yield TRIM, {"stream": stream, "horizon": horizon, "limit": limit}).count
+
+
+def read(schema: str, stream: str, after: int, limit: int) -> Op[tuple[list[StreamEvent], bool]]:
+    """Events above an offset; and whether there may be more once somebody's transaction ends."""
+    return (yield from _read(schema, READ, {"stream": stream, "after": after, "limit": limit}))
+
+
+def read_page(
+    schema: str, stream: str, after: int, limit: int, max_bytes: int
+) -> Op[tuple[list[StreamEvent], bool]]:
+    """Like `read`, but stop after the event that brings the payloads to `max_bytes`."""
+    row = {"stream": stream, "after": after, "limit": limit, "max_bytes": max_bytes}
+    return (yield from _read(schema, READ_PAGE, row))
+
+
+def read_from(
+    schema: str, stream: str, consumer: str, limit: int
+) -> Op[tuple[list[StreamEvent], bool]]:
+    """The same, behind the consumer's position.
+
+    Of its own events a transaction gets no more than anybody might: the consumer's offset is saved
+    behind what was read, and must not pass what others have still to commit below it.
+    """
+    row = {"stream": stream, "consumer": consumer, "limit": limit}
+    return (yield from _read(schema, READ_FROM, row))
+
+
+def _read(
+    schema: str, statement: Select[Any], row: dict[str, Any]
+) -> Op[tuple[list[StreamEvent], bool]]:
+    # Three statements, in this order, the last one with a snapshot of its own.
+    ((tail, own_note, isolation, standby),) = (yield TAIL, _note_record(schema, row["stream"])).rows
+    if standby:
+        raise DatabaseError(ON_STANDBY)
+    if isolation not in {"read committed", "read uncommitted"}:
+        raise DatabaseError(UNREADABLE.format(isolation.upper()))
+    key = unsigned_key(schema, row["stream"])
+    ((horizon,),) = (yield HORIZON, {"tail": tail, "unsigned_key": key}).rows
+    cut = horizon is not None and horizon < tail
+    row["bound"] = horizon if cut else tail
+    if cut and own_note is not None and statement is READ:
+        statement = READ_WITH_OWN
+        row |= {"tail": tail, "own_note": own_note}
+    rows = (yield statement, row).rows
+    return [event_from_row(found) for found in rows], cut
