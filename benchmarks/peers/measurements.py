@@ -79,7 +79,7 @@ async def _drain(trial: Trial, *, workers: int) -> float:
     jobs = trial.count(JOBS)
     await _alone(_fill, trial, jobs=jobs)
     results = await in_processes(*[partial(_consume, trial, jobs)] * workers)
-    times = [moment for result in results for moment in result]
+    times: list[float] = [moment for result in results for moment in result]
     if len(times) != jobs:
         message = f"{jobs} jobs caused {len(times)} handler calls"
         raise RuntimeError(message)

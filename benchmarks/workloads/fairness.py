@@ -10,7 +10,7 @@ from benchmarks.processes import Group, in_processes
 
 
 async def _produce(url: str, seconds: float, callers: int, group: Group) -> tuple[float, float]:
-    waits = []
+    waits: list[float] = []
 
     async def enqueue() -> None:
         start = time.perf_counter()

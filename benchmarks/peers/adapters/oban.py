@@ -17,6 +17,7 @@ class Task:
     """Passes each job to the handler of this process."""
 
     handler: Handler
+    new: Any  # Added by the decorator.
 
     async def process(self, job: Any) -> None:
         """Handle one job."""
