@@ -14,6 +14,7 @@ from alkstore_core.errors import (
     InvalidName,
     InvalidSpec,
     LeadershipLost,
+    NotSupported,
     PayloadTooLarge,
     ReservedName,
 )
@@ -72,6 +73,7 @@ __all__ = [
     "LockInfo",
     "ManualClock",
     "Moved",
+    "NotSupported",
     "Outbox",
     "PayloadTooLarge",
     "Queue",

@@ -19,6 +19,7 @@ __all__ = [
     "InvalidName",
     "InvalidSpec",
     "LeadershipLost",
+    "NotSupported",
     "PayloadTooLarge",
     "ReservedName",
 ]
@@ -106,6 +107,10 @@ class InvalidArgument(DatabaseError):  # noqa: N818
 
     Catch it before `DatabaseError` to tell a bug in the caller from a database outage.
     """
+
+
+class NotSupported(DatabaseError):  # noqa: N818
+    """The feature needs a newer engine or schema. The message names what is missing."""
 
 
 class LeadershipLost(AlkstoreError):  # noqa: N818

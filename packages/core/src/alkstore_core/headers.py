@@ -3,11 +3,17 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any, cast
 
 from alkstore_core.errors import CodecError
 
 MAX_HEADERS_BYTES = 4096
+
+REF_HEADER = "alkstore-ref"
+"""Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
+
+is_ref = re.compile(r"[0-9a-f]{32}").fullmatch
 
 _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
@@ -29,7 +35,7 @@ def encode_headers(headers: Any) -> str | None:
     for part in (*headers.keys(), *headers.values()):
         if not isinstance(part, str):
             raise CodecError(f"headers must be str to str, found {type(part).__name__}")
-    text = _text(headers)
+    text = _text({REF_HEADER: "", **headers} if REF_HEADER in headers else headers)
     try:
         size = len(text.encode())
     except UnicodeEncodeError:

@@ -147,10 +147,10 @@ class JobHandle:
             self._extended(self, mark, seconds)
         return kept
 
-    async def release(self) -> bool:
+    async def release(self, delay: int | timedelta = 0) -> bool:
         """Give the job back as if it had never been claimed, attempt included.
 
-        For jobs that were fetched but not started. A lapsed claim is not given back: it has
+        The job is due again in `delay` seconds. A lapsed claim is not given back: it has
         used its attempt. After an error or a cancellation the handle does nothing any more: should
         the job have been given back all the same, the next claim has the attempt of this one. If
         it was not, it comes back when the claim has lapsed.
@@ -160,6 +160,7 @@ class JobHandle:
             Closed: the store is not open.
 
         """
+        seconds = check_i64("delay", whole_seconds(delay))
         if self._settled:
             return False
         if self._runtime.slot.taken:
@@ -168,6 +169,8 @@ class JobHandle:
         wake = (Topic("queue", queue),)
         session = self._runtime.session()
         self._settled = True
+        if seconds > 0:
+            return await session.snooze(queue, (self._claim,), seconds, wake=wake) > 0
         return await session.release(queue, (self._claim,), wake=wake) > 0
 
     def may_settle(self, runtime: Runtime, queue: str) -> bool:

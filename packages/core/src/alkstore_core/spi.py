@@ -24,6 +24,13 @@ from abc import ABC, abstractmethod
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from alkstore_core._spi_records import Claim as Claim  # noqa: PLC0414
+from alkstore_core._spi_records import RecordSession
+from alkstore_core._spi_records import RecordWrite as RecordWrite  # noqa: PLC0414
+from alkstore_core._spi_records import StoredRecord as StoredRecord  # noqa: PLC0414
+from alkstore_core._spi_records import Topic as Topic  # noqa: PLC0414
+from alkstore_core._spi_records import TopicKind as TopicKind  # noqa: PLC0414
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
 
@@ -41,7 +48,6 @@ if TYPE_CHECKING:
         StreamEvent,
     )
 
-TopicKind = Literal["channel", "queue", "stream", "schedules"]
 NameKind = Literal["queue", "stream"]
 RecordKind = Literal["jobs", "dead_jobs", "events", "consumers", "schedules"]
 Scalar = str | int | bytes | None
@@ -60,20 +66,6 @@ An engine may stop after the job that brings the total to this number or above, 
 a worker takes a batch that reaches neither limit to mean that the queue is empty. An engine that
 ignores it is still correct.
 """
-
-
-class Topic(NamedTuple):
-    """What a wake is about. A channel, a queue and a stream of one name are three topics."""
-
-    kind: TopicKind
-    name: str
-
-
-class Claim(NamedTuple):
-    """The one claim that made a handle: a later claim of the same job has another attempt."""
-
-    id: int
-    attempt: int
 
 
 class Progress(NamedTuple):
@@ -114,7 +106,7 @@ class Record(NamedTuple):
     fields: dict[str, Scalar]
 
 
-class Session(ABC):
+class Session(RecordSession, ABC):
     """Every primitive of the store. On `Engine.auto` each call is a transaction of its own.
 
     A call that is cancelled has had its whole effect or none, and leaves the session usable;
@@ -536,6 +528,10 @@ class Engine(ABC):
     @abstractmethod
     async def now(self) -> int:
         """The time that stamps and judges everything, in whole unix seconds."""
+
+    async def precise_now(self) -> float:
+        """Return `now` with its fraction of a second. Rate limits are only as exact as this."""
+        return await self.now()
 
     async def sleep(self, seconds: int) -> None:
         """Wait until `seconds` have passed on the engine's time."""

@@ -5,11 +5,10 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from sqlalchemy import select
+from sqlalchemy import Double, cast, extract, func, select
 from sqlalchemy.dialects.postgresql import asyncpg as asyncpg_dialect
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.dialect import NOW
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.op import Mode, Op
@@ -51,12 +50,12 @@ NOTIFY_LIMIT: Final = 7999
 # Shared, so that a process compiles each statement once, however many stores it opens.
 _compiler: Final = Compiler(asyncpg_dialect.dialect())  # type: ignore[no-untyped-call]
 
-READ_CLOCK = select(NOW)
+READ_CLOCK = select(cast(extract("epoch", func.clock_timestamp()), Double))
 
 
-def read_now() -> Op[int]:
+def read_now() -> Op[float]:
     """The time that stamps and judges everything."""
-    return int((yield READ_CLOCK, {}).rows[0][0])
+    return float((yield READ_CLOCK, {}).rows[0][0])
 
 
 class PostgresEngine(SqlEngine):
@@ -136,6 +135,10 @@ class PostgresEngine(SqlEngine):
 
     async def now(self) -> int:
         """The database's time, or the injected clock's."""
+        return int(await self.precise_now())
+
+    async def precise_now(self) -> float:
+        """Return `now` with its fraction of a second."""
         known = self.read_clock()
         return await self._driver.run(Mode.READ, read_now) if known is None else known
 

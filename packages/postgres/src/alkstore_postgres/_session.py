@@ -8,7 +8,16 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core import DatabaseError
 from alkstore_core.spi import Topic
 from alkstore_core.sql.op import Driver, Mode, Op
-from alkstore_core.sql.ops import dead_letters, inspection, locks, queues, schedules, transfer
+from alkstore_core.sql.ops import (
+    dead_letters,
+    inspection,
+    job_control,
+    locks,
+    queues,
+    records,
+    schedules,
+    transfer,
+)
 from alkstore_core.sql.ops import streams as core_streams
 from alkstore_core.sql.session import SqlTxSession
 from alkstore_postgres._connection.batching import MAX_BYTES
@@ -36,6 +45,8 @@ T = TypeVar("T")
 _log = logging.getLogger(__name__)
 
 _release_lock = notifying(locks.release_lock)
+_snooze = notifying(job_control.snooze)
+_promote = notifying(job_control.promote)
 _put_schedule = notifying(schedules.put_schedule)
 _delete_schedule = notifying(schedules.delete_schedule)
 
@@ -68,6 +79,17 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         inspection.names,
         inspection.next_due,
         inspection.stats,
+        _promote,
+        _snooze,
+        job_control.delete_unclaimed,
+        job_control.find_jobs,
+        records.add_records,
+        records.delete_record,
+        records.get_records,
+        records.prune_records,
+        records.put_records,
+        records.scan_records,
+        records.swap_record,
         locks.holds,
         locks.list_locks,
         locks.renew,
@@ -182,6 +204,14 @@ class PostgresSession(ConsumingSession):
         wake: Sequence[Topic] = (),
     ) -> int:
         return await self._write(wake, my_queues.release, queue, claims, unseen, mode=Mode.URGENT)
+
+    async def snooze(
+        self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
+    ) -> int:
+        return await self._write(wake, _snooze, queue, claims, delay)
+
+    async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
+        return await self._write(wake, _promote, queue, job_id)
 
     async def sweep(self, queue: str, limit: int) -> int:
         return await self._driver.run(Mode.WRITE, my_dead_letters.sweep, queue, limit)

@@ -129,6 +129,10 @@ class SqliteEngine(SqlEngine):
         """The host's time, or the injected clock's."""
         return self.read_clock()
 
+    async def precise_now(self) -> float:
+        """Return `now` with its fraction of a second."""
+        return time.time() if self.clock is None else self.clock.now()
+
     def read_clock(self) -> int:
         """Whole unix seconds; callable from any thread."""
         return int(time.time()) if self.clock is None else self.clock.now()

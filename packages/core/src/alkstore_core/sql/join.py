@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._tx_methods import TxOps
 from alkstore_core.queues import unwrapped
@@ -11,13 +11,15 @@ from alkstore_core.sql.joining.calls import JoinedCall
 from alkstore_core.sql.joining.owners import Owner, owner_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Awaitable, Callable, Iterable
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.queues import Queue, Wrapper
     from alkstore_core.sql.engine import SqlEngine
     from alkstore_core.store import Store
     from alkstore_core.values import EnqueueOpts, Job, StreamEvent
+
+T = TypeVar("T")
 
 
 class JoinedTx(TxOps):
@@ -66,6 +68,14 @@ class JoinedSyncTx:
     def in_transaction(self) -> bool:
         """Whether calls wait for the application's commit. If not, each commits on its own."""
         return self._tx.in_transaction
+
+    def call(self, f: Callable[[JoinedTx], Awaitable[T]]) -> T:
+        """Run an async function that awaits nothing but the `*_tx` calls of its argument."""
+
+        async def run() -> T:
+            return await f(self._tx)
+
+        return run_blocking(run())
 
     def enqueue_tx(
         self, queue: str | Queue | Wrapper, payload: Any, opts: EnqueueOpts | None = None

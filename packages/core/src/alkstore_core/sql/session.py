@@ -11,8 +11,10 @@ from alkstore_core.sql.ops import (
     claims,
     dead_letters,
     inspection,
+    job_control,
     locks,
     queues,
+    records,
     schedules,
     signals,
     streams,
@@ -29,8 +31,10 @@ if TYPE_CHECKING:
         NameKind,
         Record,
         RecordKind,
+        RecordWrite,
         Scalar,
         ScheduleEntry,
+        StoredRecord,
         Topic,
         TopicKind,
     )
@@ -180,6 +184,43 @@ class SqlSession(Session):
 
     async def next_due(self, queues: Sequence[str]) -> dict[str, int]:
         return await self._reads.run(Mode.READ, inspection.next_due, queues)
+
+    async def snooze(
+        self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
+    ) -> int:
+        return await self._change(wake, job_control.snooze, queue, claims, delay)
+
+    async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
+        return await self._change(wake, job_control.promote, queue, job_id)
+
+    async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
+        return await self._reads.run(Mode.READ, job_control.find_jobs, refs)
+
+    async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
+        return await self._driver.run(Mode.WRITE, job_control.delete_unclaimed, queue, job_id)
+
+    # -- records --------------------------------------------------------------------------
+
+    async def get_records(self, keys: Sequence[str]) -> list[StoredRecord]:
+        return await self._reads.run(Mode.READ, records.get_records, keys)
+
+    async def scan_records(self, prefix: str, after: str, limit: int) -> list[StoredRecord]:
+        return await self._reads.run(Mode.READ, records.scan_records, prefix, after, limit)
+
+    async def put_records(self, writes: Sequence[RecordWrite]) -> None:
+        await self._driver.run(Mode.WRITE, records.put_records, writes)
+
+    async def add_records(self, writes: Sequence[RecordWrite]) -> int:
+        return await self._driver.run(Mode.WRITE, records.add_records, writes)
+
+    async def swap_record(self, write: RecordWrite, version: str) -> bool:
+        return await self._driver.run(Mode.WRITE, records.swap_record, write, version)
+
+    async def delete_record(self, key: str, version: str | None) -> bool:
+        return await self._driver.run(Mode.WRITE, records.delete_record, key, version)
+
+    async def prune_records(self, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, records.prune_records, limit)
 
     # -- streams --------------------------------------------------------------------------
 

@@ -24,10 +24,12 @@ from sqlalchemy import (
     PrimaryKeyConstraint,
     Table,
     Text,
+    func,
     literal_column,
 )
 from sqlalchemy.schema import CreateIndex, CreateTable
 
+from alkstore_core.headers import REF_HEADER
 from alkstore_core.sql.dialect import Bytes
 
 if TYPE_CHECKING:
@@ -130,6 +132,38 @@ _partial_index(
     dead_jobs.c.queue,
     dead_jobs.c.retained_until,
 )
+
+_REF_START = f'{{"{REF_HEADER}":"'
+
+
+def _header_text(table: Table, start: int, length: int) -> ColumnElement[str]:
+    # Literals, because a planner matches an expression index only against the same text.
+    return func.substr(table.c.headers, literal_column(str(start)), literal_column(str(length)))
+
+
+def has_ref(table: Table) -> ColumnElement[bool]:
+    """Return the condition that a job has a ref. Other jobs are not in the ref index."""
+    return _header_text(table, 1, len(_REF_START)) == literal_column(f"'{_REF_START}'", Text)
+
+
+def ref_of(table: Table) -> ColumnElement[str]:
+    """Return the ref of a job that has one."""
+    return _header_text(table, len(_REF_START) + 1, 32)
+
+
+_partial_index("jobs_ref", has_ref(jobs), ref_of(jobs))
+_partial_index("dead_jobs_ref", has_ref(dead_jobs), ref_of(dead_jobs))
+
+records: Table = Table(
+    PREFIX + "records",
+    metadata,
+    Column("key", Text, primary_key=True),
+    Column("value", Text, nullable=False),
+    Column("version", Text, nullable=False),
+    Column("expires_at", _BigInt),
+    Column("owner", Text),
+)
+_partial_index("records_expiry", records.c.expires_at.is_not(None), records.c.expires_at)
 
 events: Table = Table(
     PREFIX + "events",

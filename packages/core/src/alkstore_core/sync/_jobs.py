@@ -55,6 +55,6 @@ class SyncJobHandle:
         """The claim now ends `extend` seconds from now, whatever was left of it. Repeatable."""
         return self._bridge.call(self._handle.heartbeat, extend)
 
-    def release(self) -> bool:
+    def release(self, delay: int | timedelta = 0) -> bool:
         """Give the job back as if it had never been claimed, attempt included."""
-        return self._bridge.call(self._handle.release)
+        return self._bridge.call(self._handle.release, delay)

@@ -42,7 +42,7 @@ def run_until_stopped(
         for one in work:
             if isinstance(one, App):
                 apps.append(one)
-                runners += one.runners(store)
+                runners += one.runners(store, schedules=schedules)
             else:
                 runners.append(one)
         check_runners(runners, firing)

@@ -5,17 +5,27 @@ from __future__ import annotations
 import contextlib
 import logging
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Literal, ParamSpec, TypeVar, Unpack, overload
 
+from alkstore_core._records import Records
+from alkstore_core.registry import open_store
+from alkstore_core.support.durations import optional_seconds, to_seconds
 from alkstore_core.worker._jobs.worker import OutboxWorker, Worker
 from alkstore_core.worker._logs import event
 from alkstore_core.worker._service import run
 from alkstore_core.worker._streams.consumer import Consumer
+from alkstore_core.worker._tasks.coordinator import Coordinator
+from alkstore_core.worker._tasks.definition import Definition, TaskOptions
+from alkstore_core.worker._tasks.pool import SlotPool
+from alkstore_core.worker._tasks.stores import StoreSource, WrapsStore
+from alkstore_core.worker._tasks.task import Task, TaskDecorator
+from alkstore_core.worker._tasks.worker import Shared, TaskWorker
+from alkstore_core.worker._threads import Threads
 from alkstore_core.worker._validation import check_options, checked_middlewares
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection
-    from contextlib import AbstractAsyncContextManager
+    from collections.abc import AsyncGenerator, Callable, Collection, Coroutine
+    from contextlib import AbstractAsyncContextManager, AbstractContextManager
     from datetime import timedelta
 
     from alkstore_core.jobs import JobHandle
@@ -27,16 +37,24 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
+P = ParamSpec("P")
+R = TypeVar("R")
 H = TypeVar("H", bound="Handler")
 
 
 class App:
-    """The handlers of a process, without a store: modules register, the main program runs.
+    """The tasks and handlers of an application.
 
-    What a decorator does not say is as given here. `middlewares` wrap all handlers of jobs and
-    messages, outside of a handler's own. `lifespan(store)` is an asynchronous context manager,
-    entered before the first job is claimed and left once the last handler has ended: for what the
-    handlers need, such as clients and engines, and for what looks at the store, such as metrics.
+    Args:
+        store: Where tasks are enqueued: a URL, a `Store` or a `SyncStore`. Default:
+            `ALKSTORE_URL`. It is opened on first use in each process.
+        concurrency: The jobs that one process runs at once. Tasks share this number; each
+            handler gets it in full.
+        timeout: The default time limit of one attempt, in seconds.
+        grace: The seconds that running jobs get to finish at shutdown.
+        middlewares: Wrap every task and job handler, outside their own middlewares.
+        lifespan: Takes the store and returns an async context manager. A worker enters it before
+            the first job and exits it after the last.
 
     Raises:
         TypeError: an option is of another type; the text says what to pass instead.
@@ -45,6 +63,7 @@ class App:
 
     def __init__(
         self,
+        store: str | Store | WrapsStore | None = None,
         *,
         concurrency: int = 10,
         timeout: float | timedelta | None = None,
@@ -60,6 +79,46 @@ class App:
         self._grace = grace
         self._middlewares = checked_middlewares(middlewares)
         self._makers: dict[tuple[str, ...], Callable[[Store, int], Runner]] = {}
+        self._source = StoreSource(store)
+        self._tasks: dict[str, Definition] = {}
+
+    @overload
+    def task(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /, **options: Unpack[TaskOptions]
+    ) -> Task[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def task(
+        self, function: Callable[P, R], /, **options: Unpack[TaskOptions]
+    ) -> Task[P, R, R]: ...
+    @overload
+    def task(self, /, **options: Unpack[TaskOptions]) -> TaskDecorator: ...
+    def task(self, function: Any = None, /, **options: Unpack[TaskOptions]) -> Any:
+        """Turn an async or plain function into a `Task`; see `TaskOptions`.
+
+        Raises:
+            TypeError: An option is unknown, or an annotation cannot be stored as JSON.
+            ValueError: An option has an invalid value, or the name is taken.
+
+        """
+        if function is None:
+            return lambda function: self.task(function, **options)
+        task = Definition(function, options)
+        if task.name in self._tasks or ("queue", task.name) in self._makers:
+            raise ValueError(f"task name {task.name!r} is already in use; pass another name=")
+        self._tasks[task.name] = task
+        return Task(task, self._source, {})
+
+    def use_store(self, store: Store | WrapsStore) -> AbstractContextManager[None]:
+        """Return a context manager inside which the tasks use another open store, for tests."""
+        return self._source.override(store)
+
+    async def close(self) -> None:
+        """Close the store if the App opened it. A URL is opened again on the next use."""
+        await self._source.close()
+
+    def close_sync(self) -> None:
+        """Call `close` from synchronous code."""
+        self._source.close_sync()
 
     def handler(
         self,
@@ -140,7 +199,8 @@ class App:
 
         A consumer's name stands here once, on however many streams.
         """
-        return list(dict.fromkeys((kind, name) for kind, name, *_ in self._makers))
+        handlers = dict.fromkeys((kind, name) for kind, name, *_ in self._makers)
+        return [*handlers, *(("queue", name) for name in self._tasks)]
 
     def runners(
         self,
@@ -150,12 +210,13 @@ class App:
         outboxes: Iterable[str] | None = None,
         consumers: Iterable[str] | None = None,
         concurrency: int | None = None,
+        schedules: bool = True,
     ) -> list[Runner]:
         """A worker or consumer for each handler, not begun yet.
 
         With `queues`, `outboxes` or `consumers` it is only for the handlers of those, whatever the
         consumer's stream; for none, if they are empty. `concurrency` takes the place of what the
-        `App` was given: a decorator's own stands.
+        `App` was given: a decorator's own stands. `schedules=False` enqueues no periodic task.
 
         Raises:
             TypeError: a handler's signature cannot be served.
@@ -166,11 +227,26 @@ class App:
         default = self._concurrency if concurrency is None else concurrency
         check_options(concurrency=default)
         chosen = self._chosen(queue=queues, outbox=outboxes, consumer=consumers)
-        return [make(store, default) for key, make in self._makers.items() if key[:2] in chosen]
+        runners = [make(store, default) for key, make in self._makers.items() if key[:2] in chosen]
+        tasks = [task for name, task in self._tasks.items() if ("queue", name) in chosen]
+        if not tasks:
+            return runners
+        shared = Shared(
+            records=Records(store),
+            source=self._source,
+            pool=SlotPool(default),
+            threads=Threads("alkstore-task"),
+            running=set(),
+            timeout=optional_seconds(self._timeout),
+            grace=to_seconds(self._grace),
+            middlewares=self._middlewares,
+        )
+        workers = [TaskWorker(task, shared) for task in tasks]
+        return [*runners, *workers, Coordinator(shared.records, workers, periodic=schedules)]
 
     async def run(
         self,
-        store: Store,
+        store: Store | None = None,
         *,
         schedules: bool = True,
         stop: StopToken | None = None,
@@ -180,17 +256,27 @@ class App:
         consumers: Iterable[str] | None = None,
         concurrency: int | None = None,
     ) -> None:
-        """Run everything on an open store, its schedules too, until a signal; see `run`.
+        """Run the tasks, handlers and schedules until `stop` or a signal; see `run`.
 
-        Or only some of it: the last four are those of `runners`.
+        `store` is an open store, by default the App's own. The last four arguments are those of
+        `runners`.
         """
-        runners = self.runners(
-            store, queues=queues, outboxes=outboxes, consumers=consumers, concurrency=concurrency
-        )
-        if not runners and schedules:
-            told = event("app.no_handler")
-            _log.warning("the App runs no handler here, only schedules are fired", extra=told)
-        async with self.lifespan(store):
+        async with contextlib.AsyncExitStack() as stack:
+            if store is None and isinstance(url := self._source.configured, str):
+                store = await stack.enter_async_context(open_store(url))
+            store = store or await self._source.open()
+            runners = self.runners(
+                store,
+                queues=queues,
+                outboxes=outboxes,
+                consumers=consumers,
+                concurrency=concurrency,
+                schedules=schedules,
+            )
+            if not runners and schedules:
+                told = event("app.no_handler")
+                _log.warning("the App runs no handler here, only schedules are fired", extra=told)
+            await stack.enter_async_context(self.lifespan(store))
             await run(*runners, schedules=store if schedules else None, stop=stop, signals=signals)
 
     def lifespan(self, store: Store) -> AbstractAsyncContextManager[object]:
@@ -200,15 +286,21 @@ class App:
             TypeError: what was given as `lifespan` does not return a context manager.
 
         """
-        if self._lifespan is None:
-            return contextlib.nullcontext()
-        found = self._lifespan(store)
+        found = contextlib.nullcontext() if self._lifespan is None else self._lifespan(store)
         if not hasattr(found, "__aenter__"):
             raise TypeError(
                 f"lifespan returned {type(found).__name__}, and no asynchronous context manager: "
                 "decorate it with contextlib.asynccontextmanager"
             )
-        return found
+        return self._serving(store, found) if self._tasks else found
+
+    @contextlib.asynccontextmanager
+    async def _serving(
+        self, store: Store, lifespan: AbstractAsyncContextManager[object]
+    ) -> AsyncGenerator[object]:
+        with self.use_store(store):
+            async with lifespan as value:
+                yield value
 
     def _chosen(self, **names: Iterable[str] | None) -> Collection[tuple[str, ...]]:
         asked = {kind: _listed(kind, some) for kind, some in names.items() if some is not None}
@@ -247,7 +339,7 @@ class App:
         self, key: tuple[str, ...], make: Callable[[Store, Handler, int], Runner]
     ) -> Callable[[H], H]:
         def register(function: H) -> H:
-            if key in self._makers:
+            if key in self._makers or (key[0] == "queue" and key[1] in self._tasks):
                 raise ValueError(f"{' '.join(key)} has a handler already; give it one function")
             self._makers[key] = lambda store, default: make(store, function, default)
             return function

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import math
 from typing import TYPE_CHECKING
 
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
 from alkstore_core.support.durations import (
+    to_seconds,
     whole_seconds,
 )
 
@@ -51,6 +53,14 @@ class Fail(AlkstoreError):  # noqa: N818 - as above.
 
     def __str__(self) -> str:
         return "failed" if self.reason is None else str(self.reason)
+
+
+class Snooze(AlkstoreError):  # noqa: N818 - as above.
+    """Raise it from a task or job handler to run again in `delay` seconds, using no attempt."""
+
+    def __init__(self, delay: float | timedelta) -> None:
+        super().__init__(delay)
+        self.delay: int = check_i64("delay", math.ceil(to_seconds(delay)))
 
 
 class ClaimLost(AlkstoreError):  # noqa: N818 - as the others.

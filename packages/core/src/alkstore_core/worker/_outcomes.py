@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from attrs import frozen
 
 from alkstore_core.errors import CodecError
-from alkstore_core.worker._exceptions import Fail
+from alkstore_core.worker._exceptions import Fail, Snooze
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -31,7 +31,7 @@ class Outcome(enum.StrEnum):
     `on_poison` says, stops at."""
 
     RELEASED = "released"
-    """The worker is ending: the job is given back, or left to its claim's lapse."""
+    """The handler raised `Snooze`, or the worker is shutting down: the job runs again later."""
 
     LOST = "lost"
     """Somebody else may do it: the claim, or the consumer's lock, is gone."""
@@ -99,7 +99,7 @@ def ending(error: BaseException | None) -> Ending:
         return attempt.ending(error)
     if error is None:
         return ACKED
-    if isinstance(error, asyncio.CancelledError):
+    if isinstance(error, (asyncio.CancelledError, Snooze)):
         return RELEASED
     if isinstance(error, (Fail, CodecError)):
         return Ending(outcome=Outcome.DEAD)

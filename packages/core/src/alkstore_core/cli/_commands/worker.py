@@ -155,7 +155,7 @@ async def _work(url: str | None, app: App, options: dict[str, Any], *, schedules
     async with opened(url, create=True) as store:
         where = str(path) if path is not None else safe(url or "")
         try:
-            runners = app.runners(store, **options)
+            runners = app.runners(store, schedules=schedules, **options)
         except (AlkstoreError, TypeError, ValueError) as error:
             raise Refused(f"the App cannot be run: {error}") from None
         if not runners and not schedules:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import logging
 from typing import TYPE_CHECKING, Any
 
@@ -10,7 +11,7 @@ from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import Closed, CodecError, DatabaseError
 from alkstore_core.integers import check_i64
-from alkstore_core.worker._exceptions import Fail, Retry
+from alkstore_core.worker._exceptions import Fail, Retry, Snooze
 from alkstore_core.worker._jobs.execution import Cause
 from alkstore_core.worker._logs import Events, job_event, source
 from alkstore_core.worker._outcomes import Outcome
@@ -93,6 +94,9 @@ class Settling:
         """What a handler's error, after so many seconds, means for its job."""
         if run.cause is Cause.SHUTDOWN:
             self.release(run)
+            return
+        if isinstance(error, Snooze) and run.cause is None:
+            self._others.append((run, functools.partial(run.handle.release, error.delay)))
             return
         job = run.handle.job
         told: BaseException | None = None

@@ -7,7 +7,7 @@ import math
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.errors import CodecError
-from alkstore_core.worker._exceptions import Fail
+from alkstore_core.worker._exceptions import Fail, Snooze
 from alkstore_core.worker._outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
 
 if TYPE_CHECKING:
@@ -93,7 +93,7 @@ class Run:
             return SETTLED
         # A handler that returns once it was cut may have swallowed its cancellation half way
         # through, and a thread was told nothing: that is no answer to it.
-        if self.cause is Cause.SHUTDOWN:
+        if self.cause is Cause.SHUTDOWN or (self.cause is None and isinstance(error, Snooze)):
             return RELEASED
         late = self.cause is Cause.TIMEOUT
         if error is None and not late:

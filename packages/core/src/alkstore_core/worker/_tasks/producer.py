@@ -1,0 +1,115 @@
+"""Write one call of a task to the store."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Literal, TypedDict
+
+from alkstore_core._records import new_id
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.spi import RecordWrite, Topic
+from alkstore_core.values import EnqueueOpts
+from alkstore_core.worker._tasks import keys
+
+if TYPE_CHECKING:
+    from datetime import datetime, timedelta
+    from uuid import UUID
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import Session
+    from alkstore_core.worker._tasks.definition import Definition
+
+
+class CallOptions(TypedDict, total=False):
+    """The keyword arguments of `Task.using`. Durations are seconds or a `timedelta`."""
+
+    tx: object
+    """Enqueue in this transaction: a transaction handle, or anything that `store.join` takes."""
+    delay: int | timedelta | None
+    """Run no sooner than this from now."""
+    run_at: int | datetime | None
+    """Run no sooner than this Unix time or aware datetime."""
+    expires: int | timedelta | None
+    """Do not start the job later than this from now."""
+    priority: int
+    """Override the task's priority."""
+    max_attempts: int | None
+    """Override the task's attempt limit."""
+    headers: dict[str, str] | None
+    """Metadata to store with the job."""
+    unique_key: str | int | UUID | None
+    """Return the existing job if this task has a pending or running one with the same key."""
+    unique_until: Literal["finished", "started"]
+    """When the job frees its `unique_key`. Default: `"finished"`."""
+    lock: str | int | UUID | None
+    """Run at most one job with this lock name at a time, across all tasks and processes."""
+
+
+class NewJob:
+    """A validated call. Its write methods return `ref`, or the ref of the job it duplicates."""
+
+    def __init__(self, task: Definition, payload: bytes, options: CallOptions) -> None:
+        self.ref = new_id()
+        self._queue = task.name
+        self._payload = payload
+        until = options.get("unique_until", "finished")
+        if until not in {"finished", "started"}:
+            raise InvalidArgument(f"unique_until must be 'finished' or 'started', not {until!r}")
+        self._until_started = until == "started"
+        headers = {**(options.get("headers") or {}), REF_HEADER: self.ref}
+        if (lock := options.get("lock")) is not None:
+            headers[keys.LOCK_HEADER] = str(lock)
+        self._unique: str | None = None
+        if (key := options.get("unique_key")) is not None:
+            self._unique = keys.unique(task.name, str(key))
+            if self._until_started:
+                headers[keys.UNIQUE_HEADER] = str(key)
+        self._spec = task.resolver.resolve(
+            EnqueueOpts(
+                delay=options.get("delay"),
+                run_at=options.get("run_at"),
+                expires=options.get("expires"),
+                priority=options.get("priority", task.priority),
+                max_attempts=options.get("max_attempts"),
+                headers=headers,
+            )
+        )
+
+    async def commit(self, records: Records) -> str:
+        """Write the job in a transaction of its own."""
+        if self._unique is None:
+            return await self.write(await records.writer())
+        async with records.transaction() as session:
+            return await self.write(session)
+
+    async def write(self, session: Session) -> str:
+        """Write the job in the session's transaction."""
+        holder = self.ref if self._unique is None else await self._take(session, self._unique)
+        if holder == self.ref:
+            wake = (Topic("queue", self._queue),)
+            await session.insert_jobs(self._queue, (self._payload,), self._spec, wake=wake)
+        return holder
+
+    async def _take(self, session: Session, key: str) -> str:
+        """Take a unique key if it is free, and return the ref that holds it.
+
+        The record names a job, and the key is held only while that job is live. So every way in
+        which a job can end frees the key, without a write.
+        """
+        # Write first: SQLite cannot upgrade a transaction that began by reading.
+        while not await session.add_records((_held_by(key, self.ref),)):
+            for stored in await session.get_records((key,)):
+                jobs = await session.find_jobs((stored.version,))
+                held = any(job.standing(stored.read_at) not in {"dead", "expired"} for job in jobs)
+                holder = stored.version if held else self.ref
+                if held and not self._until_started:
+                    return holder
+                # Rewriting a held key locks it, so its job cannot start before the caller commits
+                # the change that the job is meant to see.
+                if await session.swap_record(_held_by(key, holder), stored.version):
+                    return holder
+        return self.ref
+
+
+def _held_by(key: str, ref: str) -> RecordWrite:
+    return RecordWrite(key, "null", ref, keys.SHORT_TTL, ref)

@@ -1,0 +1,108 @@
+"""Read what is known about a task's job, and cancel it."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Literal
+
+from attrs import frozen
+
+from alkstore_core._records import record, ref_of
+from alkstore_core.values import JobState
+from alkstore_core.worker._tasks import keys
+
+if TYPE_CHECKING:
+    from alkstore_core._records import Records
+    from alkstore_core.values import Job
+
+State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
+
+_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
+
+
+@frozen(kw_only=True)
+class AttemptError:
+    """One failed attempt. `at` is the worker's Unix time."""
+
+    attempt: int
+    at: float
+    error: str
+    traceback: str
+
+
+@frozen(kw_only=True)
+class TaskStatus:
+    """A snapshot of one job."""
+
+    state: State
+    """`"unknown"` if the job is not committed, or has finished and no record of it is kept."""
+    attempts: int = 0
+    progress: float | None = None
+    """The last fraction reported by `CurrentJob.progress`."""
+    message: str | None = None
+    """The message reported with it."""
+    errors: tuple[AttemptError, ...] = ()
+    """The last 25 attempts that raised or timed out, oldest first."""
+    last_error: str | None = None
+    """The latest failure. Unlike `errors` it covers expiry and crashes."""
+
+    @property
+    def finished(self) -> bool:
+        """Whether the job is neither pending nor running."""
+        return self.state not in {"pending", "running"}
+
+
+async def read_status(
+    records: Records, ref: str, task: str | None = None
+) -> tuple[TaskStatus, dict[str, Any]]:
+    """Return a job's status and its stored outcome, which holds a kept `result`.
+
+    With `task`, a job of another task is unknown.
+    """
+    # The job comes first: its outcome is always written before it is deleted.
+    job = await records.find_job(ref)
+    prefix = keys.job(ref)
+    parts = {s.key.removeprefix(prefix): json.loads(s.value) async for s in records.scan(prefix)}
+    outcome = parts.get("outcome", {})
+    if task is not None and task != (job.queue if job else outcome.get("task")):
+        return TaskStatus(state="unknown"), {}
+    errors = sorted(
+        (AttemptError(**value) for part, value in parts.items() if part.startswith("error/")),
+        key=lambda error: error.at,
+    )
+    state: State = outcome.get("state", "unknown")
+    last_error = errors[-1].error if errors else None
+    if job is not None:
+        standing = job.standing(await records.store.now())
+        last_error = "expired" if standing == "expired" else job.last_error
+        # With an outcome, a dead job only means that its worker crashed just before the ack.
+        if not outcome or _STATES.get(standing) != "failed":
+            state = _STATES.get(standing, "pending")
+    progress, message = parts.get("progress", (None, None))
+    status = TaskStatus(
+        state=state,
+        attempts=job.attempts if job else outcome.get("attempts", 0),
+        progress=progress,
+        message=message,
+        errors=tuple(errors),
+        last_error=last_error,
+    )
+    return status, outcome
+
+
+async def cancel(records: Records, job: Job, ttl: int = keys.STATUS_TTL) -> bool:
+    """Delete a waiting job or ask its worker to stop it; return false if it has finished."""
+    ref = ref_of(job)
+    async with records.transaction() as session:
+        if await session.delete_unclaimed(job.queue, job.id):
+            outcome = {"task": job.queue, "state": "cancelled", "attempts": job.attempts}
+            await session.add_records((record(keys.job(ref, "outcome"), outcome, ttl),))
+            await session.signal((keys.finished(job.queue),))
+            return True
+        current = await session.get_job(job.queue, job.id)
+        if current is None or current.state is JobState.DEAD:
+            return False
+        # The job stays claimed until its handler ends, so its lock and limits keep holding.
+        await session.put_records((record(keys.CANCELS + ref, None, keys.SHORT_TTL, ref),))
+        await session.signal((keys.CANCEL_CHANNEL,))
+        return True

@@ -1,0 +1,149 @@
+"""The worker of one task."""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.worker._handlers import wrapped
+from alkstore_core.worker._jobs.completer import Settling
+from alkstore_core.worker._jobs.worker import Worker
+from alkstore_core.worker._tasks import keys
+from alkstore_core.worker._tasks.admission import TaskIntake, run_all
+from alkstore_core.worker._tasks.exclusion import lock_of, promote_waiters
+from alkstore_core.worker._tasks.executor import Executor
+from alkstore_core.worker._timers import Alarm
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.worker._handlers import Middleware
+    from alkstore_core.worker._jobs.execution import Run
+    from alkstore_core.worker._tasks.definition import Definition
+    from alkstore_core.worker._tasks.pool import SlotPool
+    from alkstore_core.worker._tasks.stores import StoreSource
+    from alkstore_core.worker._threads import Threads
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class Shared(NamedTuple):
+    """What the task workers of one App have in common."""
+
+    records: Records
+    source: StoreSource
+    pool: SlotPool
+    threads: Threads
+    running: set[Worker]
+    timeout: float | None
+    grace: float
+    middlewares: Sequence[Middleware[JobHandle]]
+
+
+class _RecordsFirst(Settling):
+    """Commits outcomes before their jobs are settled, so a crash cannot lose a result."""
+
+    def __init__(self, executor: Executor, *parts: Any) -> None:
+        super().__init__(*parts)
+        self._executor = executor
+
+    async def tell(self) -> None:
+        try:
+            await self._executor.flush()
+        except DatabaseError as error:
+            self._rest(error)
+        else:
+            await super().tell()
+
+
+class TaskWorker(Worker):
+    """A `Worker` that admits, calls and settles jobs as a task's options require."""
+
+    _intake: TaskIntake
+
+    def __init__(self, task: Definition, shared: Shared) -> None:
+        middlewares = (*shared.middlewares, *task.middlewares)
+        super().__init__(
+            shared.records.store,
+            task.name,
+            lambda: None,
+            concurrency=task.concurrency or shared.pool.size,
+            timeout=task.timeout or shared.timeout,
+            grace=shared.grace,
+            middlewares=middlewares,
+        )
+        self.task = task
+        self.executor = Executor(shared.records, task, shared.threads)
+        self._shared = shared
+        self._is_async = task.is_async
+        self._call = wrapped(self.executor.invoke, middlewares)
+        queue = (self._queue, self._worker_id)
+        self._settling = _RecordsFirst(self.executor, *queue, self._settled, self._alarm.ring)
+        parts = (*queue, self._slots, self._settling, self._isolation)
+        self._intake = TaskIntake(shared.records, task, shared.pool, *parts)
+        self._label = self._settling.label = self._pulse.label = f"task {task.name!r}"
+        self._freed_locks: set[str] = set()
+        self._results_ready = False
+        self._to_announce = Alarm(self._store)
+
+    async def _work(self) -> None:
+        shared = self._shared
+        shared.running.add(self)
+        announcing = self._help(self._announce())
+        try:
+            with shared.source.override(self._store):
+                await super()._work()
+            shared.running.discard(self)
+            self._to_announce.ring()
+            await announcing
+        finally:
+            self._intake.recheck()
+            shared.pool.allowance(self._intake, 0)
+            shared.running.discard(self)
+            if not shared.running:
+                shared.threads.close()
+
+    async def _claim(self) -> None:
+        await super()._claim()
+        try:
+            await self._intake.confirm_starts()
+        except (DatabaseError, Closed) as error:
+            self._postponed("update the rate limit", error)
+
+    def _ended(self, run: Run, error: BaseException | None) -> None:
+        ending, reported = run.ending(error), error
+        if ending.timed_out:
+            reported = TimeoutError(f"timed out after {self._timeout:g} s")
+            reported.__cause__ = error
+        self.executor.ended(run.handle, ending.outcome, reported)
+        super()._ended(run, error)
+
+    def _settled(self, runs: list[Run]) -> None:
+        self._pulse.remove(runs)
+        if self.task.global_concurrency:
+            self._intake.recheck()
+        self._freed_locks.update([lock for run in runs if (lock := lock_of(run.handle.job))])
+        self._results_ready = self.task.keep_result is not None
+        if self._freed_locks or self._results_ready:
+            self._to_announce.ring()
+
+    async def _announce(self) -> None:
+        """Wake the jobs and callers that wait for settled jobs, without delaying the next claim."""
+        records = self._shared.records
+        while self in self._shared.running or self._freed_locks or self._results_ready:
+            await self._to_announce.wait()
+            locks, self._freed_locks = self._freed_locks, set()
+            results, self._results_ready = self._results_ready, False
+            try:
+                if results:
+                    await (await records.writer()).signal((keys.finished(self.name),))
+                await run_all([promote_waiters(records, lock) for lock in locks])
+            except DatabaseError as error:
+                self._postponed("wake waiting jobs and callers", error)
+
+    def _postponed(self, action: str, error: Exception) -> None:
+        extra = self._event("tasks.refused")
+        _log.warning("%s: cannot %s now: %s", self._label, action, error, extra=extra)
