@@ -155,7 +155,7 @@ def main() -> None:
     named = options.requirement
     if named == ["all"]:
         extras = {
-            "alkstore-core": "[cli,otel,prometheus,sql,web]",
+            "alkstore-core": "[cli,django,otel,prometheus,reload,sql,web]",
             "alkstore-localstores": "[http,turso]",
         }
         named = [d + extras.get(d, "") for d in distributions()]
