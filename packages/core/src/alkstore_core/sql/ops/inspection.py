@@ -2,14 +2,26 @@
 
 from __future__ import annotations
 
+import re
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import BigInteger, Text, bindparam, func, select, union
+from sqlalchemy import (
+    Text,
+    bindparam,
+    func,
+    literal_column,
+    select,
+    true,
+    union,
+    union_all,
+)
 
-from alkstore_core.sql.dialect import NOW, Elements
+from alkstore_core._spi_search import ERROR_PREFIX
+from alkstore_core.sql.dialect import NOW, Elements, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
     ZERO,
+    argument,
     as_json,
     expired,
     job_columns,
@@ -18,6 +30,7 @@ from alkstore_core.sql.expressions import (
     unexpired,
     up_to,
 )
+from alkstore_core.sql.ops import dead_letters
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -34,7 +47,7 @@ from alkstore_core.values import JobState, QueueStats
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from sqlalchemy import Column, ScalarSelect, Select
+    from sqlalchemy import Column, ScalarSelect, Select, Subquery
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import NameKind
@@ -49,35 +62,85 @@ def _count(*conditions: ColumnElement[bool]) -> ScalarSelect[int]:
     return select(func.count()).where(*conditions).scalar_subquery()
 
 
-def _oldest(*conditions: ColumnElement[bool]) -> ScalarSelect[int]:
-    return select(func.min(jobs.c.run_at)).where(*conditions).scalar_subquery()
+def _backlog(name: str, *conditions: ColumnElement[bool]) -> Subquery:
+    columns = func.count().label("jobs"), func.min(jobs.c.run_at).label("oldest")
+    return select(*columns).where(*conditions).subquery(name)
+
+
+_ready_backlog = _backlog("ready", *_ready)
+_due_backlog = _backlog("due", *_due)
 
 
 # One statement, so one moment; each number comes out of one partial index.
 STATS = select(
-    _count(*_ready).label("ready"),
-    _count(*_due).label("due"),
+    _ready_backlog.c.jobs.label("ready"),
+    _due_backlog.c.jobs.label("due"),
     _count(jobs.c.state == DELAYED, of_queue, jobs.c.run_at > NOW, unexpired).label("delayed"),
     _count(jobs.c.state == PROCESSING, of_queue, jobs.c.claim_expires_at >= NOW).label("live"),
     _count(lapsed, unexpired).label("lapsed"),
     _count(of_queue, jobs.c.state.in_([DELAYED, EXPIRED, READY]), expired).label("expired"),
     _count(lapsed, expired).label("lapsed_and_expired"),
     _count(dead_jobs.c.queue == bindparam("queue", type_=Text)).label("dead"),
-    _oldest(*_ready).label("oldest_ready"),
-    _oldest(*_due).label("oldest_due"),
+    _ready_backlog.c.oldest.label("oldest_ready"),
+    _due_backlog.c.oldest.label("oldest_due"),
     NOW.label("read_at"),
-)
+).select_from(_ready_backlog.join(_due_backlog, true()))
 
-# By id, so along the table: a page costs a page where the queue is most of the table.
-_listed = (
+_after_id = argument("after_id")
+
+# No index orders one queue by id. Reading along the table is cheapest if the queue holds a fair
+# share of the next rows, so a listing tries that first, over a bounded range of ids.
+_next_id = select(func.min(jobs.c.id)).where(jobs.c.id > _after_id).correlate(None)
+_nearby = (
     select(*job_columns)
-    .where(of_queue, jobs.c.id > bindparam("after_id", type_=BigInteger))
+    .where(
+        unindexed(jobs.c.queue) == argument("queue"),
+        jobs.c.id > _after_id,
+        jobs.c.id < _next_id.scalar_subquery() + argument("span"),
+    )
     .order_by(jobs.c.id)
 )
 
-LIST_JOBS = up_to("limit", _listed)
-LIST_PENDING = up_to("limit", _listed.where(jobs.c.state != PROCESSING))
-LIST_PROCESSING = up_to("limit", _listed.where(jobs.c.state == PROCESSING))
+NEARBY_JOBS = up_to("limit", _nearby)
+NEARBY_PENDING = up_to("limit", _nearby.where(jobs.c.state != PROCESSING))
+
+_pending = (
+    jobs.c.state == READY,
+    jobs.c.state == DELAYED,
+    (jobs.c.state == EXPIRED) & jobs.c.expires_at.is_not(None),
+)
+_processing = jobs.c.state == PROCESSING
+
+
+def _ids(*states: ColumnElement[bool]) -> Select[int]:
+    """Select a queue's next ids from the index of each state, without reading other queues."""
+    job_id = jobs.c.id + ZERO  # Keeps the planner off the primary key.
+    found = union_all(
+        *(select(job_id.label("id")).where(state, of_queue, job_id > _after_id) for state in states)
+    ).subquery("found")
+    # Ordered by an expression, or SQLite sorts each branch in full before it applies the limit.
+    return up_to("limit", select(found.c.id).order_by(found.c.id + ZERO))
+
+
+def _jobs(ids: Select[int]) -> Select[Any]:
+    return select(*job_columns).where(jobs.c.id.in_(ids)).order_by(jobs.c.id + ZERO)
+
+
+LIVE_IDS = _ids(*_pending, _processing)
+LIST_JOBS = _jobs(LIVE_IDS)
+LIST_PENDING = _jobs(_ids(*_pending))
+LIST_PROCESSING = _jobs(_ids(_processing))
+
+_pattern = bindparam("pattern", type_=Text)
+
+SEARCH_RETRIES = up_to(
+    "limit",
+    _jobs(select(Elements("ids").integer)).where(jobs.c.last_error.ilike(_pattern, escape="/")),
+)
+SEARCH_DEAD = dead_letters.LIST_DEAD.where(dead_jobs.c.last_error.ilike(_pattern, escape="/"))
+DEAD_ERRORS = dead_letters.LIST_DEAD.with_only_columns(
+    dead_jobs.c.id, func.substr(dead_jobs.c.last_error, ONE, literal_column(str(ERROR_PREFIX)))
+)
 
 _queues = Elements("queues")
 
@@ -147,12 +210,42 @@ def list_jobs(queue: str, state: JobState | None, limit: int, after_id: int) -> 
     """Live jobs with an id above `after_id`, by id."""
     if state is JobState.DEAD:
         return []
-    if state is None:
-        statement = LIST_JOBS
+    page = {"queue": queue, "limit": limit, "after_id": after_id}
+    if state is JobState.PROCESSING:
+        rows = (yield LIST_PROCESSING, page).rows
     else:
-        statement = LIST_PROCESSING if state is JobState.PROCESSING else LIST_PENDING
-    row = {"queue": queue, "limit": limit, "after_id": after_id}
-    return [job_from_row(row) for row in (yield statement, row).rows]
+        span = min(20 * limit, 100_000)
+        rows = (yield NEARBY_JOBS if state is None else NEARBY_PENDING, {**page, "span": span}).rows
+        if len(rows) < limit:
+            rows = (yield LIST_JOBS if state is None else LIST_PENDING, page).rows
+    return [job_from_row(row) for row in rows]
+
+
+def dead_errors(queue: str, limit: int, after_id: int) -> Op[list[tuple[int, str]]]:
+    """Read the id and the start of the error of dead jobs."""
+    page = {"queue": queue, "limit": limit, "after_id": after_id}
+    return [(job_id, error or "") for job_id, error in (yield DEAD_ERRORS, page).rows]
+
+
+def search_dead(queue: str, text: str, limit: int, after_id: int) -> Op[list[Job]]:
+    """Read the dead jobs whose error contains `text`."""
+    page = {"queue": queue, "pattern": _containing(text), "limit": limit, "after_id": after_id}
+    return [job_from_row(row) for row in (yield SEARCH_DEAD, page).rows]
+
+
+def search_retries(
+    queue: str, text: str, limit: int, after_id: int, scan: int
+) -> Op[tuple[list[Job], int | None]]:
+    """Search the errors of the next `scan` live jobs; also return where the scan stopped."""
+    rows = (yield LIVE_IDS, {"queue": queue, "limit": scan, "after_id": after_id}).rows
+    ids = [job_id for (job_id,) in rows]
+    page = {"ids": as_json(ids), "pattern": _containing(text), "limit": limit}
+    found = [job_from_row(row) for row in (yield SEARCH_RETRIES, page).rows]
+    return found, ids[-1] if len(ids) == scan else None
+
+
+def _containing(text: str) -> str:
+    return "%" + re.sub("[/%_]", r"/\g<0>", text) + "%"
 
 
 def next_due(queues: Sequence[str]) -> Op[dict[str, int]]:
