@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Topic, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_core.sql.op import Driver
+    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_sqlite.opts import SqliteOpts
 
 
@@ -55,6 +56,7 @@ class SqliteEngine(SqlEngine):
         self._opts = opts
         self._compiler = Compiler(sqlite.dialect(paramstyle="qmark"))
         self._identity: FileIdentity
+        self._records_gate: RecordsGate | None = None
         self._fork_key: Key | None = None
         checkpointer = Checkpointer(self.path)
         self._writer = self._runner(
@@ -73,7 +75,7 @@ class SqliteEngine(SqlEngine):
             self._reader,
         )
         # Reads have a connection of their own, so that they never wait for a writer.
-        self.auto = AutoSession(self._writer, self.signals.fire, self._reader)
+        self.auto: AutoSession = AutoSession(self._writer, self.signals.fire, self._reader)
         self._transactions = Transactions(
             self.path,
             opts,
@@ -145,7 +147,9 @@ class SqliteEngine(SqlEngine):
 
         """
         self._identity.check()
-        return await self._transactions.begin()
+        session = await self._transactions.begin()
+        session.records_gate = self._records_gate
+        return session
 
     def check_joinable(self, connection: Connection) -> None:
         """Refuse connections of an engine that is not prepared, or on another file."""
@@ -168,7 +172,9 @@ class SqliteEngine(SqlEngine):
 
     def joined_session(self, driver: Driver) -> SqlSession:
         """A session that leaves the wakes to the watcher: only it sees the caller's commit."""
-        return SqlSession(driver, _wake_nobody)
+        session = SqlSession(driver, _wake_nobody)
+        session.records_gate = self._records_gate
+        return session
 
     async def diagnose(self) -> Iterable[Finding]:
         """What an operator should know about this file."""
@@ -190,7 +196,9 @@ class SqliteEngine(SqlEngine):
         )
 
     def _connect_first(self) -> sqlite3.Connection:
-        ensure_schema(self.path, self._connect, self.busy_timeout)
+        self._records_gate = self.auto.records_gate = ensure_schema(
+            self.path, self._connect, self.busy_timeout, migrate=self._opts.migrate
+        )
         return self._connect()
 
     def _connect(self) -> sqlite3.Connection:

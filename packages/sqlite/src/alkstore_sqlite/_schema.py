@@ -1,99 +1,142 @@
-"""The tables in the file: made once, never changed behind a running worker's back."""
+"""Create, check and upgrade alkstore's tables in a file.
+
+The meta table holds two numbers. `schema_revision` counts every upgrade. `schema_version` changes
+only with an upgrade that older releases cannot work with, and only it makes them reject a file.
+"""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import contextlib
+import logging
+import sqlite3
+from typing import TYPE_CHECKING, Final
 
+from sqlalchemy import Text, bindparam, column, select, table
 from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.tables import PREFIX, SCHEMA_VERSION, ddl, meta
+from alkstore_core.sql.records_gate import RecordsGate
+from alkstore_core.sql.tables import PREFIX, SCHEMA_VERSION, ddl, meta, records
 from alkstore_sqlite._connections import open_plain, patiently
 
 if TYPE_CHECKING:
-    import sqlite3
     from collections.abc import Callable
 
+    from alkstore_core.sql.op import Op
 
-def ensure_schema(
-    path: str, connect: Callable[[], sqlite3.Connection], busy_timeout: float
-) -> None:
-    """Leave the file with our schema, whoever else opens it at the same time.
+_log = logging.getLogger(__name__)
 
-    A file that already has it is not written to, unless somebody ran ANALYZE on it: what that
-    noted of our tables is deleted. A file of a newer version is not touched, not
-    even switched to WAL.
+_REF: Final = """(substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"'"""
 
-    Raises:
-        DatabaseError: the file's schema version is not the one this release knows.
-        sqlite3.Error: the file cannot be opened, read or written.
+UPGRADES: Final[dict[int, tuple[str, ...]]] = {
+    2: (
+        (
+            'CREATE TABLE __alkstore_records ("key" TEXT NOT NULL, value TEXT NOT NULL, '
+            'version TEXT NOT NULL, expires_at INTEGER, owner TEXT, PRIMARY KEY ("key"))'
+        ),
+        (
+            "CREATE INDEX __alkstore_records_expiry ON __alkstore_records (expires_at) "
+            "WHERE expires_at IS NOT NULL"
+        ),
+        f"CREATE INDEX __alkstore_jobs_ref ON __alkstore_jobs {_REF}",
+        f"CREATE INDEX __alkstore_dead_jobs_ref ON __alkstore_dead_jobs {_REF}",
+    ),
+}
+"""The statements that lead to each revision from the one before. Never edit a released entry."""
 
-    """
-    connection = open_plain(path)
-    try:
-        current = patiently(lambda: _is_current(connection, path), busy_timeout)
-        if current and not _has_statistics(connection):
-            return
-    finally:
-        connection.close()
-    connection = connect()
-    try:
-        patiently(lambda: connection.execute("BEGIN IMMEDIATE"), busy_timeout)
-        try:
-            if not _is_current(connection, path):
-                _create(connection)
-            if _has_statistics(connection):
-                connection.execute(f"DELETE {_STATISTICS}")
-            connection.execute("COMMIT")
-        except BaseException:
-            if connection.in_transaction:
-                connection.execute("ROLLBACK")
-            raise
-    finally:
-        connection.close()
+REVISION: Final = max(UPGRADES)
 
+_REMEDY: Final = "open the file once with SqliteOpts(migrate=True), outside any transaction"
 
-def _create(connection: sqlite3.Connection) -> None:
-    for statement in ddl(sqlite.dialect()):
-        connection.execute(statement)
-    connection.execute(
-        f'INSERT INTO "{meta.name}" VALUES (?, ?)',  # noqa: S608 - our own name
-        ("schema_version", str(SCHEMA_VERSION)),
-    )
-
+_catalog = table("sqlite_master", column("name"))
+_TABLE = select(_catalog).where(_catalog.c.name == bindparam("name", type_=Text))
 
 # Statistics of an hour when our tables were almost empty would make SQLite scan them when they
 # are full. Our statements are written for the plans it makes without any.
 _STATISTICS = f"FROM sqlite_stat1 WHERE tbl GLOB '{PREFIX}*'"
 
 
+def ensure_schema(
+    path: str, connect: Callable[[], sqlite3.Connection], busy_timeout: float, *, migrate: bool
+) -> RecordsGate | None:
+    """Create or upgrade the tables in one transaction. Return a gate if the file stays old.
+
+    Any number of processes may call this at once. A current file is written to only to delete
+    what ANALYZE recorded about our tables. An incompatible file is not even switched to WAL.
+
+    Raises:
+        DatabaseError: the schema is incompatible, or it is missing and `migrate` is false.
+        sqlite3.Error: the file cannot be opened, read or written.
+
+    """
+    with contextlib.closing(open_plain(path)) as connection:
+        revision = patiently(lambda: _revision(connection, path), busy_timeout)
+        analyzed = bool(revision) and _has_statistics(connection)
+    if not revision and not migrate:
+        raise DatabaseError(f"{path} has no alkstore tables: {_REMEDY}")
+    if analyzed or (migrate and revision < REVISION):
+        with contextlib.closing(connect()) as connection:
+            try:
+                patiently(lambda: connection.execute("BEGIN IMMEDIATE"), busy_timeout)
+            except (DatabaseError, sqlite3.OperationalError) as error:
+                if not 0 < revision < REVISION:
+                    raise
+                # The release that wrote this file could open it while it was locked.
+                _log.warning("cannot upgrade the schema of %s (%s): %s", path, error, _REMEDY)
+            else:
+                with connection:
+                    revision = _update(connection, path, migrate=migrate)
+    return RecordsGate(_has_records, _REMEDY) if revision == 1 else None
+
+
+def _update(connection: sqlite3.Connection, path: str, *, migrate: bool) -> int:
+    if _has_statistics(connection):
+        connection.execute(f"DELETE {_STATISTICS}")
+    revision = _revision(connection, path)
+    if revision >= REVISION or not migrate:
+        return revision
+    missing = (sql for step in range(revision + 1, REVISION + 1) for sql in UPGRADES[step])
+    for statement in missing if revision else ddl(sqlite.dialect()):
+        connection.execute(statement)
+    connection.executemany(
+        f'REPLACE INTO "{meta.name}" VALUES (?, ?)',  # noqa: S608 - our own name
+        [("schema_version", str(SCHEMA_VERSION)), ("schema_revision", str(REVISION))],
+    )
+    return REVISION
+
+
+def _has_records() -> Op[bool]:
+    return bool((yield _TABLE, {"name": records.name}).rows)
+
+
+def _has_table(connection: sqlite3.Connection, name: str) -> bool:
+    query = "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?"
+    return connection.execute(query, (name,)).fetchone() is not None
+
+
 def _has_statistics(connection: sqlite3.Connection) -> bool:
-    known = "SELECT 1 FROM sqlite_master WHERE name = 'sqlite_stat1'"
-    found = connection.execute(known).fetchone() is not None
+    found = _has_table(connection, "sqlite_stat1")
     return found and connection.execute(f"SELECT 1 {_STATISTICS}").fetchone() is not None
 
 
-def _is_current(connection: sqlite3.Connection, path: str) -> bool:
+def _revision(connection: sqlite3.Connection, path: str) -> int:
+    """Return the revision of a compatible file, or 0 if it has no alkstore tables."""
     (encoding,) = connection.execute("PRAGMA encoding").fetchone()
     if encoding != "UTF-8":
         raise DatabaseError(
-            f"{path} is a database in {encoding}, in which payloads would not keep their "
-            "bytes; alkstore-sqlite takes files in UTF-8, SQLite's default"
+            f"{path} is a database in {encoding}, which would alter payloads; alkstore-sqlite "
+            "needs a file in UTF-8, SQLite's default"
         )
-    known = connection.execute(
-        "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?", (meta.name,)
-    ).fetchone()
-    if known is None:
-        return False
-    row = connection.execute(
-        f"SELECT value FROM \"{meta.name}\" WHERE key = 'schema_version'"  # noqa: S608 - our own name
-    ).fetchone()
-    found = None if row is None else row[0]
-    if found != str(SCHEMA_VERSION):
-        message = (
-            f"{path} holds alkstore schema version {found}, this release of alkstore-sqlite "
+    if not _has_table(connection, meta.name):
+        return 0
+    stored = dict(connection.execute(f'SELECT key, value FROM "{meta.name}"'))  # noqa: S608
+    version, revision = stored.get("schema_version"), str(stored.get("schema_revision", 1))
+    if version != str(SCHEMA_VERSION):
+        raise DatabaseError(
+            f"{path} holds alkstore schema version {version}, this release of alkstore-sqlite "
             f"knows version {SCHEMA_VERSION}; nothing was changed. Use the release that wrote "
             "the file, or a newer one"
         )
-        raise DatabaseError(message)
-    return True
+    if not revision.isdecimal():
+        raise DatabaseError(f"{path} has an invalid schema_revision {revision!r} in {meta.name}")
+    return int(revision)

@@ -17,6 +17,12 @@ def _positive(_: object, attribute: attrs.Attribute[float], value: object) -> No
         raise ValueError(message)
 
 
+def _flag(_: object, attribute: attrs.Attribute[bool], value: object) -> None:
+    if not isinstance(value, bool):
+        message = f"SqliteOpts.{attribute.name} is {value!r}; it takes True or False"
+        raise ValueError(message)  # noqa: TRY004 - like every other invalid option
+
+
 def check_synchronous(value: object) -> None:
     """Refuse what would make a commit less than durable against a crashed process.
 
@@ -49,3 +55,6 @@ class SqliteOpts:
     busy_timeout: float = attrs.field(default=5.0, converter=to_seconds, validator=_positive)
     """Seconds a write waits for its turn, in this process and behind others, before it is a
     `DatabaseError`."""
+
+    migrate: bool = attrs.field(default=True, validator=_flag)
+    """Whether opening the store creates or upgrades its tables."""

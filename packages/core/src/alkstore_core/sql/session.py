@@ -40,6 +40,7 @@ if TYPE_CHECKING:
     )
     from alkstore_core.sql.op import Driver, Op
     from alkstore_core.sql.ops.signals import Marks
+    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_core.values import (
         ConsumerPosition,
         Job,
@@ -65,6 +66,9 @@ class SqlSession(Session):
 
     announced_kinds: frozenset[TopicKind] = frozenset({"channel"})
     """Topics that `announce` has to hear of; the others show in the tables themselves."""
+
+    records_gate: RecordsGate | None = None
+    """Set by an engine that opened a schema without the records table."""
 
     def __init__(
         self,
@@ -201,26 +205,31 @@ class SqlSession(Session):
 
     # -- records --------------------------------------------------------------------------
 
+    async def _on_records(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:
+        if self.records_gate is not None:
+            await self.records_gate.check(self._reads)
+        return await (self._reads if mode is Mode.READ else self._driver).run(mode, op, *args)
+
     async def get_records(self, keys: Sequence[str]) -> list[StoredRecord]:
-        return await self._reads.run(Mode.READ, records.get_records, keys)
+        return await self._on_records(Mode.READ, records.get_records, keys)
 
     async def scan_records(self, prefix: str, after: str, limit: int) -> list[StoredRecord]:
-        return await self._reads.run(Mode.READ, records.scan_records, prefix, after, limit)
+        return await self._on_records(Mode.READ, records.scan_records, prefix, after, limit)
 
     async def put_records(self, writes: Sequence[RecordWrite]) -> None:
-        await self._driver.run(Mode.WRITE, records.put_records, writes)
+        await self._on_records(Mode.WRITE, records.put_records, writes)
 
     async def add_records(self, writes: Sequence[RecordWrite]) -> int:
-        return await self._driver.run(Mode.WRITE, records.add_records, writes)
+        return await self._on_records(Mode.WRITE, records.add_records, writes)
 
     async def swap_record(self, write: RecordWrite, version: str) -> bool:
-        return await self._driver.run(Mode.WRITE, records.swap_record, write, version)
+        return await self._on_records(Mode.WRITE, records.swap_record, write, version)
 
     async def delete_record(self, key: str, version: str | None) -> bool:
-        return await self._driver.run(Mode.WRITE, records.delete_record, key, version)
+        return await self._on_records(Mode.WRITE, records.delete_record, key, version)
 
     async def prune_records(self, limit: int) -> int:
-        return await self._driver.run(Mode.WRITE, records.prune_records, limit)
+        return await self._on_records(Mode.WRITE, records.prune_records, limit)
 
     # -- streams --------------------------------------------------------------------------
 
