@@ -8,7 +8,13 @@ from sqlalchemy.dialects import postgresql, sqlite
 
 from alkstore_core.sql.drivers.compile import Compiler
 
-table = Table("t", MetaData(), Column("id", Integer, primary_key=True), Column("v", Integer))
+table = Table(
+    "t",
+    MetaData(),
+    Column("id", Integer, primary_key=True),
+    Column("v", Integer),
+    implicit_returning=False,
+)
 
 
 def gives_rows(compiler, statement):

@@ -84,7 +84,7 @@ SURFACE = {
         "retry": "err=None, delay=None",
         "fail": "err=None",
         "heartbeat": "extend",
-        "release": "",
+        "release": "delay=0",
     },
     StreamHandle: {
         "publish": "payload, headers=None",
