@@ -74,6 +74,8 @@ def test_a_signal_ends_the_page_of_a_server_that_says_nothing(number):
         with process:
             try:
                 connection, _ = silent.accept()
+                # asyncpg logs a stray error if it is cancelled before it has sent anything.
+                connection.recv(1)
                 process.send_signal(number)
                 out, err = process.communicate(timeout=20)
                 connection.close()
