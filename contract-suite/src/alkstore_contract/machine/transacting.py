@@ -207,7 +207,9 @@ class Transacting(Enqueuing, Streaming):
         if tx is not None:
             log, reader = STREAMS[stream], CONSUMERS[consumer]
             self._read_job_tx(number, tx, sources.NAMES[name])
-            self.inside(number, self._reading(log, reader))
+            # Reading a consumer's offset locks it, so a second transaction would wait.
+            if (log, reader) in tx.wants.saved or not self.being_saved(log, reader):
+                self.inside(number, self._reading(log, reader))
 
     def _read_job_tx(self, number: int, tx: Open, queue: str) -> None:
         used = sorted(tx.wants.seen(self.model).queues.used)
@@ -231,6 +233,7 @@ class Transacting(Enqueuing, Streaming):
 
         def judge(wants: Transaction, answer: Answer) -> str:
             position, events, following = value_of(answer)
+            wants.saved.add((stream, reader))
             view: Database = wants.seen(self.model)
             expected(position, view.streams.position(stream, reader), "get_offset_tx")
             same_events(events, view.streams.read(stream, 0, 100), "read_since_tx, ")

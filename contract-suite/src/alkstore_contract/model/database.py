@@ -61,7 +61,7 @@ class Transaction:
         """The offsets that it was given, by stream."""
 
         self.saved: set[tuple[str, str]] = set()
-        """The streams and consumers whose offset it saves."""
+        """The streams and consumers whose offset it has locked, by saving or reading it."""
 
     def enqueue(self, job: Job) -> None:
         """The job comes with the commit."""
