@@ -28,24 +28,24 @@ BRINGS = {
             "iniconfig",
         ),
         *("markdown-it-py", "mdurl", "packaging", "pluggy", "pygments", "pytest", "rich"),
-        *("sortedcontainers", "typing-extensions"),
+        *("sortedcontainers", "typing-extensions", "tzdata"),
     },
-    "alkstore-core": {"alkstore-core", "attrs", "cattrs", "cronsim", "typing-extensions"},
+    "alkstore-core": {"alkstore-core", "attrs", "cattrs", "cronsim", "typing-extensions", "tzdata"},
     "alkstore-localstores": {
         *("alkstore-core", "alkstore-localstores", "attrs", "cattrs", "cronsim"),
-        *("greenlet", "sqlalchemy", "typing-extensions"),
+        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
     },
     "alkstore-mem": {
         *("alkstore-core", "alkstore-mem", "attrs", "cattrs", "cronsim"),
-        *("greenlet", "sqlalchemy", "typing-extensions"),
+        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
     },
     "alkstore-postgres": {
         *("alembic", "alkstore-core", "alkstore-postgres", "asyncpg", "attrs", "cattrs", "cronsim"),
-        *("greenlet", "mako", "markupsafe", "sqlalchemy", "typing-extensions"),
+        *("greenlet", "mako", "markupsafe", "sqlalchemy", "typing-extensions", "tzdata"),
     },
     "alkstore-sqlite": {
         *("aiosqlite", "alkstore-core", "alkstore-sqlite", "attrs", "cattrs", "cronsim"),
-        *("greenlet", "sqlalchemy", "typing-extensions"),
+        *("greenlet", "sqlalchemy", "typing-extensions", "tzdata"),
     },
 }
 

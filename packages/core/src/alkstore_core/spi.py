@@ -30,6 +30,7 @@ from alkstore_core._spi_records import RecordWrite as RecordWrite  # noqa: PLC04
 from alkstore_core._spi_records import StoredRecord as StoredRecord  # noqa: PLC0414
 from alkstore_core._spi_records import Topic as Topic  # noqa: PLC0414
 from alkstore_core._spi_records import TopicKind as TopicKind  # noqa: PLC0414
+from alkstore_core._spi_search import SearchSession
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -106,7 +107,7 @@ class Record(NamedTuple):
     fields: dict[str, Scalar]
 
 
-class Session(RecordSession, ABC):
+class Session(RecordSession, SearchSession, ABC):
     """Every primitive of the store. On `Engine.auto` each call is a transaction of its own.
 
     A call that is cancelled has had its whole effect or none, and leaves the session usable;
