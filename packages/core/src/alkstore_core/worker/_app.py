@@ -80,6 +80,7 @@ class App:
         self._middlewares = checked_middlewares(middlewares)
         self._makers: dict[tuple[str, ...], Callable[[Store, int], Runner]] = {}
         self._source = StoreSource(store)
+        self._source.app = self
         self._tasks: dict[str, Definition] = {}
 
     @overload
@@ -108,8 +109,13 @@ class App:
         self._tasks[task.name] = task
         return Task(task, self._source, {})
 
-    def use_store(self, store: Store | WrapsStore) -> AbstractContextManager[None]:
-        """Return a context manager inside which the tasks use another open store, for tests."""
+    def use_store(self, store: object) -> AbstractContextManager[None]:
+        """Return a context manager inside which the tasks use another store, for tests.
+
+        Args:
+            store: An open `Store` or `SyncStore`, or the result of `store.join(connection)`.
+
+        """
         return self._source.override(store)
 
     async def close(self) -> None:

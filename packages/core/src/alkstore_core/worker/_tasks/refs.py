@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import functools
-from typing import TYPE_CHECKING, Final, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from attrs import field, frozen
 
-from alkstore_core.errors import AlkstoreError, Closed
+from alkstore_core._joined_store import JoinedStore
+from alkstore_core.errors import AlkstoreError
 from alkstore_core.headers import is_ref
-from alkstore_core.spi import Fired
 from alkstore_core.support.durations import optional_seconds
-from alkstore_core.worker._tasks import keys
 from alkstore_core.worker._tasks.status import TaskStatus, cancel, read_status
 from alkstore_core.worker._tasks.stores import call, call_sync
+from alkstore_core.worker._tasks.waiters import wait_for_job
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -25,9 +24,6 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.stores import StoreSource
 
 R_co = TypeVar("R_co", covariant=True)
-
-RECHECK_S: Final = 5.0
-"""No wake is sent when a job expires or its worker crashes."""
 
 
 class TaskFailed(AlkstoreError):  # noqa: N818 - named like the other errors
@@ -71,11 +67,17 @@ class TaskRef(Generic[R_co]):
             ResultUnavailable: No result is kept, or the job is unknown.
 
         """
-        return await call(await self._source.open(), functools.partial(self._result, timeout))
+        store = await self._source.open()
+        if isinstance(store, JoinedStore) and not (await self.status()).finished:
+            store = store.original  # A joined connection cannot wait.
+        return await call(store, functools.partial(self._result, timeout))
 
     def result_sync(self, timeout: float | timedelta | None = None) -> R_co:
         """Call `result` from synchronous code."""
-        return call_sync(self._source.open_sync(), functools.partial(self._result, timeout))
+        store = self._source.open_sync()
+        if isinstance(store, JoinedStore) and not self.status_sync().finished:
+            store = store.original
+        return call_sync(store, functools.partial(self._result, timeout))
 
     async def cancel(self) -> bool:
         """Cancel the job, and return false if it had already finished.
@@ -110,10 +112,11 @@ class TaskRef(Generic[R_co]):
             raise ResultUnavailable(f"there is no {label}")
         status, outcome = await read_status(records, self.id, task.name)
         try:
-            async with asyncio.timeout(optional_seconds(limit)):
-                while not status.finished:
-                    await self._wait(records)
-                    status, outcome = await read_status(records, self.id, task.name)
+            if not status.finished:
+                async with asyncio.timeout(optional_seconds(limit)):
+                    while not status.finished:
+                        await wait_for_job(records, task.name, self.id)
+                        status, outcome = await read_status(records, self.id, task.name)
         except TimeoutError:
             raise TimeoutError(
                 f"{label} is not finished after {optional_seconds(limit)} s"
@@ -126,12 +129,3 @@ class TaskRef(Generic[R_co]):
             raise ResultUnavailable(f"{label} is not committed, or its result has expired")
         result: R_co = task.signature.decode_result(outcome["result"])
         return result
-
-    async def _wait(self, records: Records) -> None:
-        """Wait until the job may have finished."""
-        async with records.listen(keys.finished(self._task.name)) as wakes:
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(RECHECK_S):
-                    while (job := await records.find_job(self.id)) and job.died_at is None:
-                        if await wakes.wait() is Fired.CLOSED:
-                            raise Closed("the store was closed while waiting for a result")

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._blocking.calls import Call
+from alkstore_core._joined_store import JoinedStore, is_joined
 from alkstore_core._records import Records
 from alkstore_core._tx_methods import TxOps
 from alkstore_core.errors import Closed, InvalidArgument
@@ -40,6 +41,8 @@ class StoreSource:
     A URL is opened on the background loop of the sync API, once in each process. It therefore
     serves every thread and event loop, and is closed at exit.
     """
+
+    app: Any = None
 
     def __init__(self, given: object) -> None:
         self.given: str | Store | None = (
@@ -121,6 +124,8 @@ class StoreSource:
 
 async def call(store: Store, work: Callable[[Records], Coroutine[Any, Any, T]]) -> T:
     """Run work on the store's event loop."""
+    if isinstance(store, JoinedStore) and store.blocks:
+        return await store.hop(call_sync, store, work)
     home = _home(store)
     if home is asyncio.get_running_loop():
         return await work(Records(store))
@@ -129,6 +134,8 @@ async def call(store: Store, work: Callable[[Records], Coroutine[Any, Any, T]]) 
 
 def call_sync(store: Store, work: Callable[[Records], Awaitable[T]]) -> T:
     """Run work on the store's event loop and block until it ends."""
+    if isinstance(store, JoinedStore) and store.blocks:
+        return store.run_blocking(work(Records(store)))
     home = _home(store)
     with contextlib.suppress(RuntimeError):
         if home is asyncio.get_running_loop():
@@ -187,6 +194,8 @@ def _home(store: Store) -> asyncio.AbstractEventLoop:
 
 
 def _unwrap(store: object) -> Store:
+    if is_joined(store):
+        return JoinedStore(store)
     inner = getattr(store, "wrapped", store)
     if not isinstance(inner, Store):
         raise TypeError(f"expected a Store or a SyncStore, not {type(store).__name__}")
