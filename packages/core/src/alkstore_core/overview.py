@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Literal
 
 from attrs import frozen
+
+from alkstore_core._pauses import read_paused
+from alkstore_core._records import Records
+from alkstore_core.errors import NotSupported
+from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
     from alkstore_core.queues import JobSource
@@ -19,6 +25,7 @@ class QueueOverview:
     name: str
     kind: Literal["queue", "outbox"]
     stats: QueueStats
+    paused: bool = False
 
 
 @frozen(kw_only=True)
@@ -64,12 +71,19 @@ async def overview(store: Store) -> Overview:
         Closed: the store is not open.
 
     """
+    paused: dict[str, int] = {}
+    with contextlib.suppress(NotSupported):
+        paused = await read_paused(Records(store))
+    plain = {*await store.queues(), *(name for name in paused if outbox_behind(name) is None)}
+    outboxes = {*await store.outboxes(), *filter(None, map(outbox_behind, paused))}
     sources: list[tuple[str, Literal["queue", "outbox"], JobSource]] = [
-        *((name, "queue", store.queue(name)) for name in await store.queues()),
-        *((name, "outbox", store.outbox(name).backing) for name in await store.outboxes()),
+        *((name, "queue", store.queue(name)) for name in sorted(plain)),
+        *((name, "outbox", store.outbox(name).backing) for name in sorted(outboxes)),
     ]
     queues = [
-        QueueOverview(name=name, kind=kind, stats=await source.stats())
+        QueueOverview(
+            name=name, kind=kind, stats=await source.stats(), paused=source.name in paused
+        )
         for name, kind, source in sources
     ]
     streams = [await stream_overview(store, name) for name in await store.streams()]

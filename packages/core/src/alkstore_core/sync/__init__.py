@@ -3,6 +3,7 @@
 The calls of the asynchronous surface under the same names, as plain methods.
 """
 
+from alkstore_core.sync._fleet import SyncFleet
 from alkstore_core.sync._jobs import SyncJobHandle
 from alkstore_core.sync._locks import SyncLock
 from alkstore_core.sync._outboxes import SyncDelivery, SyncOutbox
@@ -15,6 +16,7 @@ from alkstore_core.sync._transactions import SyncTransaction, SyncTxHandle
 __all__ = [
     "SyncDelivery",
     "SyncEventReceiver",
+    "SyncFleet",
     "SyncJobHandle",
     "SyncJobSource",
     "SyncLock",

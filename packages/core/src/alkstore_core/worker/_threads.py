@@ -22,6 +22,11 @@ _log = logging.getLogger(__name__)
 
 _Call = tuple["asyncio.Future[Any]", "Callable[[], Any]"]
 
+AROUND_CALL: contextvars.ContextVar[Callable[[], contextlib.AbstractContextManager[object]]] = (
+    contextvars.ContextVar("alkstore_around_call", default=contextlib.nullcontext)
+)
+"""Entered in the thread around each call, for frameworks that keep per-thread connections."""
+
 
 class Threads:
     """As many threads as were ever needed at once; daemons, unlike those of an executor.
@@ -49,7 +54,12 @@ class Threads:
         loop = asyncio.get_running_loop()
         context = contextvars.copy_context()
         future: asyncio.Future[T] = loop.create_future()
-        call = (future, lambda: context.run(function, *args, **kwargs))
+
+        def work() -> T:
+            with AROUND_CALL.get()():
+                return function(*args, **kwargs)
+
+        call = (future, lambda: context.run(work))
         if (spawn := SPAWN.get()) is not None:
             spawn(lambda: self._execute(loop, call))
         else:

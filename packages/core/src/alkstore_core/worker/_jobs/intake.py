@@ -43,6 +43,18 @@ class Intake:
         self._backoff = Backoff()
         # Jobs that are already queued need not wait for the first wake.
         self._maybe = True
+        self.paused: bool | None = None
+        """`None` until the reporter has read the pauses. Nothing is claimed before then."""
+
+    def set_paused(self, paused: bool) -> None:
+        """Stop or resume claiming."""
+        if paused == self.paused:
+            return
+        if paused or self.paused:
+            change = "paused" if paused else "resumed"
+            _log.info("%s: %s", self._settling.label, change, extra=self._event(f"queue.{change}"))
+        self.paused = paused
+        self.poll()
 
     def poll(self) -> None:
         """Claim at the next opportunity: the queue may have jobs."""
@@ -51,6 +63,11 @@ class Intake:
 
     def wanted(self) -> int:
         """Return how many jobs to claim now."""
+        if self.paused is not False:
+            if self._isolation.has_turn:
+                # Holding the turn would stop the other queues too.
+                self._isolation.use_turn(None)
+            return 0
         # Only a claim ends a turn, so its holder claims even if the queue looked empty.
         if not self._maybe and not self._isolation.has_turn:
             return 0

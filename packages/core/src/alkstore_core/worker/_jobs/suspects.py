@@ -11,6 +11,9 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from alkstore_core.values import Job
 
+CRASHED: Final = "worker process died: "
+"""How the error begins that a supervisor stores on the jobs of a crashed process."""
+
 REPEATED: Final = 2
 """Crashes that make a job a suspect. One crash is usually a deploy or a lost host."""
 
@@ -23,6 +26,8 @@ def was_interrupted(job: Job, *, silent_retries: bool) -> bool:
         silent_retries: Whether its handler is known to retry jobs without recording an error.
 
     """
+    if job.attempts > 1 and (job.last_error or "").startswith(CRASHED):
+        return True
     if job.attempts == 1 or job.last_error is not None:
         return False
     # A retry moves `run_at`. If it has not moved, allow for claims that the handler shortened.

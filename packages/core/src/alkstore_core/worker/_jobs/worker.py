@@ -16,6 +16,7 @@ from alkstore_core.support.names import check_label
 from alkstore_core.values import Job
 from alkstore_core.worker._exceptions import ClaimLost, Retry
 from alkstore_core.worker._handlers import Callee, wrapped
+from alkstore_core.worker._jobs.budget import JobBudget
 from alkstore_core.worker._jobs.completer import Settling
 from alkstore_core.worker._jobs.execution import Cause, Run
 from alkstore_core.worker._jobs.heartbeat import Pulse
@@ -24,6 +25,8 @@ from alkstore_core.worker._jobs.isolation import Isolation
 from alkstore_core.worker._jobs.slots import Slots
 from alkstore_core.worker._logs import Events, job_event, source
 from alkstore_core.worker._outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
+from alkstore_core.worker._reporting.activity import Activity
+from alkstore_core.worker._reporting.reporter import reporting
 from alkstore_core.worker._runner import Runner, own_id, wakes_ended
 from alkstore_core.worker._threads import Threads
 from alkstore_core.worker._timers import Backoff
@@ -40,6 +43,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.outboxes import Outbox
     from alkstore_core.queues import JobSource
+    from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
     from alkstore_core.worker._handlers import Handler, Middleware
 
@@ -116,6 +120,7 @@ class Worker(Runner):
         self._concurrency = concurrency
         self._slots = Slots(self._concurrency)
         self._timeout = optional_seconds(timeout)
+        self._budget = JobBudget()
         self._debugs = False
         self._threads_left: set[Run] = set()
         self._listening: asyncio.Task[None] | None = None
@@ -129,6 +134,9 @@ class Worker(Runner):
         self._isolation = Isolation(self._held, self._alarm.ring)
         self._intake = Intake(
             self._queue, self._worker_id, self._slots, self._settling, self._isolation
+        )
+        self._activity = Activity(
+            self._name, self._worker_id, concurrency, lambda: self._pulse.runs, self._set_paused
         )
 
     @property
@@ -147,6 +155,13 @@ class Worker(Runner):
         return self._slots.running
 
     # -- the loop -------------------------------------------------------------------------
+
+    async def _serve(self, stop: StopToken, abort: StopToken) -> None:
+        async with reporting(self._store, self._activity):
+            await super()._serve(stop, abort)
+
+    def _set_paused(self, paused: bool) -> None:
+        self._intake.set_paused(paused)
 
     async def _work(self) -> None:
         self._listening = self._help(self._listen())
@@ -170,7 +185,7 @@ class Worker(Runner):
         return [run.handle for run in self._pulse.runs if run not in self._slots.hung]
 
     def _wants_jobs(self) -> bool:
-        return not self._stopping and self._intake.wanted() > 0
+        return not self._stopping and self._budget.left > 0 and self._intake.wanted() > 0
 
     async def _round(self) -> None:
         """Tell what has ended and claim what can start, at once: they may share a commit."""
@@ -197,11 +212,11 @@ class Worker(Runner):
         try:
             mark = self._store.mark()
             handles = await self._intake.claim(mark)
-            if self._stopping:
-                for handle in handles:
-                    self._settling.release(Run(handle, mark, None))
-            elif handles:
-                self._start(handles, mark)
+            count = 0 if self._stopping else self._budget.take(len(handles))
+            for handle in handles[count:]:
+                self._settling.release(Run(handle, mark, None))
+            if count:
+                self._start(handles[:count], mark)
         except Exception as error:  # noqa: BLE001 - raised once everything has ended.
             self._break(error)
 
@@ -209,6 +224,7 @@ class Worker(Runner):
         loop = asyncio.get_running_loop()
         runs = [Run(handle, mark, self._timeout) for handle in handles]
         self._slots.take(runs)
+        self._activity.started(handles)
         self._debugs = _log.isEnabledFor(logging.DEBUG)
         for run in runs:
             run.handle.on_heartbeat(self._pulse.extended)
@@ -254,6 +270,10 @@ class Worker(Runner):
         # Most end so, and are judged without a call.
         done = error is None and run.cause is None and not run.handle.settled
         outcome = Outcome.ACKED if done else run.ending(error).outcome
+        if done:
+            self._activity.totals.succeeded += 1
+        else:
+            self._activity.ended(run, error, self._timeout)
         if outcome is Outcome.ACKED:
             self._settling.ack(run)
             if self._debugs:
@@ -375,6 +395,7 @@ class Worker(Runner):
     # -- beginning and ending -------------------------------------------------------------
 
     def _halt(self) -> None:
+        self._activity.stopping = True
         if self._listening is not None:
             self._listening.cancel()
 

@@ -1,0 +1,29 @@
+"""Paused queues. Each has a record under `pause/`."""
+
+from __future__ import annotations
+
+import json
+from typing import Final
+
+from alkstore_core._records import Records, channel, record, segment
+
+PAUSES: Final = "pause/"
+PAUSE_CHANNEL: Final = channel("pause")
+
+
+async def read_paused(records: Records) -> dict[str, int]:
+    """Return the paused queues and when each was paused."""
+    values = [json.loads(stored.value) async for stored in records.scan(PAUSES)]
+    return {value["queue"]: value["since"] for value in values}
+
+
+async def set_paused(records: Records, queue: str, *, paused: bool) -> bool:
+    """Pause or resume a queue and notify the workers. Return whether its state changed."""
+    pause = record(PAUSES + segment(queue), {"queue": queue, "since": await records.store.now()})
+    async with records.transaction() as session:
+        if paused:
+            changed = await session.add_records((pause,)) == 1
+        else:
+            changed = await session.delete_record(pause.key, None)
+        await session.signal((PAUSE_CHANNEL,))
+    return changed

@@ -1,0 +1,98 @@
+"""Turn stored records into the values that `Fleet` returns."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import TYPE_CHECKING, Final
+from urllib.parse import unquote
+
+from alkstore_core.errors import NotSupported
+from alkstore_core.fleet._values import (
+    HistoryPoint,
+    JobDetails,
+    PeriodicTask,
+    RunningJob,
+    WorkerInfo,
+    WorkerQueue,
+)
+from alkstore_core.worker._reporting.failures import failures_of
+from alkstore_core.worker._reporting.history import Totals
+from alkstore_core.worker._reporting.reporter import WORKERS
+from alkstore_core.worker._tasks import keys
+from alkstore_core.worker._tasks.status import AttemptError, State, TaskStatus, read_status
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.values import Job
+
+_STATES: Final[dict[str, State]] = {"processing": "running", "dead": "failed", "expired": "failed"}
+
+
+def worker_info(stored: StoredRecord) -> WorkerInfo:
+    """Decode a process's report."""
+    value = json.loads(stored.value)
+    return WorkerInfo(
+        id=stored.key.removeprefix(WORKERS),
+        host=value["host"],
+        pid=value["pid"],
+        started_at=value["started_at"],
+        seen_at=value["seen_at"],
+        queues=tuple(WorkerQueue(*row) for row in value["queues"]),
+        jobs=tuple(RunningJob(*row) for row in value["jobs"]),
+    )
+
+
+def periodic_task(stored: StoredRecord) -> PeriodicTask:
+    """Decode a periodic task's position."""
+    value = json.loads(stored.value)
+    name = unquote(stored.key.removeprefix(keys.PERIODIC))
+    return PeriodicTask(name=name, spec=value["spec"], next_run_at=value["next"])
+
+
+def history_point(at: int, minutes: Sequence[Totals]) -> HistoryPoint:
+    """Combine the minutes of one interval."""
+    total = Totals()
+    for minute in minutes:
+        total.add(minute)
+    return HistoryPoint(
+        at=at,
+        succeeded=total.succeeded,
+        failed=total.failed,
+        dead=total.dead,
+        depth=max((minute.depth for minute in minutes if minute.depth is not None), default=None),
+        wait_mean_s=total.wait_sum / total.started if total.started else None,
+        wait_max_s=total.wait_max if total.started else None,
+    )
+
+
+async def plain_details(records: Records, job: Job) -> JobDetails:
+    """Read the details of a job that belongs to no task."""
+    errors: list[AttemptError] = []
+    with contextlib.suppress(NotSupported):
+        errors = [AttemptError(**json.loads(s.value)) async for s in records.scan(failures_of(job))]
+    status = TaskStatus(
+        state=_STATES.get(job.standing(await records.store.now()), "pending"),
+        attempts=job.attempts,
+        errors=tuple(sorted(errors, key=lambda error: error.attempt)),
+        last_error=job.last_error,
+    )
+    return JobDetails(queue=job.queue, job=job, ref=None, status=status)
+
+
+async def task_details(records: Records, ref: str, job: Job | None) -> JobDetails | None:
+    """Read the details of a task's job, which may have finished."""
+    status, outcome = await read_status(records, ref)
+    if job is None and not outcome:
+        return None
+    return JobDetails(
+        queue=outcome["task"] if job is None else job.queue,
+        job=job,
+        ref=ref,
+        status=status,
+        has_result=status.state == "succeeded" and "result" in outcome,
+        result=outcome.get("result"),
+    )
