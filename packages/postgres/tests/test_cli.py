@@ -37,16 +37,16 @@ def run(postgres_url):
 def test_upgrade_current_check(run):
     """The schema is missing, is made, and is at the newest revision; exit statuses follow."""
     before = run("check")
-    assert (1, "schema 'alkstore' is at no revision, the newest is 0001\n") == (
+    assert (1, "schema 'alkstore' is at no revision, the newest is 0002\n") == (
         before.returncode,
         before.stdout,
     )
     assert "schema 'alkstore' does not exist\n" == run("current").stdout
-    assert "schema 'alkstore' went from nothing to revision 0001\n" == run("upgrade").stdout
-    assert "schema 'alkstore' is at revision 0001\n" == run("upgrade").stdout
-    assert "0001\n" == run("current").stdout
+    assert "schema 'alkstore' went from nothing to revision 0002\n" == run("upgrade").stdout
+    assert "schema 'alkstore' is at revision 0002\n" == run("upgrade").stdout
+    assert "0002\n" == run("current").stdout
     after = run("check")
-    assert (0, "schema 'alkstore' is at the newest revision, 0001\n") == (
+    assert (0, "schema 'alkstore' is at the newest revision, 0002\n") == (
         after.returncode,
         after.stdout,
     )
@@ -83,7 +83,7 @@ async def test_a_silent_server_is_given_up(run, postgres_url):
 async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeypatch):
     """Whoever holds the lock of a schema's migrations is waited for, and then told of."""
     monkeypatch.setattr(schema, "LOCK_PATIENCE", 0.1)
-    await sql.execute("SELECT pg_advisory_lock($1)", schema._lock_key("alkstore"))
+    await sql.execute("SELECT pg_advisory_lock($1)", schema.lock_key("alkstore"))
     assert 2 == await asyncio.to_thread(main, ["upgrade", "--url", postgres_url])
     said = capsys.readouterr().err
     assert f"backend {sql.get_server_pid()} " in said
@@ -100,18 +100,18 @@ async def test_sql_is_the_upgrade(run, postgres_url):
     await connection.close()
 
     assert 0 == run("check", "--schema", "Printed").returncode
-    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0001", url=None).stdout
+    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0002", url=None).stdout
 
 
 @pytest.mark.parametrize(
     ("arguments", "url", "told"),
     [
-        (["check"], None, "which database? Give --url, or set ALKSTORE_POSTGRES_URL"),
+        (["check"], None, "no database given: pass --url, or set ALKSTORE_POSTGRES_URL"),
         (["check"], "mysql://me:secret@there/db", "mysql:// is not the scheme of a Postgres URL"),
         (["check"], "postgres://me:secret@127.0.0.1:1/db?gssencmode=require", "GSSAPI encryption"),
         (["check"], "me:secret://there/db", "a Postgres URL is postgresql://"),
-        (["check"], "postgresql://me:secret@127.0.0.1:1/db", "cannot look at schema 'alkstore'"),
-        (["sql", "--since", "9999"], None, "there is no revision '9999'; there are 0001"),
+        (["check"], "postgresql://me:secret@127.0.0.1:1/db", "cannot read schema 'alkstore'"),
+        (["sql", "--since", "9999"], None, "there is no revision '9999'; there are 0002, 0001"),
         (["check", "--schema", ""], "postgresql://x/y", "it takes a name of 1 to 63 bytes"),
     ],
 )

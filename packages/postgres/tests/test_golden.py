@@ -16,7 +16,9 @@ from alkstore_core.sql.drivers.compile import Compiler
 GOLDEN = Path(__file__).parent / "golden"
 MODULES = (
     "alkstore_core.sql.ops.inspection",
+    "alkstore_core.sql.ops.job_control",
     "alkstore_core.sql.ops.locks",
+    "alkstore_core.sql.ops.records",
     "alkstore_core.sql.ops.queues",
     "alkstore_core.sql.ops.schedules",
     "alkstore_core.sql.ops.streams",

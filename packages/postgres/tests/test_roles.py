@@ -15,7 +15,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError, QueueOpts, ScheduleOpts, StopToken
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres.migrations import VERSION_TABLE, head, scripts
+from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
 
 # The guide shows these very statements; `docs/tests` compares them.
 STATEMENTS = Path(__file__).with_name("roles.sql").read_text()
@@ -231,7 +231,7 @@ async def test_owner_may_do_no_more_than_own(roles):
     )
     await migrate(roles.owner)
     assert head(scripts()) == await dba.fetchval(
-        f"SELECT version_num FROM alkstore.{VERSION_TABLE}"
+        f"SELECT version_num FROM alkstore.{REVISION_TABLE}"
     )
     await dba.close()
 

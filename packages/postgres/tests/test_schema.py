@@ -27,13 +27,14 @@ from alkstore_core import DatabaseError
 from alkstore_core.sql.tables import channels, meta
 from alkstore_core.sql.tables import metadata as tables
 from alkstore_postgres._schema import ensure_schema, revision_of
-from alkstore_postgres.migrations import VERSION_TABLE, head, leave_out, scripts
+from alkstore_postgres.cli import main
+from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE, head, leave_out, scripts
 
 pytestmark = pytest.mark.once
 
 
-HEAD = "0001"
-NAMES = ("alkstore", 'Quoted "name"', "select", "ünïcode")
+HEAD = "0002"
+NAMES = ("alkstore", 'Quoted "name"', "select", "ünïcode", "it's 100%")
 
 OPEN = """
 import asyncio, sys
@@ -78,7 +79,7 @@ async def migrating(engine):
         await asyncio.sleep(0.05)
 
 
-def later_versions(path, body, revision="0002", down=HEAD):
+def later_versions(path, body, revision="0003", down=HEAD):
     """A directory with our revisions and one more."""
     path.mkdir()
     for script in scripts().walk_revisions():
@@ -118,7 +119,7 @@ async def test_eight_processes_make_one_schema(engine, postgres_url):
     errors = [process.communicate(timeout=60)[1].decode() for process in running]
 
     assert [0] * 8 == [process.returncode for process in running], errors
-    assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{VERSION_TABLE}")
+    assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{REVISION_TABLE}")
 
 
 async def test_threads_and_databases_do_not_meet(engine, postgres_url):
@@ -172,7 +173,7 @@ async def test_serializable_default_makes_one_schema(engine, postgres_url):
         await asyncio.gather(*(ensure_schema(strict, "alkstore", migrate=True) for _ in range(8)))
     finally:
         await strict.dispose()
-    assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{VERSION_TABLE}")
+    assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{REVISION_TABLE}")
 
 
 async def test_missing_is_refused_without_migrate(engine):
@@ -182,22 +183,26 @@ async def test_missing_is_refused_without_migrate(engine):
     assert None is await revision_of(engine, "alkstore")
 
 
-async def test_older_is_refused_without_migrate(engine, tmp_path):
-    """Without `migrate` a schema of an older version is an error that names both revisions."""
+async def test_older_is_kept_without_migrate(engine, tmp_path):
+    """Without `migrate`, an older schema is used as it is."""
     await ensure_schema(engine, "alkstore", migrate=True)
     newer = later_versions(tmp_path / "versions", "pass")
-    with pytest.raises(DatabaseError, match=r"at revision 0001.*needs 0002"):
-        await ensure_schema(engine, "alkstore", migrate=False, known=newer)
+    assert HEAD == await ensure_schema(engine, "alkstore", migrate=False, known=newer)
+    assert HEAD == await revision_of(engine, "alkstore")
 
 
-async def test_newer_is_refused(engine, tmp_path):
-    """A schema of a later version is refused and left as it is."""
+async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_path):
+    """A later revision opens unless it declares that older releases cannot use it."""
     newer = later_versions(tmp_path / "versions", "pass")
     await ensure_schema(engine, "alkstore", migrate=True, known=newer)
+    assert "0003" == await ensure_schema(engine, "alkstore", migrate=True)
+    assert 0 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
+    await execute(engine, f"UPDATE alkstore.{VERSION_TABLE} SET version_num = '0003'")
+    assert 1 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
     for migrate in (True, False):
-        with pytest.raises(DatabaseError, match=r"revision 0002, which is newer.*upgrade the"):
+        with pytest.raises(DatabaseError, match=r"revision 0003, which is newer.*upgrade the"):
             await ensure_schema(engine, "alkstore", migrate=migrate)
-    assert "0002" == await revision_of(engine, "alkstore")
+    assert "0003" == await revision_of(engine, "alkstore")
 
 
 async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_path):
@@ -215,7 +220,7 @@ async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_pat
     )
     await ensure_schema(engine, "alkstore", migrate=True, known=known)
 
-    assert "0002" == await revision_of(engine, "alkstore")
+    assert "0003" == await revision_of(engine, "alkstore")
 
 
 def tables_in(schema):
@@ -240,7 +245,9 @@ async def test_head_equals_the_tables(engine):
     def compare(connection):
         options = {
             "include_schemas": True,
-            "include_name": lambda name, kind, _: kind != "schema" or name == "alkstore",
+            "include_name": lambda name, kind, _: (
+                name == "alkstore" if kind == "schema" else name != REVISION_TABLE
+            ),
             "version_table": VERSION_TABLE,
             "version_table_schema": "alkstore",
         }
@@ -263,7 +270,7 @@ async def test_head_has_the_indexes(engine):
 
     found = [await execute(engine, of_schema, schema=name) for name in ("declared", "alkstore")]
 
-    expected, actual = ({row for row in rows if VERSION_TABLE not in row[0]} for rows in found)
+    expected, actual = ({row for row in rows if "version_num" not in row[0]} for rows in found)
     assert expected == actual
     assert 10 < len(expected)
 
@@ -287,7 +294,7 @@ async def test_an_applications_alembic_sees_nothing(engine, options):
 async def test_errors_hold_no_password(postgres_url):
     """A server that cannot be reached is an error without the URL's password."""
     engine = create_async_engine("postgresql+asyncpg://someone:secret@127.0.0.1:1/nowhere")
-    with pytest.raises(DatabaseError, match="cannot look at schema 'alkstore'") as caught:
+    with pytest.raises(DatabaseError, match="cannot read schema 'alkstore'") as caught:
         await ensure_schema(engine, "alkstore", migrate=True)
     assert "secret" not in str(caught.value)
     await engine.dispose()

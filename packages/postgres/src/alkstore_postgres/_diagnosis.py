@@ -20,7 +20,9 @@ from sqlalchemy import (
 
 from alkstore_core import Finding
 from alkstore_core.sql.ops import inspection
+from alkstore_postgres._indexes import missing_indexes
 from alkstore_postgres._ops.streams import notes, pg_locks, stream_of_note, unsigned_key
+from alkstore_postgres._schema import upgrade_command
 
 if TYPE_CHECKING:
     from sqlalchemy.sql.elements import ColumnElement
@@ -79,6 +81,12 @@ def diagnose(schema: str) -> Op[list[Finding]]:
         if key in names:
             findings.append(_held(names[key], *who))
     findings += [_old(*who) for who in (yield SNAPSHOTS, {}).rows]
+    if missing := (yield from missing_indexes(schema)):
+        message = (
+            f"the schema's upgrade is not complete (missing indexes: {', '.join(missing)}); "
+            f"run `{upgrade_command(schema)}`"
+        )
+        findings.append(Finding(code="postgres.schema.behind", severity="warning", message=message))
     ((usage,),) = (yield QUEUE, {}).rows
     if usage > FULL:
         findings.append(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
@@ -20,13 +21,14 @@ from alkstore_postgres._connection.pool import GRACE, NAME, Connections, own_eng
 from alkstore_postgres._connection.urls import application_name, describe, places
 from alkstore_postgres._diagnosis import diagnose
 from alkstore_postgres._identity import Home
+from alkstore_postgres._indexes import OPEN_WAIT_S, build_or_warn, missing_indexes
 from alkstore_postgres._notify.catch_up import CatchUp
 from alkstore_postgres._notify.notifier import Notifier, notify_committed
 from alkstore_postgres._notify.polling import PollingSignals, look
 from alkstore_postgres._notify.rechecks import Rechecks
 from alkstore_postgres._notify.signals import PostgresSignals
 from alkstore_postgres._ops.batches import BATCHING
-from alkstore_postgres._schema import ensure_schema
+from alkstore_postgres._schema import ensure_schema, records_gate
 from alkstore_postgres._session import STEPWISE, PostgresSession
 from alkstore_postgres._transactions import Transactions
 
@@ -41,6 +43,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Topic, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_core.sql.op import Driver
+    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_postgres._notify.polling import Seen
     from alkstore_postgres.opts import PostgresOpts
 
@@ -79,6 +82,8 @@ class PostgresEngine(SqlEngine):
         self._notifier: Notifier
         self._transactions: Transactions | None = None
         self._home: Home
+        self._records_gate: RecordsGate | None = None
+        self._index_build: asyncio.Task[None] | None = None
         self._rechecks = Rechecks(self.signals)
 
     async def open(self) -> None:
@@ -99,6 +104,7 @@ class PostgresEngine(SqlEngine):
         try:
             await self._prepare()
         except BaseException:
+            await self._stop_index_build()
             await self._connections.close()
             raise
 
@@ -106,6 +112,7 @@ class PostgresEngine(SqlEngine):
         """Finish accepted calls, then give up every connection of ours. Idempotent."""
         await self.signals.end()
         self._rechecks.close()
+        await self._stop_index_build()
         if self._transactions is not None:
             await self._driver.close()
             await self._notifier.close()
@@ -131,6 +138,7 @@ class PostgresEngine(SqlEngine):
             raise DatabaseError("the store is not open")
         session = await self._transactions.begin()
         session.defer = self._notifier.defer
+        session.records_gate = self._records_gate
         return session
 
     async def now(self) -> int:
@@ -156,12 +164,9 @@ class PostgresEngine(SqlEngine):
 
     def joined_session(self, driver: Driver) -> PostgresSession:
         """Return a session whose wakes are sent with or after the caller's commit."""
-        return PostgresSession(
-            self._opts.schema,
-            driver,
-            _wake_nobody,
-            defer=self._notifier.defer,
-        )
+        session = PostgresSession(self.schema, driver, _wake_nobody, defer=self._notifier.defer)
+        session.records_gate = self._records_gate
+        return session
 
     async def diagnose(self) -> Iterable[Finding]:
         """What an operator should know about this database."""
@@ -177,7 +182,7 @@ class PostgresEngine(SqlEngine):
             self._connections,
             self._compiler,
             self.read_clock,
-            stepwise=STEPWISE | {diagnose, look, notify_committed, read_now},
+            stepwise=STEPWISE | {diagnose, look, missing_indexes, notify_committed, read_now},
             merges=BATCHING,
             **options,
         )
@@ -185,8 +190,11 @@ class PostgresEngine(SqlEngine):
         if patience is not None:
             patience += opts.statement_timeout + GRACE
         await check_server(engine, self._describe, patience)
-        await ensure_schema(engine, opts.schema, migrate=opts.migrate, patience=patience)
+        revision = await ensure_schema(engine, opts.schema, migrate=opts.migrate, patience=patience)
+        self._records_gate = records_gate(opts.schema, revision)
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
+        if opts.migrate and self._records_gate is None:
+            await self._start_index_build()
         self._notifier = Notifier(partial(self._driver.run_inline, notify_committed))
         self.auto = PostgresSession(
             opts.schema,
@@ -196,6 +204,7 @@ class PostgresEngine(SqlEngine):
             on_cut=self._rechecks.after_cut,
             defer=self._notifier.defer,
         )
+        self.auto.records_gate = self._records_gate
         self._transactions = Transactions(
             self._connections,
             self._compiler,
@@ -204,6 +213,23 @@ class PostgresEngine(SqlEngine):
             schema=opts.schema,
             **options,
         )
+
+    async def _start_index_build(self) -> None:
+        if await self._driver.run(Mode.READ, missing_indexes, self.schema):
+            building = build_or_warn(self._connect_directly, self.schema)
+            self._index_build = asyncio.create_task(building, name="alkstore index build")
+            await asyncio.wait([self._index_build], timeout=OPEN_WAIT_S)
+
+    async def _stop_index_build(self) -> None:
+        if self._index_build is not None and self._index_build.cancel():
+            await asyncio.wait([self._index_build])
+
+    async def _connect_directly(self) -> asyncpg.Connection:
+        if not self._opts.pgbouncer:
+            return await connect_like(self._connections.engine)
+        if self._opts.listen_url is None:
+            raise DatabaseError("cannot build indexes through a pooler in transaction mode")
+        return await self._connect_listener()
 
     def _wakes(self) -> PostgresSignals | PollingSignals:
         opts = self._opts
@@ -246,7 +272,7 @@ class PostgresEngine(SqlEngine):
             return connection
         if opts.pgbouncer:
             raise DatabaseError(
-                "LISTEN does not get through a pooler in transaction mode: give listen_url, the "
+                "LISTEN does not work through a pooler in transaction mode: give listen_url, the "
                 "address behind the pooler, or a poll_interval"
             )
         return await connect_like(self._connections.engine)

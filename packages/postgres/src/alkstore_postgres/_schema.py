@@ -1,20 +1,31 @@
-"""The schema of a database: is it there, is it ours, is it of this version; making it so."""
+"""Create, check and upgrade the schema."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import hashlib
+import logging
 import shlex
 from typing import TYPE_CHECKING, Final
 
 import asyncpg
-from sqlalchemy import exc, text
+from sqlalchemy import Text, bindparam, exc, func, select, text
 from sqlalchemy.schema import CreateSchema
 
 from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.faults import reason
-from alkstore_postgres.migrations import VERSION_TABLE, head, run, scripts
+from alkstore_core.sql.records_gate import RecordsGate
+from alkstore_core.sql.tables import records
+from alkstore_postgres.migrations import (
+    FIRST,
+    VERSION_TABLE,
+    head,
+    qualified,
+    run,
+    scripts,
+    stored_revision,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -23,18 +34,22 @@ if TYPE_CHECKING:
     from sqlalchemy import Connection
     from sqlalchemy.ext.asyncio import AsyncEngine
 
+    from alkstore_core.sql.op import Op
+
+_log = logging.getLogger(__name__)
+
 # The first statement of a transaction: under another isolation it would go on seeing the
 # schema as it was before the wait for the lock.
 _READ_COMMITTED: Final = text("SET TRANSACTION ISOLATION LEVEL READ COMMITTED")
 
-_EXISTS: Final = text(
-    "SELECT EXISTS (SELECT FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n "
-    "ON n.oid = c.relnamespace WHERE n.nspname = :schema AND c.relname = :table)"
-)
+_EXISTS: Final = select(func.to_regclass(bindparam("name", type_=Text)).is_not(None))
+
 LOCK_PATIENCE: Final = 60.0
 """Seconds for which a migration waits for a lock that somebody else holds."""
 
 _LOCK_NOT_AVAILABLE: Final = "55P03"
+_NOT_ALLOWED: Final = frozenset({"42501", "25006"})
+"""Insufficient privilege, and a read-only transaction."""
 
 _HOLDERS: Final = text(
     "SELECT a.pid, coalesce(a.application_name, ''), coalesce(a.state, 'unknown') "
@@ -55,23 +70,30 @@ async def ensure_schema(
     migrate: bool,
     known: ScriptDirectory | None = None,
     patience: float | None = None,
-) -> None:
-    """The schema is at the head of our revisions. Where it is already, nothing is written.
+    required: bool = False,
+) -> str:
+    """Create or upgrade the schema in one transaction if `migrate` allows; return its revision.
 
-    Any number of processes, threads and tasks may do this at once: they wait for each other, a
-    minute at most. A migration that is interrupted has not happened. It may take long; the look
-    before it takes `patience` seconds at most.
+    Concurrent callers wait for each other, for at most `LOCK_PATIENCE`. `patience` limits the
+    initial check, not the migration. Unless the upgrade is `required`, a role that may not
+    perform it gets a warning and uses the older schema.
 
     Raises:
-        DatabaseError: it is at another revision and `migrate` is false, it is newer than this
-            package, the role may not make it, or somebody has a lock on it for too long; the
-            message says what to do.
+        DatabaseError: the schema is incompatible, it is missing and cannot be created, or the
+            migration failed.
 
     """
     known = scripts() if known is None else known
     revision = await revision_of(engine, schema, patience)
-    if not _is_due(revision, schema, known, migrate=migrate):
-        return
+    if revision is not None and not is_known(revision, known):
+        needed = await revision_of(engine, schema, patience, VERSION_TABLE)
+        if not is_known(needed, known):
+            raise DatabaseError(_too_new(schema, revision, known))
+        return revision
+    if revision is not None and (revision == head(known) or not migrate):
+        return revision
+    if not migrate:
+        raise DatabaseError(f"schema {schema!r} does not exist: {_remedy(schema)}")
     failed = f"cannot bring schema {schema!r} up to date"
     until_locked = None if patience is None else patience + LOCK_PATIENCE
     with told(failed):
@@ -86,14 +108,20 @@ async def ensure_schema(
                 limit.reschedule(None)
                 await connection.run_sync(_upgrade, schema, known)
         except exc.DBAPIError as error:
-            if getattr(error.orig, "sqlstate", None) != _LOCK_NOT_AVAILABLE:
+            state = getattr(error.orig, "sqlstate", None)
+            if state in _NOT_ALLOWED and revision is not None and not required:
+                command = upgrade_command(schema)
+                _log.warning("%s: %s; run `%s` as its owner", failed, reason(error), command)
+                return revision
+            if state != _LOCK_NOT_AVAILABLE:
                 raise
             holds = await _who_holds(engine, schema, patience)
             raise DatabaseError(f"{failed}: {holds}") from error
+    return head(known)
 
 
 async def revision_of(
-    engine: AsyncEngine, schema: str, patience: float | None = None
+    engine: AsyncEngine, schema: str, patience: float | None = None, *tables: str
 ) -> str | None:
     """The schema's revision; `None` where there is none. Reads only, for `patience` seconds.
 
@@ -101,9 +129,9 @@ async def revision_of(
         DatabaseError: the database cannot be reached or refuses.
 
     """
-    with told(f"cannot look at schema {schema!r}"):
+    with told(f"cannot read schema {schema!r}"):
         async with asyncio.timeout(patience), engine.connect() as connection, connection.begin():
-            return await connection.run_sync(_revision, schema)
+            return await connection.run_sync(stored_revision, schema, *tables)
 
 
 @contextlib.contextmanager
@@ -115,34 +143,35 @@ def told(what: str) -> Iterator[None]:
         raise DatabaseError(f"{what}: {reason(error) or 'no answer in time'}") from error
 
 
-def _revision(connection: Connection, schema: str) -> str | None:
-    names = {"schema": schema, "table": VERSION_TABLE}
-    if not connection.scalar(_EXISTS, names):
-        return None
-    quote = connection.dialect.identifier_preparer.quote
-    table = f"{quote(schema)}.{quote(VERSION_TABLE)}"
-    revision: str | None = connection.scalar(text(f"SELECT version_num FROM {table}"))  # noqa: S608
-    return revision
+def is_known(revision: str | None, known: ScriptDirectory) -> bool:
+    """Return whether this release has a revision."""
+    return any(script.revision == revision for script in known.walk_revisions())
 
 
-def _is_due(revision: str | None, schema: str, known: ScriptDirectory, *, migrate: bool) -> bool:
-    newest = head(known)
-    if revision == newest:
-        return False
-    ours = {script.revision for script in known.walk_revisions()}
-    if revision is not None and revision not in ours:
-        raise DatabaseError(
-            f"schema {schema!r} is at revision {revision}, which is newer than this "
-            f"alkstore-postgres (it knows {newest}): upgrade the package"
-        )
-    if not migrate:
-        state = "does not exist" if revision is None else f"is at revision {revision}"
-        option = "" if schema == "alkstore" else f" --schema {shlex.quote(schema)}"
-        raise DatabaseError(
-            f"schema {schema!r} {state}, this alkstore-postgres needs {newest}: run "
-            f"`alkstore-postgres upgrade{option}`, or open with migrate=True"
-        )
-    return True
+def upgrade_command(schema: str) -> str:
+    """Return the shell command that upgrades a schema."""
+    option = "" if schema == "alkstore" else f" --schema {shlex.quote(schema)}"
+    return f"alkstore-postgres upgrade{option}"
+
+
+def records_gate(schema: str, revision: str) -> RecordsGate | None:
+    """Return the gate for sessions on a schema that has no records table."""
+
+    def table_exists() -> Op[bool]:
+        return bool((yield _EXISTS, {"name": qualified(schema, records.name)}).rows[0][0])
+
+    return RecordsGate(table_exists, _remedy(schema)) if revision == FIRST else None
+
+
+def _remedy(schema: str) -> str:
+    return f"run `{upgrade_command(schema)}`, or open with migrate=True as the schema's owner"
+
+
+def _too_new(schema: str, revision: str, known: ScriptDirectory) -> str:
+    return (
+        f"schema {schema!r} is at revision {revision}, which is newer than this "
+        f"alkstore-postgres (it knows {head(known)}): upgrade the package"
+    )
 
 
 def _lock(connection: Connection, schema: str) -> None:
@@ -152,13 +181,13 @@ def _lock(connection: Connection, schema: str) -> None:
     connection.execute(text(f"SET LOCAL lock_timeout = {int(LOCK_PATIENCE * 1000)}"))
     # A process that freezes while it migrates must not keep the others from opening the store.
     connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = '30s'"))
-    connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": _lock_key(schema)})
+    connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": lock_key(schema)})
 
 
 async def _who_holds(engine: AsyncEngine, schema: str, patience: float | None) -> str:
     """What a lock was not free for, and what to do about it."""
     async with asyncio.timeout(patience), engine.connect() as connection, connection.begin():
-        found = await connection.execute(_HOLDERS, {"key": _lock_key(schema)})
+        found = await connection.execute(_HOLDERS, {"key": lock_key(schema)})
         holders = [tuple(row) for row in found]
     if not holders:
         return (
@@ -174,13 +203,20 @@ async def _who_holds(engine: AsyncEngine, schema: str, patience: float | None) -
 
 def _upgrade(connection: Connection, schema: str, known: ScriptDirectory) -> None:
     """Do what is left to do."""
-    if _revision(connection, schema) == head(known):
+    revision = stored_revision(connection, schema)
+    if revision is not None and not is_known(revision, known):
+        # A newer release migrated it while this process waited for the lock.
+        if not is_known(stored_revision(connection, schema, VERSION_TABLE), known):
+            raise DatabaseError(_too_new(schema, revision, known))
+        return
+    if revision == head(known):
         return
     if not connection.scalar(_SCHEMA_EXISTS, {"schema": schema}):
         connection.execute(CreateSchema(schema))
     run(connection, schema, known)
 
 
-def _lock_key(schema: str) -> int:
+def lock_key(schema: str) -> int:
+    """Return the key of the advisory lock that serializes a schema's migrations."""
     digest = hashlib.sha256(f"alkstore migration {schema}".encode()).digest()
     return int.from_bytes(digest[:8], "big", signed=True)

@@ -1,4 +1,4 @@
-"""`alkstore-postgres`: the schema, for whoever is allowed to change it."""
+"""`alkstore-postgres`: create, upgrade and check the schema."""
 
 from __future__ import annotations
 
@@ -6,20 +6,25 @@ import argparse
 import asyncio
 import os
 import sys
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 import attrs
 
 from alkstore_core import DatabaseError
+from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.hosts import check_server
 from alkstore_postgres._connection.pool import own_engine
 from alkstore_postgres._connection.urls import apply_url_options, describe, places
-from alkstore_postgres._schema import LOCK_PATIENCE, ensure_schema, revision_of
-from alkstore_postgres.migrations import as_sql, head, scripts
+from alkstore_postgres._indexes import build_indexes, has_all_indexes
+from alkstore_postgres._schema import LOCK_PATIENCE, ensure_schema, is_known, revision_of
+from alkstore_postgres.migrations import VERSION_TABLE, as_sql, head, scripts
 from alkstore_postgres.opts import PostgresOpts
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+    from sqlalchemy.ext.asyncio import AsyncEngine
 
 URL: Final = "ALKSTORE_POSTGRES_URL"
 
@@ -36,7 +41,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser = _parser()
     parsed = parser.parse_args(arguments)
     if parsed.command != "sql" and not parsed.url:
-        parser.error(f"which database? Give --url, or set {URL}")
+        parser.error(f"no database given: pass --url, or set {URL}")
     try:
         opts = PostgresOpts(schema=parsed.schema, pool_size=1)
         if parsed.command == "sql":
@@ -52,37 +57,35 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="alkstore-postgres",
-        description="Make, bring up to date and check the schema that holds alkstore's tables.",
+        description="Create, upgrade and check the schema that holds alkstore's tables.",
         epilog="Exit status: 0 done, 1 the schema is not at the newest revision (check), 2 failed.",
     )
     shared = argparse.ArgumentParser(add_help=False)
-    shared.add_argument("--schema", default="alkstore", help="its name (default: alkstore)")
+    shared.add_argument("--schema", default="alkstore", help="schema name (default: alkstore)")
     online = argparse.ArgumentParser(add_help=False)
     online.add_argument(
         "--url",
         default=os.environ.get(URL),
-        help=f"postgresql://user:password@host:port/database (default: {URL} of the environment)",
+        help=f"postgresql://user:password@host:port/database (default: ${URL})",
     )
     online.add_argument(
         "--timeout",
         type=float,
         default=TIMEOUT,
         metavar="SECONDS",
-        help="how long a server may take to let us in, and to answer (default: %(default)g); the "
-        f"migration itself may take longer, and waits up to {LOCK_PATIENCE:g} s for others",
+        help="timeout for connecting and for each check (default: %(default)g); the "
+        f"migration itself may take longer, and waits up to {LOCK_PATIENCE:g} s for a lock",
     )
     commands = parser.add_subparsers(dest="command", required=True, metavar="COMMAND")
     for name, told in (
-        ("upgrade", "make the schema, or bring it to the newest revision"),
-        ("current", "say at which revision it is"),
-        ("check", "exit with 1 unless it is at the newest revision; changes nothing"),
+        ("upgrade", "create the schema, or upgrade it to the newest revision"),
+        ("current", "print the schema's revision"),
+        ("check", "exit with 1 if the schema needs an upgrade; change nothing"),
     ):
         commands.add_parser(name, help=told, description=told, parents=[shared, online])
-    told = "print the SQL of the upgrade, for somebody else to run"
+    told = "print the SQL of the upgrade as a psql script"
     sql = commands.add_parser("sql", help=told, description=told, parents=[shared])
-    sql.add_argument(
-        "--since", default="base", help="the revision the schema is at (default: there is none)"
-    )
+    sql.add_argument("--since", default="base", help="current revision (default: no schema yet)")
     return parser
 
 
@@ -97,25 +100,49 @@ def _sql(schema: str, since: str) -> str:
 async def _online(command: str, url: str, opts: PostgresOpts) -> int:
     opts = apply_url_options(url, opts)
     engine = own_engine(url, opts)
-    newest = head(scripts())
     # To connect to one of them, and then for an answer.
     patience = opts.connect_timeout * (max(len(places(url)), 1) + 1)
     try:
         before = await revision_of(engine, opts.schema, patience)
-        if command == "upgrade":
-            await check_server(engine, describe(url), patience)
-            await ensure_schema(engine, opts.schema, migrate=True, patience=patience)
-            done = "is at" if before == newest else f"went from {before or 'nothing'} to"
-            _tell(f"schema {opts.schema!r} {done} revision {newest}")
-        elif command == "current":
+        if command == "current":
             _tell(before or f"schema {opts.schema!r} does not exist")
-        elif before != newest:
-            _tell(f"schema {opts.schema!r} is at {before or 'no revision'}, the newest is {newest}")
-            return BEHIND
+        elif command == "check":
+            return await _check(engine, opts.schema, before, patience)
         else:
-            _tell(f"schema {opts.schema!r} is at the newest revision, {newest}")
+            await check_server(engine, describe(url), patience)
+            after = await _upgrade(engine, opts.schema, patience)
+            done = "is at" if before == after else f"went from {before or 'nothing'} to"
+            _tell(f"schema {opts.schema!r} {done} revision {after}")
     finally:
         await engine.dispose()
+    return OK
+
+
+async def _upgrade(engine: AsyncEngine, schema: str, patience: float) -> str:
+    revision = await ensure_schema(engine, schema, migrate=True, patience=patience, required=True)
+    if not await has_all_indexes(engine, schema, patience):
+        try:
+            await build_indexes(partial(connect_like, engine), schema, LOCK_PATIENCE)
+        except DatabaseError as error:
+            raise DatabaseError(
+                f"{error}. The schema is usable. An index build waits for all older transactions; "
+                "run this command again when they have ended"
+            ) from error
+    return revision
+
+
+async def _check(engine: AsyncEngine, schema: str, revision: str | None, patience: float) -> int:
+    newest = head(scripts())
+    required = await revision_of(engine, schema, patience, VERSION_TABLE)
+    compatible = is_known(required, scripts()) and not is_known(revision, scripts())
+    if revision != newest and not compatible:
+        _tell(f"schema {schema!r} is at {revision or 'no revision'}, the newest is {newest}")
+        return BEHIND
+    if not await has_all_indexes(engine, schema, patience):
+        _tell(f"schema {schema!r} is at {revision}, but its indexes are not built yet")
+        return BEHIND
+    which = "a newer, compatible" if compatible else "the newest"
+    _tell(f"schema {schema!r} is at {which} revision, {revision}")
     return OK
 
 

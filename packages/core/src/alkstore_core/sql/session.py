@@ -180,6 +180,21 @@ class SqlSession(Session):
     async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]:
         return await self._reads.run(Mode.READ, dead_letters.list_dead, queue, limit, after_id)
 
+    async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
+        return await self._reads.run(Mode.READ, inspection.dead_errors, queue, limit, after_id)
+
+    async def search_dead(self, queue: str, text: str, limit: int, after_id: int) -> list[Job]:
+        return await self._reads.run(
+            Mode.READ, inspection.search_dead, queue, text, limit, after_id
+        )
+
+    async def search_retries(
+        self, queue: str, text: str, limit: int, after_id: int, scan: int
+    ) -> tuple[list[Job], int | None]:
+        return await self._reads.run(
+            Mode.READ, inspection.search_retries, queue, text, limit, after_id, scan
+        )
+
     async def redrive(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> int | None:
         return await self._change(wake, dead_letters.redrive, queue, job_id)
 

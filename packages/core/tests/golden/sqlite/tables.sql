@@ -37,6 +37,7 @@ CREATE TABLE __alkstore_dead_jobs (
 	PRIMARY KEY (id)
 );
 CREATE INDEX __alkstore_dead_jobs_queue ON __alkstore_dead_jobs (queue, id);
+CREATE INDEX __alkstore_dead_jobs_ref ON __alkstore_dead_jobs (substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"';
 CREATE INDEX __alkstore_dead_jobs_retention ON __alkstore_dead_jobs (queue, retained_until) WHERE retained_until IS NOT NULL;
 
 CREATE TABLE __alkstore_events (
@@ -73,6 +74,7 @@ CREATE INDEX __alkstore_jobs_delayed ON __alkstore_jobs (queue, run_at, priority
 CREATE INDEX __alkstore_jobs_expiry ON __alkstore_jobs (queue, state, expires_at) WHERE expires_at IS NOT NULL;
 CREATE INDEX __alkstore_jobs_processing ON __alkstore_jobs (queue, claim_expires_at) WHERE state = 'processing';
 CREATE INDEX __alkstore_jobs_ready ON __alkstore_jobs (queue, priority DESC, run_at, id, expires_at) WHERE state = 'ready';
+CREATE INDEX __alkstore_jobs_ref ON __alkstore_jobs (substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"';
 
 CREATE TABLE __alkstore_locks (
 	name TEXT NOT NULL,
@@ -88,6 +90,16 @@ CREATE TABLE __alkstore_meta (
 	value TEXT NOT NULL,
 	PRIMARY KEY ("key")
 );
+
+CREATE TABLE __alkstore_records (
+	"key" TEXT NOT NULL,
+	value TEXT NOT NULL,
+	version TEXT NOT NULL,
+	expires_at INTEGER,
+	owner TEXT,
+	PRIMARY KEY ("key")
+);
+CREATE INDEX __alkstore_records_expiry ON __alkstore_records (expires_at) WHERE expires_at IS NOT NULL;
 
 CREATE TABLE __alkstore_schedules (
 	name TEXT NOT NULL,

@@ -1,8 +1,10 @@
-"""The schema's history: Alembic revisions, oldest first, and how they are run.
+"""The schema's Alembic revisions, and the functions that run them.
 
-Revisions get their `Operations` and the schema's name as arguments instead of importing
-`alembic.op`: that is one for the whole process, and several databases, threads and tasks may be
-migrated at the same time. For the same reason there is no `env.py`.
+A revision receives its `Operations` and the schema's name as arguments, and there is no `env.py`:
+`alembic.op` is global, but one process may migrate several databases at once.
+
+A revision lists new indexes on existing tables in a dict named `indexes`, so that they can be
+built concurrently. One that older releases cannot work with writes its id to `VERSION_TABLE`.
 """
 
 from __future__ import annotations
@@ -15,7 +17,10 @@ from typing import TYPE_CHECKING, Any, Final
 from alembic.operations import Operations
 from alembic.runtime.migration import MigrationContext, MigrationStep
 from alembic.script import ScriptDirectory
+from sqlalchemy import Column, String, text
 from sqlalchemy.schema import CreateSchema
+
+from alkstore_postgres.migrations._grants import grant_like
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -25,54 +30,116 @@ if TYPE_CHECKING:
 HERE: Final = Path(__file__).parent
 
 VERSION_TABLE: Final = "__alkstore_version"
-"""In our schema, under a name of ours: the application's own Alembic has a table as well."""
+"""Holds the revision that a release must know to use the schema. Release 0.1 reads only this."""
+
+REVISION_TABLE: Final = "__alkstore_revision"
+"""Holds the actual revision, from the second one on."""
+
+FIRST: Final = "0001"
+
+_EXISTS: Final = text(
+    "SELECT EXISTS (SELECT FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n "
+    "ON n.oid = c.relnamespace WHERE n.nspname = :schema AND c.relname = :table)"
+)
 
 
 @functools.cache
 def scripts(versions: str = str(HERE / "versions")) -> ScriptDirectory:
-    """Every revision."""
+    """Return all revisions."""
     return ScriptDirectory(str(HERE), version_locations=[versions])
 
 
 def head(known: ScriptDirectory) -> str:
-    """The newest revision: what this version of the package works with."""
+    """Return the newest revision."""
     newest = known.get_current_head()
     if newest is None:
         raise RuntimeError("the package's migrations are missing: install it again")
     return newest
 
 
+def qualified(schema: str, name: str) -> str:
+    """Prefix the name of one of alkstore's tables or indexes with the quoted schema."""
+    return '"' + schema.replace('"', '""') + f'".{name}'
+
+
+def stored_revision(connection: Connection, schema: str, *tables: str) -> str | None:
+    """Return the schema's revision, or the one stored in the first of `tables` that exists."""
+    for table in tables or (REVISION_TABLE, VERSION_TABLE):
+        if connection.scalar(_EXISTS, {"schema": schema, "table": table}):
+            query = f"SELECT version_num FROM {qualified(schema, table)}"  # noqa: S608
+            revision: str | None = connection.scalar(text(query))
+            return revision
+    return None
+
+
+def added_indexes(known: ScriptDirectory, since: str = "base", to: str = "head") -> dict[str, str]:
+    """Return the names and definitions of the indexes that revisions add to existing tables."""
+    modules = (script.module for script in known.iterate_revisions(to, since))
+    return dict(index for module in modules for index in getattr(module, "indexes", {}).items())
+
+
+def concurrent_build(schema: str, name: str, definition: str) -> tuple[str, str]:
+    """Return statements that build an index, replacing what an interrupted build left."""
+    return (
+        f"DROP INDEX CONCURRENTLY IF EXISTS {qualified(schema, name)}",
+        f"CREATE INDEX CONCURRENTLY {name} ON {qualified(schema, definition)}",
+    )
+
+
 def run(connection: Connection, schema: str, known: ScriptDirectory, *, to: str = "head") -> None:
-    """Run the revisions that are missing, in the connection's open transaction."""
-    context = _context(schema, known, to, connection=connection)
-    context.run_migrations(operations=Operations(context), schema=schema)
+    """Run the missing revisions in the connection's open transaction.
+
+    Indexes on tables that already existed are left to `alkstore-postgres upgrade`, or to the next
+    store that opens with `migrate=True`.
+    """
+    _migrate(schema, known, stored_revision(connection, schema), to, connection=connection)
 
 
 def as_sql(schema: str, known: ScriptDirectory, *, since: str = "base") -> str:
-    """What `run` would execute on a schema at the revision `since`, for a person to run."""
+    """Return a `psql` script that upgrades a schema from the revision `since`."""
     out = io.StringIO()
-    context = _context(
-        schema,
-        known,
-        "head",
-        dialect_name="postgresql",
-        as_sql=True,
-        output_buffer=out,
-        starting_rev=None if since == "base" else since,
-        literal_binds=True,
-    )
+    offline: dict[str, Any] = {
+        "dialect_name": "postgresql",
+        "as_sql": True,
+        "output_buffer": out,
+        "literal_binds": True,
+    }
+    context = _context(schema, known, "head", VERSION_TABLE, **offline)
     with context.begin_transaction():
         if since == "base":
             Operations(context).execute(CreateSchema(schema, if_not_exists=True))
-        context.run_migrations(operations=Operations(context), schema=schema)
+        _migrate(schema, known, None if since == "base" else since, "head", **offline)
+    if since != "base":
+        for name, definition in added_indexes(known, since).items():
+            out.writelines(f"{sql};\n\n" for sql in concurrent_build(schema, name, definition))
     return out.getvalue()
 
 
-def leave_out(schema: str = "alkstore") -> Callable[..., bool]:
-    """What an application whose Alembic has `include_schemas` gives as `include_name`.
+def _migrate(schema: str, known: ScriptDirectory, since: str | None, to: str, **how: Any) -> None:
+    if since is None:
+        context = _context(schema, known, FIRST, VERSION_TABLE, **how)
+        context.run_migrations(operations=Operations(context), schema=schema)
+    if to == FIRST:
+        return
+    if how.get("as_sql"):
+        how["starting_rev"] = since or FIRST
+    context = _context(schema, known, to, REVISION_TABLE, **how)
+    operations = Operations(context)
+    if since in {None, FIRST}:
+        number = Column("version_num", String(32), primary_key=True)
+        table = operations.create_table(REVISION_TABLE, number, schema=schema)
+        operations.execute(table.insert().values(version_num=FIRST))
+        grant_like(operations, schema, REVISION_TABLE, VERSION_TABLE)
+    context.run_migrations(operations=operations, schema=schema)
+    if since is None:
+        for name, definition in added_indexes(known, to=to).items():
+            operations.execute(f"CREATE INDEX {name} ON {qualified(schema, definition)}")
 
-    Autogenerate then proposes nothing about our schema. Without `include_schemas` it looks into
-    the application's own schema only, and needs nothing.
+
+def leave_out(schema: str = "alkstore") -> Callable[..., bool]:
+    """Return an `include_name` filter that hides alkstore's schema from Alembic's autogenerate.
+
+    An application needs it only if it sets `include_schemas`.
     """
 
     def include_name(name: str | None, kind: str, _: object) -> bool:
@@ -85,6 +152,7 @@ def _context(
     schema: str,
     known: ScriptDirectory,
     to: str,
+    table: str,
     *,
     connection: Connection | None = None,
     dialect_name: str | None = None,
@@ -101,7 +169,7 @@ def _context(
             **options,
             "fn": steps,
             "script": known,
-            "version_table": VERSION_TABLE,
+            "version_table": table,
             "version_table_schema": schema,
             "transaction_per_migration": False,
             "transactional_ddl": True,

@@ -1,0 +1,19 @@
+-- FIND_JOBS
+SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
+FROM __alkstore_jobs
+WHERE substr(__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(__alkstore_jobs.headers, 18, 32) IN (SELECT refs.value AS value_1
+FROM json_each(:refs) AS refs) UNION ALL SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, __alkstore_dead_jobs.payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
+FROM __alkstore_dead_jobs
+WHERE substr(__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(__alkstore_dead_jobs.headers, 18, 32) IN (SELECT refs.value AS value_1
+FROM json_each(:refs) AS refs);
+
+-- SNOOZE
+UPDATE __alkstore_jobs SET state='delayed', run_at=CASE WHEN (:delay > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + :delay END, attempts=(__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE __alkstore_jobs.id IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1
+FROM json_each(:claims) AS claims) AND (__alkstore_jobs.id, __alkstore_jobs.attempts) IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1, json_extract(claims.value, '$[1]') AS json_extract_2
+FROM json_each(:claims) AS claims) AND __alkstore_jobs.queue = :queue AND +__alkstore_jobs.state = 'processing' AND __alkstore_jobs.claim_expires_at >= :now;
+
+-- PROMOTE
+UPDATE __alkstore_jobs SET state='ready', run_at=:now WHERE __alkstore_jobs.id = :id AND __alkstore_jobs.queue = :queue AND +__alkstore_jobs.state = 'delayed' AND __alkstore_jobs.run_at > :now;
+
+-- DELETE_UNCLAIMED
+DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id = :id AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.state != 'processing' OR __alkstore_jobs.claim_expires_at < :now);

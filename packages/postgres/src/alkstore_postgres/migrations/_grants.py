@@ -1,0 +1,34 @@
+"""Give a new table the owner and privileges of an existing one."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from alembic.operations import Operations
+
+_COPY: Final = """DO $alkstore$
+DECLARE
+    model regclass = {model};
+    target regclass = {target};
+    command text;
+BEGIN
+    FOR command IN
+        SELECT concat('ALTER TABLE ', target, ' OWNER TO ', CAST(relowner AS regrole))
+        FROM pg_catalog.pg_class WHERE oid = model
+        UNION ALL
+        SELECT concat('GRANT ', privilege_type, ' ON ', target, ' TO ',
+            CASE grantee WHEN 0 THEN 'PUBLIC' ELSE CAST(CAST(grantee AS regrole) AS text) END)
+        FROM pg_catalog.pg_class, aclexplode(relacl) WHERE oid = model AND grantee <> relowner
+    LOOP
+        EXECUTE command;
+    END LOOP;
+END $alkstore$"""
+
+
+def grant_like(operations: Operations, schema: str, table: str, model: str) -> None:
+    """Copy access from `model`. Default privileges apply only if one particular role migrates."""
+    quoted = schema.replace('"', '""').replace("'", "''").replace(":", r"\:")
+    operations.execute(
+        _COPY.format(model=f"'\"{quoted}\".{model}'", target=f"'\"{quoted}\".{table}'")
+    )
