@@ -9,7 +9,8 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import WebDriverWait
 
-from alkstore_core import EnqueueOpts
+from alkstore_core import EnqueueOpts, StopToken
+from alkstore_core.worker import App
 
 NASTY = "</script><img src=x onerror='window.hacked=1'><script>window.hacked=1</script>"
 
@@ -88,6 +89,10 @@ PAGES = (
     "job?queue=mail&id=1",
     "stream?stream=orders",
     "event?stream=orders&offset=1",
+    "workers",
+    "retries",
+    "errors",
+    "search?q=m",
     "job?queue=mail&id=999",
 )
 
@@ -160,9 +165,12 @@ def test_pause(served, visit):
     """A paused page stays as it is, also when it is loaded again, until one goes on."""
     browser = visit()
     browser.find_element(By.ID, "live-toggle").click()
-    assert ("Paused", "Resume") == (text(browser, "#live-state"), text(browser, "#live-toggle"))
+    assert ("Not refreshing", "Start refreshing") == (
+        text(browser, "#live-state"),
+        text(browser, "#live-toggle"),
+    )
     browser.refresh()
-    assert "Paused" == text(browser, "#live-state")
+    assert "Not refreshing" == text(browser, "#live-state")
     wait_in_page(browser)  # what was on its way when it was paused
     before = served.requests
     served.do(served.store.queue("q").enqueue(1))
@@ -203,7 +211,7 @@ def test_database_gone(served, visit):
     browser = visit()
     wait(browser, lambda b: text(b, "#live-state") == "Live")
     closed, served.store._runtime._loop = served.store._runtime._loop, None
-    wait(browser, lambda b: text(b, "#live-state") == "No answer; trying again")
+    wait(browser, lambda b: text(b, "#live-state") == "No response; retrying")
     assert "q" == text(browser, "#queues a")
     served.store._runtime._loop = closed
     wait(browser, lambda b: text(b, "#live-state") == "Live")
@@ -213,7 +221,7 @@ def test_session_over(served, visit):
     """A page whose session has ended says so, and asks no more."""
     browser = visit()
     browser.delete_all_cookies()
-    wait(browser, lambda b: text(b, "#live-state") == "Logged out: load the page again")
+    wait(browser, lambda b: text(b, "#live-state") == "Logged out; reload the page")
     assert not browser.find_element(By.ID, "live-toggle").is_displayed()
 
 
@@ -228,7 +236,7 @@ def test_job_is_done(served, visit):
     browser = visit("job?queue=q&id=1")
     wait(browser, lambda b: text(b, "#fields dd") == "processing")
     served.do(handle.ack())
-    wait(browser, lambda b: text(b, "#live-state") == "Not there any more")
+    wait(browser, lambda b: text(b, "#live-state") == "No longer exists")
 
 
 def test_redrive_selected(served, visit):
@@ -242,7 +250,7 @@ def test_redrive_selected(served, visit):
     assert 3 == len(browser.find_elements(By.CSS_SELECTOR, "#jobs tr"))
     assert browser.find_element(By.CSS_SELECTOR, "input[value='2']").is_selected()
     press(browser, "button[name=selected]")
-    assert "Job 2 was redriven: it is ready, as job 6." == text(browser, "#done")
+    assert "Job 2 was redriven as job 6." == text(browser, "#done")
     assert "done=" not in browser.current_url
     assert [1, 3, 4, 5] == [job.id for job in served.do(served.store.queue("mail").dead_jobs())]
     browser.refresh()
@@ -274,7 +282,7 @@ def test_without_scripts(served, visit):
     assert not browser.find_element(By.ID, "live").is_displayed()
     browser.get(served.url + "queue?queue=mail&state=dead")
     press(browser, "button[name=one][value='3']")
-    assert "Job 3 was redriven: it is ready, as job 4." == text(browser, "#done")
+    assert "Job 3 was redriven as job 4." == text(browser, "#done")
 
 
 USABLE = """
@@ -302,7 +310,7 @@ def test_keyboard(served, visit):
     browser = visit("queue?queue=mail&state=dead")
     body = browser.find_element(By.TAG_NAME, "body")
     body.send_keys(Keys.TAB)
-    assert "Skip to the content" == browser.switch_to.active_element.text
+    assert "Skip to content" == browser.switch_to.active_element.text
     usable = browser.execute_script(USABLE)
     for _ in range(usable):
         assert "none" != browser.execute_script(STANDING)
@@ -310,7 +318,7 @@ def test_keyboard(served, visit):
     assert 0 == browser.execute_script("return window.left.size")
     browser.get(served.url)
     tab(browser)
-    wait(browser, lambda b: b.switch_to.active_element.text == "Skip to the content")
+    wait(browser, lambda b: b.switch_to.active_element.text == "Skip to content")
     browser.switch_to.active_element.send_keys(Keys.ENTER)
     wait(browser, lambda b: b.switch_to.active_element.get_attribute("id") == "main")
 
@@ -400,3 +408,35 @@ def test_token_is_typed_unseen(served, browser):
     field.send_keys(TOKEN + Keys.ENTER)
     wait(browser, lambda b: text(b, "h1") == "Overview")
     assert TOKEN not in browser.page_source + browser.current_url
+
+
+def test_control_a_queue(served, visit):
+    """An operator redrives a group, finds a job, cancels it and pauses its queue."""
+    served.do(bury(served.store))
+    browser = visit("errors")
+    press(browser, "#groups button")
+    assert "3 jobs were redriven with new ids." == text(browser, "#done")
+    browser.find_element(By.NAME, "q").send_keys("4")
+    press(browser, "[role=search] button")
+    press(browser, "tbody th a")
+    browser.find_element(By.TAG_NAME, "summary").click()
+    wait_in_page(browser)  # The confirmation stays open across refreshes.
+    press(browser, "button.danger")
+    assert "Job 4 was cancelled." == text(browser, "#done")
+    press(browser, "#control button")
+    assert "Resume queue" == text(browser, "#control button")
+
+
+def test_task_page_outlives_its_job(served, visit):
+    """An open job page shows the result once the task has finished."""
+    app, stop = App(served.store), StopToken()
+
+    @app.task(name="double", keep_result=600)
+    async def double(n: int) -> int:
+        stop.stop()
+        return 2 * n
+
+    served.do(double.enqueue(21))
+    browser = visit("job?queue=double&id=1")
+    served.do(app.run(stop=stop))
+    wait(browser, lambda b: text(b, "#outcome") == "Result\n42")

@@ -135,11 +135,11 @@ def refused(path, monkeypatch):
         (["--host", "0.0.0.0"], {}, 2, "give it a token"),
         (["--host", "::"], {}, 2, "give it a token"),
         (["--host", "localhost.example.org"], {}, 2, "give it a token"),
-        (["--actions"], {}, 2, "asked for a token"),
+        (["--actions"], {}, 2, "a token is required"),
         (["--insecure"], {"ALKSTORE_WEB_TOKEN": TOKEN}, 2, "do one of both"),
-        ([], {"ALKSTORE_WEB_TOKEN": "short"}, 2, "16 characters"),
+        ([], {"ALKSTORE_WEB_TOKEN": "short"}, 2, "16 ASCII characters"),
         (["--token-file", "/does/not/exist"], {}, 2, "/does/not/exist"),
-        (["--token-file", os.devnull], {}, 2, "16 characters"),
+        (["--token-file", os.devnull], {}, 2, "16 ASCII characters"),
         (["--port", "99999"], {}, 2, "99999"),
         (["--url", "mem:"], {}, 2, "ends with its process"),
         (["--url", "sqlite:////does/not/exist.db"], {}, 3, "no file /does/not/exist.db"),
@@ -158,15 +158,15 @@ def test_port_in_use(refused):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         port = str(taken.getsockname()[1])
         status, told = refused("--port", port)
-    assert (1, True) == (status, f"cannot listen at '127.0.0.1', port {port}" in told)
+    assert (1, True) == (status, f"cannot listen on '127.0.0.1', port {port}" in told)
 
 
 async def test_ports_that_cannot_be(path):
     """Nor is a port taken that only looks like the one that was asked for."""
     async with SqliteStore(path) as store:
-        with pytest.raises(OSError, match="ports end with 65535"):
+        with pytest.raises(OSError, match="from 0 to 65535"):
             await serve(store, "127.0.0.1", 65_536 + 8_484, token=None)
-        with pytest.raises(OSError, match=r"cannot listen at 'a\.\.b'"):
+        with pytest.raises(OSError, match=r"cannot listen on 'a\.\.b'"):
             await serve(store, "a..b", 0, token=TOKEN)
 
 

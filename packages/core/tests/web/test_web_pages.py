@@ -47,9 +47,9 @@ async def test_overview(look, store, dies, clock):
         "images 0 – 0 0 0 0 1",
         "mail 3 1 min 5 s 0 0 0 0 0",
         "hooks outbox 1 1 min 5 s 0 0 0 0 0",
+        "digest @every 15m mail in 13 min 55 s Run now",
         "orders 5 1 5 billing 2 3",
         "import host-1 1 1 h",
-        "digest @every 15m mail in 13 min 55 s",
     ] == rows((await look("/")).text)
 
 
@@ -57,7 +57,9 @@ async def test_overdue_schedule(look, store, clock):
     """A schedule that nobody has fired in time is told from one that waits."""
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
-    assert ["digest @every 15m mail overdue, 1 min 40 s ago"] == rows((await look("/")).text)
+    assert ["digest @every 15m mail overdue, 1 min 40 s ago Run now"] == rows(
+        (await look("/")).text
+    )
 
 
 async def test_nothing(look):
@@ -83,7 +85,9 @@ async def test_jobs_by_state(look, store, clock):
     assert ["2", "3"] == [row.split()[0] for row in pending]
     await clock.advance(300)
     page = (await look("/queue", queue="q", state="processing")).text
-    assert ["1 lapsed, 10 s ago worker-1"] == [row.replace(" ,", ",")[:27] for row in rows(page)]
+    assert ["1 lease expired, 10 s ago worker-1"] == [
+        row.replace(" ,", ",")[:34] for row in rows(page)
+    ]
 
 
 async def test_pages(look, store):
@@ -144,7 +148,7 @@ async def test_names(look, store, dies, name):
     await store.try_lock(name, name, 60)
     page = (await look("/")).text
     assert NASTY not in page
-    found = [link for link in links(page) if link not in {"./", "#main"}]
+    found = [link for link in links(page) if "?" in link]
     assert 4 == len(found)  # the queue, its dead jobs, the outbox, the stream
     for link in found:
         shown = await look("/" + link)
@@ -190,7 +194,7 @@ async def test_malformed(look, path):
     """What cannot be meant is the asker's fault, and said to be."""
     answer = await look(path)
     assert 400 == answer.status_code
-    assert "This cannot be asked for" in answer.text
+    assert "Bad request" in answer.text
 
 
 @pytest.mark.parametrize(
@@ -221,7 +225,7 @@ async def test_huge_payload(look, store):
     await store.queue("q").enqueue("x" * 3_000_000)
     page = await look("/job", queue="q", id=1)
     assert len(page.text) < 100_000
-    assert "3,000,002 bytes; this is only its beginning" in page.text
+    assert "3,000,002 bytes, truncated" in page.text
     assert len((await look("/queue", queue="q")).text) < 10_000
     (link,) = [link for link in links(page.text) if link.startswith("job-payload")]
     saved = await look("/" + link)

@@ -40,7 +40,7 @@ async def test_a_form_that_is_not_sent_to_its_end_holds_nothing_up(serving, capl
     done, _ = await asyncio.wait((task,), timeout=5)
 
     assert {task} == done
-    assert leaves or b"not sent to its end" in await reader.read()
+    assert leaves or b"is incomplete" in await reader.read()
     assert [] == [record for record in caplog.records if record.levelname == "ERROR"]
     writer.close()
 

@@ -1,4 +1,4 @@
-"""A web page that shows what is in a store. Needs the extra `web`."""
+"""The status page. Requires the `web` extra."""
 
 from alkstore_core.web._app import status_app
 from alkstore_core.web._server import serve

@@ -123,8 +123,8 @@ def _checked(token: str) -> bytes:
     check_class("token", token, str)
     if len(token) < MIN_TOKEN or not token.isascii() or not token.isprintable() or " " in token:
         raise InvalidArgument(
-            f"the status page's token has to be {MIN_TOKEN} characters of ASCII or more, without "
-            'spaces: make one with python -c "import secrets; print(secrets.token_urlsafe())"'
+            f"the status page token must have at least {MIN_TOKEN} ASCII characters and no "
+            'spaces; create one with python -c "import secrets; print(secrets.token_urlsafe())"'
         )
     return token.encode()
 

@@ -12,11 +12,13 @@ from starlette.routing import Route
 
 from alkstore_core._runtime.singleflight import Flights
 from alkstore_core.clock import SystemClock
-from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidArgument
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.web._access import Access
 from alkstore_core.web._login import Entrance
 from alkstore_core.web._rendering import Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
+from alkstore_core.web._views.control import Controls
+from alkstore_core.web._views.failures import FailurePages
 from alkstore_core.web._views.jobs import JobPages
 from alkstore_core.web._views.store import StorePages
 
@@ -45,23 +47,26 @@ def status_app(
     insecure_without_token: bool = False,
     title: str = "alkstore",
 ) -> Starlette:
-    """An application that shows an open store; serve it, or mount it into yours.
+    """Create the status page as an ASGI application, to serve or to mount in your own.
 
-    Who opens it is asked for `token` (16 characters or more), or shows it as
-    `Authorization: Bearer TOKEN`. `insecure_without_token=True`, together with `token=None`,
-    lets everybody in: only for where something in front of it has asked already. With `actions`
-    dead jobs can be redriven and deleted. Ages and what is left of a time are reckoned by the
-    store's clock. The store has to be open, on the event loop that serves.
+    Args:
+        store: The store to show. It must be open on the event loop that serves requests.
+        token: At least 16 ASCII characters without spaces. Browsers enter it in a login form;
+            scripts send `Authorization: Bearer TOKEN`.
+        actions: Enable pause, resume, cancel, run now, redrive and delete.
+        insecure_without_token: With `token=None`, disable authentication. Use it only if your
+            application or proxy authenticates every request.
+        title: The name shown on every page, including the login form.
 
     Raises:
-        DatabaseError: there is no token and it is not said that there is to be none, or the
-            token is too easily guessed.
+        InvalidArgument: The token is invalid, or not exactly one of `token` and
+            `insecure_without_token` is set.
 
     """
     if (token is None) != insecure_without_token:
         raise InvalidArgument(
-            "the status page needs a token, or else insecure_without_token=True with token=None, "
-            "which lets everybody in who reaches it"
+            "the status page needs either a token, or token=None with insecure_without_token=True "
+            "to disable authentication"
         )
     access = Access(token, SystemClock())
     pages = Pages(access, title, actions=actions)
@@ -76,9 +81,14 @@ def status_app(
 
     flights = Flights()
     seen = StorePages(store, pages, flights)
-    jobs = JobPages(store, pages, access, flights)
+    jobs = JobPages(store, pages, flights)
+    failures = FailurePages(store, pages, flights)
     routes = [
         get("/", seen.overview),
+        get("/workers", seen.workers),
+        get("/retries", failures.retries),
+        get("/errors", failures.errors),
+        get("/search", failures.search),
         get("/stream", seen.stream),
         get("/event", seen.event),
         get("/event-payload", seen.event_payload),
@@ -91,7 +101,17 @@ def status_app(
     ]
     if actions:
         doing = Actions(store, access)
-        routes += [post("/redrive", doing.redrive), post("/purge", doing.purge)]
+        controls = Controls(store, access)
+        routes += [
+            post("/redrive", doing.redrive),
+            post("/redrive-group", doing.redrive_group),
+            post("/purge", doing.purge),
+            post("/pause", controls.pause),
+            post("/resume", controls.resume),
+            post("/cancel", controls.cancel),
+            post("/run-now", controls.run_now),
+            post("/run-periodic", controls.run_periodic),
+        ]
     app = Starlette(routes=routes, exception_handlers=_handlers(pages))
     # Another spelling of a path is another path.
     app.router.redirect_slashes = False
@@ -123,33 +143,37 @@ def _handlers(pages: Pages) -> dict[Any, Any]:
         detail = error.detail
         if error.status_code == 404 and detail == "Not Found":  # noqa: PLR2004
             detail = "There is no such page."
-        heading = _HEADINGS.get(error.status_code, "This is not served")
+        heading = _HEADINGS.get(error.status_code, "Request rejected")
         return pages.failure(error.status_code, heading, detail, dict(error.headers or {}))
 
     async def wrong(_: Request, error: AlkstoreError) -> Response:
         return pages.failure(400, _HEADINGS[400], str(error))
 
     async def down(_: Request, error: AlkstoreError) -> Response:
-        _log.warning("the status page got no answer from the store: %s", error)
-        return pages.failure(503, "The database does not answer", str(error), again)
+        _log.warning("the status page cannot reach the store: %s", error)
+        return pages.failure(503, "Database unavailable", str(error), again)
+
+    async def unsupported(_: Request, error: NotSupported) -> Response:
+        return pages.failure(501, "Not supported by this store", str(error))
 
     async def late(_: Request, __: TimeoutError) -> Response:
-        detail = f"It has not answered within {ANSWER_S:.0f} seconds."
-        return pages.failure(503, "The database does not answer", detail, again)
+        detail = f"The database has not answered within {ANSWER_S:.0f} seconds."
+        return pages.failure(503, "Database unavailable", detail, again)
 
     async def partly(_: Request, error: PartlyDone) -> Response:
-        return pages.failure(503, "Not all of it was done", str(error))
+        return pages.failure(503, "Partly completed", str(error))
 
     async def broken(_: Request, __: Exception) -> Response:
         # Starlette raises it again for the server's log; its text is for nobody else.
-        detail = "This is a defect of the status page. What went wrong is in the server's log."
-        return pages.failure(500, "The page failed", detail)
+        detail = "The status page failed. See the server log for details."
+        return pages.failure(500, "Internal error", detail)
 
     return {
         HTTPException: refused,
         PartlyDone: partly,
         DatabaseError: down,
         Closed: down,
+        NotSupported: unsupported,
         AlkstoreError: wrong,
         TimeoutError: late,
         Exception: broken,
@@ -157,7 +181,8 @@ def _handlers(pages: Pages) -> dict[Any, Any]:
 
 
 _HEADINGS: Final = {
-    400: "This cannot be asked for",
-    403: "This is not allowed",
-    404: "Not there",
+    400: "Bad request",
+    403: "Forbidden",
+    404: "Not found",
+    409: "Nothing was changed",
 }

@@ -6,13 +6,14 @@ import codecs
 import html
 import re
 from datetime import UTC, datetime
-from typing import Final
+from typing import Final, Literal
 from urllib.parse import quote, urlencode
 
 from attrs import frozen
 
 from alkstore_core.errors import CodecError
 from alkstore_core.support.formatting import BODY_LIMIT, laid_out
+from alkstore_core.support.names import outbox_behind
 
 EXCERPT: Final = 160
 
@@ -103,6 +104,12 @@ def escape_bidi(page: str) -> str:
 def form_value(text: str) -> str:
     """Escape a hidden field's value as HTML that `escape_bidi` leaves unchanged."""
     return _BIDI_CONTROL.sub(lambda match: f"&#{ord(match[0])};", html.escape(text))
+
+
+def kind_and_name(stored: str) -> tuple[Literal["queue", "outbox"], str]:
+    """Return the queue or outbox that a stored queue name belongs to."""
+    outbox = outbox_behind(stored)
+    return ("queue", stored) if outbox is None else ("outbox", outbox)
 
 
 def url(page: str, **parameters: object) -> str:

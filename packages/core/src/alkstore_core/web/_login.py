@@ -18,7 +18,9 @@ if TYPE_CHECKING:
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._rendering import Pages
 
-_OURS: Final = re.compile(r"(queue|job|stream|event)?(\?[!-\[\]-~]*)?")
+_OURS: Final = re.compile(
+    r"(queue|job|stream|event|workers|retries|errors|search)?(\?[!-\[\]-~]*)?"
+)
 """Where a login may lead: to a page of ours, and nowhere else."""
 
 _log = logging.getLogger(__name__)
@@ -44,7 +46,7 @@ class Entrance:
         fields = await reading.form(request)
         wanted = reading.field(fields, "wanted") or ""
         if not self._access.accepts(reading.field(fields, "token") or ""):
-            _log.warning("somebody gave the status page a token that is not its own")
+            _log.warning("status page login failed: incorrect token")
             return self._form(wanted, wrong=True)
         response = see_other(wanted if _OURS.fullmatch(wanted) else "")
         self._access.set_cookie(request, response, self._access.new_session())
@@ -74,7 +76,7 @@ async def own_form(request: Request, access: Access, visit: Visit) -> reading.Fo
     fields = await reading.form(request)
     if not access.accepts_form(visit, reading.field(fields, "form_token") or ""):
         raise HTTPException(
-            403, "This form belongs to another session. Go back, load its page again, and send it."
+            403, "This form belongs to another session. Go back, reload the page and try again."
         )
     return fields
 

@@ -11,7 +11,7 @@ from starlette.exceptions import HTTPException
 from starlette.requests import ClientDisconnect
 
 from alkstore_core.integers import I64_MAX
-from alkstore_core.web._filters import url
+from alkstore_core.web._filters import kind_and_name, url
 
 if TYPE_CHECKING:
     from starlette.datastructures import QueryParams
@@ -54,7 +54,14 @@ def asked_source(store: Store, query: QueryParams) -> Source:
         return Source(kind="queue", name=queue, jobs=store.queue(queue))
     if outbox is not None and queue is None:
         return Source(kind="outbox", name=outbox, jobs=store.outbox(outbox).backing)
-    raise HTTPException(400, "The address has to name one queue or one outbox.")
+    raise HTTPException(400, "The URL must name one queue or one outbox.")
+
+
+def stored_source(store: Store, stored: str) -> Source:
+    """Return the queue or outbox for the queue name stored on a job."""
+    kind, name = kind_and_name(stored)
+    jobs = store.queue(name) if kind == "queue" else store.outbox(name).backing
+    return Source(kind=kind, name=name, jobs=jobs)
 
 
 def number(what: str, text: str | None) -> int | None:
@@ -68,7 +75,7 @@ def number(what: str, text: str | None) -> int | None:
         return None
     value = int(text) if re.fullmatch(r"[0-9]{1,19}", text) else None
     if value is None or value > I64_MAX:
-        raise HTTPException(400, f"{what} has to be a whole number from 0 to {I64_MAX}.")
+        raise HTTPException(400, f"{what} must be an integer from 0 to {I64_MAX}.")
     return value
 
 
@@ -76,7 +83,7 @@ def required(what: str, text: str | None) -> int:
     """As `number`, where there has to be one."""
     value = number(what, text)
     if value is None:
-        raise HTTPException(400, f"The address has to hold {what}.")
+        raise HTTPException(400, f"The parameter {what} is required.")
     return value
 
 
@@ -85,7 +92,7 @@ def state(text: str | None) -> str | None:
     if not text:
         return None
     if text not in STATES:
-        raise HTTPException(400, f"The state has to be one of {', '.join(STATES)}, or left out.")
+        raise HTTPException(400, f"The state must be one of {', '.join(STATES)}.")
     return text
 
 
@@ -98,24 +105,24 @@ async def form(request: Request) -> Form:
     """
     kind = request.headers.get("content-type", "").partition(";")[0].strip().lower()
     if kind != "application/x-www-form-urlencoded":
-        raise HTTPException(415, "Only forms are taken: application/x-www-form-urlencoded.")
+        raise HTTPException(415, "The content type must be application/x-www-form-urlencoded.")
     text = bytearray()
     try:
         async for piece in request.stream():
             text += piece
             if len(text) > FORM_LIMIT:
-                raise HTTPException(413, f"A form has at most {FORM_LIMIT} bytes.")
+                raise HTTPException(413, f"The form is larger than {FORM_LIMIT} bytes.")
     except ClientDisconnect as error:
-        raise HTTPException(400, "The form was not sent to its end.") from error
+        raise HTTPException(400, "The form is incomplete.") from error
     try:
         return parse_qs(text.decode("ascii"), keep_blank_values=True, max_num_fields=MAX_FIELDS)
     except ValueError as error:
-        raise HTTPException(400, "The form cannot be read.") from error
+        raise HTTPException(400, "The form is malformed.") from error
 
 
 def field(fields: Form, name: str) -> str | None:
     """The one value of a field, or `None`."""
     values = fields.get(name, [])
     if len(values) > 1:
-        raise HTTPException(400, f"The form holds {name!r} more than once.")
+        raise HTTPException(400, f"The form contains {name!r} more than once.")
     return values[0] if values else None

@@ -77,7 +77,14 @@ class Pages:
                 **context,
             )
         )
-        return HTMLResponse(shown.escape_bidi(text), status, HEADERS)
+        # A traceback or a progress message can hold lone surrogates, for example from a file name.
+        body = shown.escape_bidi(text).encode(errors="backslashreplace")
+        return HTMLResponse(body, status, HEADERS)
+
+    def outcome(self, request: Request) -> list[str] | None:
+        """Return the signed outcome that an action put in its redirect."""
+        signed = self._access.signed(request.query_params.get("done", ""))
+        return None if signed is None else signed.split(":")
 
     def failure(
         self, status: int, heading: str, detail: str, headers: dict[str, str] | None = None
@@ -108,6 +115,7 @@ def _environment() -> Environment:
         duration=shown.duration,
         excerpt=shown.excerpt,
         form_value=shown.form_value,
+        kind_and_name=shown.kind_and_name,
         shortened=shown.shortened,
         since=since,
     )

@@ -48,18 +48,16 @@ def check_access(
     """
     if token is not None:
         if insecure_without_token:
-            raise InvalidArgument("a token is given, and also said to be missing: do one of both")
+            raise InvalidArgument("token and insecure_without_token are mutually exclusive")
         Access(token, SystemClock())
     elif not insecure_without_token:
         if not _is_loopback(host):
             raise InvalidArgument(
-                f"a status page that listens at {host!r} can be opened from other hosts: give it "
-                "a token, or let it listen at 127.0.0.1"
+                f"a token is required to listen on {host!r}, which other hosts can reach; "
+                "set a token or listen on 127.0.0.1"
             )
         if actions:
-            raise InvalidArgument(
-                "who may redrive and delete has to be asked for a token: give one"
-            )
+            raise InvalidArgument("a token is required when actions are enabled")
 
 
 async def serve(
@@ -73,16 +71,22 @@ async def serve(
     title: str = "alkstore",
     started: Callable[[str], object] = print,
 ) -> None:
-    """Serve the status page of an open store until it is cancelled; then requests end first.
+    """Serve the status page until cancelled, then give open requests 10 seconds to finish.
 
-    They are given 10 seconds. Port 0 takes any free one, and `started` is called with the address
-    once it is served. Without a token it is served to this host's own browsers alone, and to look
-    at only; `insecure_without_token=True` lets everybody in who reaches it, as in `status_app`.
-    Each page bears the `title`.
+    Args:
+        store: An open store.
+        host: The address to listen on.
+        port: The port, or 0 for any free one.
+        token: The access token. With `None`, the page is read-only and limited to localhost.
+        actions: Enable the forms that change the store, as in `status_app`.
+        insecure_without_token: Lift the limits of `token=None`. Use it only behind an
+            authenticating proxy.
+        title: The name shown on every page.
+        started: Called with the page's URL once the port is open.
 
     Raises:
-        InvalidArgument: there is no token where one is needed, or it is too easily guessed.
-        OSError: the address cannot be listened at.
+        InvalidArgument: A required token is missing, or the token is invalid.
+        OSError: The address cannot be bound.
 
     """
     check_access(host, token, actions=actions, insecure_without_token=insecure_without_token)
@@ -161,7 +165,7 @@ class _OwnHost:
         if len(hosts) == 1 and _without_port(hosts[0]).lower() in _LOOPBACK:
             await self._app(scope, receive, send)
             return
-        text = "Without a token this is served as localhost, 127.0.0.1 or [::1] only.\n"
+        text = "Without a token, the host name must be localhost, 127.0.0.1 or [::1].\n"
         await PlainTextResponse(text, 403, HEADERS)(scope, receive, send)
 
 
@@ -178,9 +182,9 @@ def _is_loopback(host: str) -> bool:
 
 
 def _listening(host: str, port: int) -> socket.socket:
-    where = f"cannot listen at {host!r}, port {port}"
+    where = f"cannot listen on {host!r}, port {port}"
     if not 0 <= port <= _MAX_PORT:
-        raise OSError(f"{where}: ports end with {_MAX_PORT}")
+        raise OSError(f"{where}: the port must be from 0 to {_MAX_PORT}")
     try:
         family, _, _, _, address = socket.getaddrinfo(
             host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.web import _params as reading
+from alkstore_core.web._error_groups import members
+from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 
@@ -27,6 +30,8 @@ AGES: Final[dict[str, int | None]] = {
     "month": 30 * 86_400,
 }
 """How long ago a job has to have died to be deleted, in seconds."""
+
+_CONCURRENT_REDRIVES: Final = 8
 
 
 class PartlyDone(Exception):  # noqa: N818 - no error of ours: it is shown to whoever asked.
@@ -65,7 +70,37 @@ class Actions:
                 return see_other(source.url("job", id=fresh[0], done=done))
         else:
             done = self._access.sign(f"redriven:{len(fresh)}:{gone}")
-        return see_other(source.url("queue", state="dead", after=after or None, done=done))
+        group = request.query_params.get("group")
+        return see_other(
+            source.url("queue", state="dead", group=group, after=after or None, done=done)
+        )
+
+    async def redrive_group(self, request: Request, visit: Visit) -> Response:
+        """Redrive an error group, up to the last job that the page counted.
+
+        A redriven job gets a higher id, so submitting the form twice cannot redrive it twice.
+        """
+        await own_form(request, self._access, visit)
+        query = request.query_params
+        source = reading.asked_source(self._store, query)
+        through = reading.required("through", query.get("through"))
+        found = await members(self._store, source.jobs.name, query.get("group", ""))
+        ids = [job_id for job_id in found if job_id <= through]
+        count = 0
+        for start in range(0, len(ids), _CONCURRENT_REDRIVES):
+            calls = map(source.jobs.redrive, ids[start : start + _CONCURRENT_REDRIVES])
+            results = await asyncio.gather(*calls, return_exceptions=True)
+            count += sum(isinstance(result, int) for result in results)
+            for result in results:
+                if isinstance(result, AlkstoreError):
+                    raise PartlyDone(
+                        f"At least {count:,} of {len(ids):,} jobs were redriven before the "
+                        f"database failed: {result}. Reload the list to see what is left."
+                    ) from result
+                if isinstance(result, BaseException):
+                    raise result
+        done = self._access.sign(f"redriven:{count}:{len(ids) - count}")
+        return see_other(url("errors", done=done))
 
     async def purge(self, request: Request, visit: Visit) -> Response:
         """Delete the dead jobs that died long enough ago, or all."""
@@ -73,9 +108,7 @@ class Actions:
         source = reading.asked_source(self._store, request.query_params)
         age = reading.field(fields, "age") or ""
         if age not in AGES or reading.field(fields, "sure") != "yes":
-            raise HTTPException(
-                400, "Nothing was deleted: say which dead jobs are meant, and that you are sure."
-            )
+            raise HTTPException(400, "Nothing was deleted. Choose an age and confirm the deletion.")
         seconds = AGES[age]
         before = None if seconds is None else await self._store.now() - seconds
         deleted = await source.jobs.purge_dead(before)
@@ -100,10 +133,5 @@ def _so_far(fresh: list[int], gone: int, job_id: int, error: AlkstoreError) -> s
     return (
         f"{len(fresh)} redriven and {gone} already gone when the database failed at job {job_id}: "
         f"{error}. Whether that job was redriven is unknown; those after it were not. "
-        "Load the list again to see what is left."
+        "Reload the list to see what is left."
     )
-
-
-def told(signed: str | None) -> tuple[str, ...] | None:
-    """What was done, as the signed text of a redirection tells it."""
-    return None if signed is None else tuple(signed.split(":"))

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import contextlib
+import json
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core.errors import NotSupported
+from alkstore_core.fleet import Fleet
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
+from alkstore_core.web._charts import history
+from alkstore_core.web._error_groups import members
 from alkstore_core.web._rendering import download
-from alkstore_core.web._views.actions import told
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -17,8 +22,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._runtime.singleflight import Flights
     from alkstore_core.store import Store
-    from alkstore_core.values import Job
-    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._access import Visit
     from alkstore_core.web._params import Source
     from alkstore_core.web._rendering import Pages
 
@@ -28,10 +32,9 @@ PAGE: Final = 50
 class JobPages:
     """The endpoints."""
 
-    def __init__(self, store: Store, pages: Pages, access: Access, flights: Flights) -> None:
+    def __init__(self, store: Store, pages: Pages, flights: Flights) -> None:
         self._store = store
         self._pages = pages
-        self._access = access
         self._flights = flights
 
     async def queue(self, request: Request, visit: Visit) -> Response:
@@ -42,7 +45,16 @@ class JobPages:
         after = reading.number("after", query.get("after")) or 0
         stats = await self._flights.ask((source.kind, source.name), source.jobs.stats)
         # One more than is shown tells whether there is another page.
-        jobs = await source.jobs.jobs(state, PAGE + 1, after)
+        group = query.get("group") if state == "dead" else None
+        if group:
+            ids = await members(self._store, source.jobs.name, group, after=after, limit=PAGE + 1)
+            jobs = [job for job_id in ids[:PAGE] if (job := await source.jobs.get_job(job_id))]
+        else:
+            jobs = await source.jobs.jobs(state, PAGE + 1, after)
+            ids = [job.id for job in jobs]
+        paused = None
+        with contextlib.suppress(NotSupported):
+            paused = source.jobs.name in await Fleet(self._store).paused()
         return self._pages.page(
             "queue.html",
             visit,
@@ -51,40 +63,57 @@ class JobPages:
             state=state,
             after=after,
             stats=stats,
+            group=group,
+            paused=paused,
+            history=await history(self._store, source.jobs, query.get("period", "hour")),
             jobs=jobs[:PAGE],
-            following=jobs[PAGE - 1].id if len(jobs) > PAGE else None,
-            done=self._done(request),
+            following=ids[PAGE - 1] if len(ids) > PAGE else None,
+            done=self._pages.outcome(request),
         )
 
     async def job(self, request: Request, visit: Visit) -> Response:
-        """All of a job, and as much of its payload as is shown."""
-        source, job = await self._asked(request)
+        """Show a job, found by its queue and id or by its task ref."""
+        fleet, query = Fleet(self._store), request.query_params
+        if "ref" in query and "id" not in query:
+            details = await fleet.task_job(query["ref"])
+            if details is None:
+                raise HTTPException(
+                    404, "No job has this ref. It may have finished without keeping a result."
+                )
+            source = reading.stored_source(self._store, details.queue)
+        else:
+            source, job_id = self._asked(request)
+            details = await fleet.job(source.jobs, job_id)
+            if details is None:
+                raise _missing(source, job_id)
+        result = json.dumps(details.result, ensure_ascii=False).encode(errors="backslashreplace")
         return self._pages.page(
             "job.html",
             visit,
             now=await self._store.now(),
             source=source,
-            job=job,
-            body=shown.body(job.payload),
-            done=self._done(request),
+            details=details,
+            body=shown.body(details.job.payload) if details.job else None,
+            result=shown.body(result) if details.has_result else None,
+            done=self._pages.outcome(request),
         )
 
     async def payload(self, request: Request, _: Visit) -> Response:
         """A job's payload as it is, to save."""
-        job = (await self._asked(request))[1]
-        return download(job.payload, f"job-{job.id}-payload")
-
-    async def _asked(self, request: Request) -> tuple[Source, Job]:
-        source = reading.asked_source(self._store, request.query_params)
-        job_id = reading.required("id", request.query_params.get("id"))
+        source, job_id = self._asked(request)
         job = await source.jobs.get_job(job_id)
         if job is None:
-            raise HTTPException(
-                404,
-                f"The {source.kind} {source.name!r} has no job {job_id}. A job that is done is "
-                "deleted, and one that was redriven has a new id.",
-            )
-        return source, job
+            raise _missing(source, job_id)
+        return download(job.payload, f"job-{job.id}-payload")
 
-    def _done(self, request: Request) -> tuple[str, ...] | None:
-        return told(self._access.signed(request.query_params.get("done", "")))
+    def _asked(self, request: Request) -> tuple[Source, int]:
+        query = request.query_params
+        return reading.asked_source(self._store, query), reading.required("id", query.get("id"))
+
+
+def _missing(source: Source, job_id: int) -> HTTPException:
+    return HTTPException(
+        404,
+        f"The {source.kind} {source.name!r} has no job {job_id}. Finished jobs are deleted, and "
+        "redriven jobs get a new id.",
+    )

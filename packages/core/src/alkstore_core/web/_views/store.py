@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core.errors import NotSupported
+from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
+from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
 
 if TYPE_CHECKING:
@@ -35,10 +39,36 @@ class StorePages:
         self._pages = pages
         self._flights = flights
 
-    async def overview(self, _: Request, visit: Visit) -> Response:
+    async def overview(self, request: Request, visit: Visit) -> Response:
         """Everything that is there, in numbers."""
         seen = await self._flights.ask("overview", lambda: overview(self._store))
-        return self._pages.page("overview.html", visit, now=seen.at, seen=seen)
+        period = request.query_params.get("period", "hour")
+        charts = await self._flights.ask(
+            ("history", period), lambda: history(self._store, None, period)
+        )
+        periodic = []
+        with contextlib.suppress(NotSupported):
+            periodic = await Fleet(self._store).periodic()
+        return self._pages.page(
+            "overview.html",
+            visit,
+            now=seen.at,
+            seen=seen,
+            history=charts,
+            periodic=periodic,
+            done=self._pages.outcome(request),
+        )
+
+    async def workers(self, _: Request, visit: Visit) -> Response:
+        """List the live worker processes."""
+        try:
+            workers, unsupported = await Fleet(self._store).workers(), None
+        except NotSupported as error:
+            workers, unsupported = [], str(error)
+        now = await self._store.now()
+        return self._pages.page(
+            "workers.html", visit, now=now, workers=workers, unsupported=unsupported
+        )
 
     async def stream(self, request: Request, visit: Visit) -> Response:
         """A stream's consumers, and its latest events or those after an offset."""
@@ -80,7 +110,7 @@ class StorePages:
     def _asked_stream(self, request: Request) -> StreamHandle:
         name = request.query_params.get("stream")
         if name is None:
-            raise HTTPException(400, "The address has to name a stream.")
+            raise HTTPException(400, "The URL must name a stream.")
         return self._store.stream(name)
 
     async def _asked_event(self, request: Request) -> StreamEvent:
@@ -89,9 +119,7 @@ class StorePages:
         for event in await stream.read_since(offset - 1, 1):
             if event.offset == offset:
                 return event
-        raise HTTPException(
-            404, f"The stream {stream.name!r} has no event at offset {offset}, or no more."
-        )
+        raise HTTPException(404, f"The stream {stream.name!r} has no event at offset {offset}.")
 
 
 async def _latest(stream: StreamHandle, bounds: StreamBounds) -> list[StreamEvent]:

@@ -20,6 +20,7 @@
     } else if (old.nodeType === Node.TEXT_NODE) {
       if (old.data !== fresh.data) old.data = fresh.data;
     } else if (old.nodeType === Node.ELEMENT_NODE) {
+      if (old.nodeName === "DETAILS") fresh.open = old.open;
       for (const { name } of [...old.attributes]) {
         if (!fresh.hasAttribute(name)) old.removeAttribute(name);
       }
@@ -88,11 +89,12 @@
     const began = performance.now();
     const overdue = setTimeout(() => asking.abort(), 30000);
     try {
-      const answer = await fetch(location.href, { signal: asking.signal, cache: "no-store" });
+      const url = box.dataset.url || location.href;
+      const answer = await fetch(url, { signal: asking.signal, cache: "no-store" });
       const text = await answer.text();
       if (paused || document.hidden) return;
-      if (answer.status === 401) return end("Logged out: load the page again");
-      if (answer.status === 404) return end("Not there any more");
+      if (answer.status === 401) return end("Logged out; reload the page");
+      if (answer.status === 404) return end("No longer exists");
       if (!answer.ok) throw new Error(answer.status);
       show(text);
       failures = 0;
@@ -100,7 +102,7 @@
     } catch (error) {
       if (paused || document.hidden) return;
       failures += 1;
-      say("No answer; trying again", true);
+      say("No response; retrying", true);
     } finally {
       clearTimeout(overdue);
       asking = null;
@@ -112,8 +114,8 @@
   }
 
   function turn() {
-    toggle.textContent = paused ? "Resume" : "Pause";
-    if (paused) say("Paused");
+    toggle.textContent = paused ? "Start refreshing" : "Stop refreshing";
+    if (paused) say("Not refreshing");
     else say("Live");
     if (paused || document.hidden) clearTimeout(timer);
   }

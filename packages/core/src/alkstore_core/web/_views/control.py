@@ -1,0 +1,77 @@
+"""The forms that pause and resume queues, and cancel or run jobs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from starlette.exceptions import HTTPException
+
+from alkstore_core.fleet import Fleet
+from alkstore_core.web import _params as reading
+from alkstore_core.web._filters import url
+from alkstore_core.web._login import own_form
+from alkstore_core.web._rendering import see_other
+
+if TYPE_CHECKING:
+    from starlette.requests import Request
+    from starlette.responses import Response
+
+    from alkstore_core.store import Store
+    from alkstore_core.web._access import Access, Visit
+    from alkstore_core.web._params import Source
+
+
+class Controls:
+    """The endpoints. Each redirects to a page that reports the outcome."""
+
+    def __init__(self, store: Store, access: Access) -> None:
+        self._store = store
+        self._access = access
+
+    async def pause(self, request: Request, visit: Visit) -> Response:
+        """Pause a queue."""
+        source = await self._source(request, visit)
+        await Fleet(self._store).pause(source.jobs)
+        return see_other(source.url("queue"))
+
+    async def resume(self, request: Request, visit: Visit) -> Response:
+        """Resume a queue."""
+        source = await self._source(request, visit)
+        await Fleet(self._store).resume(source.jobs)
+        return self._report(source, "resumed")
+
+    async def cancel(self, request: Request, visit: Visit) -> Response:
+        """Cancel a live job."""
+        source = await self._source(request, visit)
+        job_id = reading.required("id", request.query_params.get("id"))
+        if not await Fleet(self._store).cancel(source.jobs, job_id):
+            raise HTTPException(409, f"Job {job_id} was not cancelled: it has already ended.")
+        running = await source.jobs.get_job(job_id) is not None
+        return self._report(source, f"{'cancelling' if running else 'cancelled'}:{job_id}")
+
+    async def run_now(self, request: Request, visit: Visit) -> Response:
+        """Make a delayed job ready."""
+        source = await self._source(request, visit)
+        job_id = reading.required("id", request.query_params.get("id"))
+        if not await Fleet(self._store).run_now(source.jobs, job_id):
+            raise HTTPException(409, f"Job {job_id} is no longer delayed.")
+        return self._report(source, f"ready:{job_id}")
+
+    async def run_periodic(self, request: Request, visit: Visit) -> Response:
+        """Enqueue an extra run of a periodic task or a schedule."""
+        await own_form(request, self._access, visit)
+        task, schedule = (request.query_params.get(name, "") for name in ("task", "schedule"))
+        if bool(task) == bool(schedule):
+            raise HTTPException(400, "The URL must name one task or one schedule.")
+        fleet = Fleet(self._store)
+        job_id = await (fleet.run_periodic(task) if task else fleet.run_schedule(schedule))
+        if job_id is None:
+            raise HTTPException(404, f"No periodic task or schedule is named {task or schedule!r}.")
+        return see_other(url("./", done=self._access.sign(f"ready:{job_id}")))
+
+    async def _source(self, request: Request, visit: Visit) -> Source:
+        await own_form(request, self._access, visit)
+        return reading.asked_source(self._store, request.query_params)
+
+    def _report(self, source: Source, outcome: str) -> Response:
+        return see_other(source.url("queue", done=self._access.sign(outcome)))

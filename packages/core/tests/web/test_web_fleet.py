@@ -1,0 +1,69 @@
+"""Access to the fleet pages and forms, and how they behave on an engine without records."""
+
+import pytest
+
+from alkstore_core import DatabaseError
+from alkstore_core.web._error_groups import error_groups
+
+
+@pytest.mark.parametrize(
+    "action", ["pause", "resume", "cancel", "run-now", "run-periodic", "redrive-group"]
+)
+async def test_actions_are_protected(client, logged_in, action):
+    """An action needs the opt-in, a login, the form token and a same-origin request."""
+    url = f"/{action}?queue=q&id=1"
+    browser, token = await logged_in(actions=True)
+    data = {"form_token": token}
+    responses = [
+        await (await client()).post(url, data=data),
+        await (await client(bearer=None, actions=True)).post(url, data=data),
+        await browser.post(url, data={"form_token": "wrong"}),
+        await browser.post(url, data=data, headers={"sec-fetch-site": "cross-site"}),
+        await browser.get(url),
+    ]
+    assert [response.status_code for response in responses] == [404, 401, 403, 403, 405]
+
+
+@pytest.mark.parametrize(
+    ("url", "text"),
+    [
+        ("/workers", "upgrade the engine"),
+        ("/retries", "No retries"),
+        ("/errors", "boom"),
+        ("/search?q=OOM", "boom"),
+    ],
+)
+async def test_pages_without_records(client, dies, url, text):
+    """The pages need a login, are read-only by default, and work on a 0.1 engine."""
+    await dies("q")
+    assert (await (await client(bearer=None)).get(url)).status_code == 401
+    page = (await (await client()).get(url)).raise_for_status().text
+    assert text in page
+    assert 'method="post"' not in page
+
+
+async def test_pause_without_records(client):
+    """The button is hidden, and a script gets 501 instead of a database outage."""
+    browser = await client(actions=True)
+    assert "Pause" not in (await browser.get("/queue?queue=q")).text
+    assert (await browser.post("/pause?queue=q", data={"x": ""})).status_code == 501
+
+
+@pytest.mark.parametrize(
+    "url", ["/?period=x", "/search?q=%00", "/retries?after=x", "/errors?queue="]
+)
+async def test_bad_parameters(look, url):
+    """Malformed parameters get 400."""
+    assert (await look(url)).status_code == 400
+
+
+async def test_interrupted_group_redrive(client, store, engine, dies):
+    """A database failure reports how far the redrive got."""
+    await dies("q", 3)
+    (group,) = await error_groups(store, "q")
+    engine.faults["redrive"].append(DatabaseError("connection lost"))
+    url = f"/redrive-group?queue=q&group={group.key}&through=3"
+    response = await (await client(actions=True)).post(url, data={"x": ""})
+    assert response.status_code == 503
+    assert "At least 2 of 3 jobs" in response.text
+    assert (await store.queue("q").stats()).dead == 1
