@@ -182,7 +182,7 @@ async def test_controls(store, page):
     await page.get("/")
     await page.post(*page.urls("^run-periodic"))
     assert (await store.queue("mail").stats()).ready == 1
-    for name, status in (("none", 404), ("%00", 404), ("", 400)):
+    for name, status in (("none", 404), ("%00", 400), ("", 400)):
         response = await page.client.post(f"/run-periodic?task={name}", data={"x": ""})
         assert response.status_code == status
 

@@ -95,7 +95,7 @@ async def test_wrong_token(client, caplog):
     assert 401 == answer.status_code
     assert "set-cookie" not in answer.headers
     assert "wrong-token-of-somebody" not in answer.text + caplog.text
-    assert "That is not the token" in answer.text
+    assert "token is incorrect" in answer.text
 
 
 async def test_the_token_is_in_no_address_and_no_log(client, dies, caplog):

@@ -41,7 +41,7 @@ async def test_redrive_one(send, store, dies):
     """One dead job is redriven, and the page says which job it has become."""
     await dies("q", 3)
     page = await send("/redrive?queue=q", {"one": "2"})
-    assert "Job 2 was redriven: it is ready, as job 4." == told(page.text)
+    assert "Job 2 was redriven as job 4." == told(page.text)
     assert (2, 1) == await left(store)
 
 
@@ -49,7 +49,7 @@ async def test_redrive_from_its_page(send, store, dies):
     """From a job's own page one comes to the page of what it has become."""
     await dies("q")
     page = await send("/redrive?queue=q", {"one": "1", "from": "job"})
-    assert "Job 1 was redriven: it is ready, as job 2." == told(page.text)
+    assert "Job 1 was redriven as job 2." == told(page.text)
     assert '<h1><span class="quiet">Job</span> 2</h1>' in page.text
 
 
@@ -57,7 +57,7 @@ async def test_redrive_selected(send, store, dies):
     """Those that were ticked are redriven, no others."""
     await dies("q", 5)
     page = await send("/redrive?queue=q", {"id": ["2", "4"], "shown": ["1", "2", "3", "4", "5"]})
-    assert "2 jobs were redriven, and are ready under new ids." == told(page.text)
+    assert "2 jobs were redriven with new ids." == told(page.text)
     assert [1, 3, 5] == [job.id for job in await store.queue("q").dead_jobs()]
 
 
@@ -65,16 +65,16 @@ async def test_redrive_all_shown(send, store, dies):
     """All that the page showed are redriven, but none that it did not show."""
     await dies("q", 4)
     page = await send("/redrive?queue=q", {"shown": ["1", "2", "3"], "id": ["1"], "all": "yes"})
-    assert "3 jobs were redriven, and are ready under new ids." == told(page.text)
+    assert "3 jobs were redriven with new ids." == told(page.text)
     assert (1, 3) == await left(store)
 
 
 @pytest.mark.parametrize(
     ("ids", "said"),
     [
-        (["1", "2"], "1 job was redriven, and is ready under a new id. 1 was already gone"),
-        (["1"], "No job was redriven. 1 was already gone"),
-        (["1", "77"], "No job was redriven. 2 were already gone"),
+        (["1", "2"], "1 job was redriven with a new id. 1 was already redriven or deleted"),
+        (["1"], "No job was redriven. 1 was already redriven or deleted"),
+        (["1", "77"], "No job was redriven. 2 were already redriven or deleted"),
     ],
 )
 async def test_already_gone(send, store, dies, ids, said):
@@ -88,7 +88,7 @@ async def test_repeated_ids_count_once(send, dies):
     """A job that a form names twice is one job."""
     await dies("q", 2)
     page = await send("/redrive?queue=q", {"id": ["1", "1", "2"]})
-    assert "2 jobs were redriven, and are ready under new ids." == told(page.text)
+    assert "2 jobs were redriven with new ids." == told(page.text)
 
 
 async def test_redrive_an_outbox(send, store):
