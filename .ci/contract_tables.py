@@ -1,4 +1,4 @@
-"""Write the tables of properties into the contract's page, or with `--check` tell if they differ.
+"""Generate the tables of the properties page, or with `--check` report whether they are stale.
 
     .venv/bin/python .ci/contract_tables.py [--check]
 
@@ -13,7 +13,7 @@ from alkstore_contract import manifest
 from alkstore_contract._report.render import properties_markdown
 from verification_backlog import BACKLOG, ids_of
 
-PAGE = Path(__file__).resolve().parent.parent / "docs/architecture/core-contract.md"
+PAGE = Path(__file__).resolve().parent.parent / "docs/architecture/properties.md"
 
 
 def backlog_table() -> str:

@@ -84,7 +84,7 @@ class Engine(Harness):
 """
 
 IDS = ["fake.first", "fake.second", "fake.third", "other.last"]
-CORE = "alkstore-core>=0.1.0,<0.2"
+CORE = "alkstore-core>=0.2.0,<0.3"
 
 
 def record(where, name, version, metadata=""):

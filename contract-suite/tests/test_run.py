@@ -254,10 +254,10 @@ def test_optimized(place):
     [
         "alkstore-core",
         "alkstore-core>=0.1.0",
-        "alkstore-core>=0.1,<0.3",
-        "alkstore-core<0.2",
-        "alkstore-core>=0.2,<0.3",
-        "alkstore-core>=0.1,<1,!=0.2.*",
+        "alkstore-core>=0.2,<0.4",
+        "alkstore-core<0.3",
+        "alkstore-core>=0.3,<0.4",
+        "alkstore-core>=0.2,<1,!=0.3.*",
         None,
     ],
 )
@@ -269,7 +269,7 @@ def test_core_is_not_pinned(place, core):
     assert "alkstore-core" in reason
 
 
-@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.1.0,<0.2", "Alkstore_Core==0.1.*"])
+@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.2.0,<0.3", "Alkstore_Core==0.2.*"])
 def test_core_is_pinned(place, core):
     """Every way to ask for just this contract's core will do."""
     place.engine(core=core)
@@ -520,7 +520,7 @@ def test_markdown(place):
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
-    assert page.startswith("# fake-engine 1.0, contract 0.1\n\n**does not conform.**\n")
+    assert page.startswith("# fake-engine 1.0, contract 0.2\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
     told = "failed: ValueError: a \\| b"

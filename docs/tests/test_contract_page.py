@@ -13,7 +13,8 @@ from wheelhouse import ROOT
 def headings():
     """Return the addresses of the page's sections: `Queues`, `Queues/Claim`."""
     found, top = set(), ""
-    for level, title in re.findall(r"^(##|###) (.+)$", PAGE.read_text(), flags=re.MULTILINE):
+    contract = PAGE.with_name("core-contract.md").read_text(encoding="utf-8")
+    for level, title in re.findall(r"^(##|###) (.+)$", contract, flags=re.MULTILINE):
         if level == "##":
             top = title
             found.add(title)

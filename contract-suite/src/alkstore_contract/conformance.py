@@ -12,9 +12,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from attrs import asdict
 
+from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import run
 from alkstore_contract._runner.pytest_results import RECORD
-from alkstore_contract.properties import manifest
+from alkstore_contract.properties import manifest, required_by
 from alkstore_contract.pytest_plugin import PROPERTY, WATCH
 
 if TYPE_CHECKING:
@@ -31,6 +32,9 @@ def _test(prop: Property) -> Callable[..., None]:
     def test(alkstore_harness: Harness, request: pytest.FixtureRequest) -> None:
         if not request.config.pluginmanager.has_plugin(WATCH):
             pytest.fail("without the plugin of alkstore-contract nobody judges", pytrace=False)
+        contract = contract_of(alkstore_harness.distribution)
+        if prop.id not in required_by(contract):
+            pytest.skip(f"needs contract {prop.since}; the engine implements {contract}")
         outcome = run(alkstore_harness, prop)
         record = {**asdict(outcome), "engine": alkstore_harness.distribution}
         request.node.user_properties.append((RECORD, record))

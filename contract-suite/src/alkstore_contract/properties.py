@@ -11,6 +11,7 @@ import re
 from typing import TYPE_CHECKING, Any, Literal
 
 from attrs import frozen
+from packaging.version import Version
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -113,3 +114,8 @@ def manifest() -> dict[str, Property]:
     for module in pkgutil.iter_modules(suite.__path__, f"{suite.__name__}."):
         importlib.import_module(module.name)
     return dict(sorted(_registered.items()))
+
+
+def required_by(contract: str) -> dict[str, Property]:
+    """Return the properties of one contract version, by id."""
+    return {id_: p for id_, p in manifest().items() if Version(p.since) <= Version(contract)}

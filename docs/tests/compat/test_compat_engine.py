@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from sample_data import DECADES, NOW, RELEASE, copy_files, recorded
 
-from alkstore_core import ManualClock, StopToken, copy_store
+from alkstore_core import ManualClock, NotSupported, StopToken, copy_store
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry, Worker
 from alkstore_sqlite import SqliteStore
 
@@ -36,22 +36,34 @@ async def store(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_conformance(tmp_path):
-    """Every property that release 0.1 had still holds on the engine."""
+    """The engine is certified for contract 0.1, which still has every property it had."""
     ids = recorded("properties")["ids"]
     script = Path(sys.executable).with_name("alkstore-contract")
     report = tmp_path / "report.json"
-    selection = [f"--select={name}" for name in ids]
+    metadata = tmp_path / "dictstore-0.1.0.dist-info/METADATA"
+    metadata.parent.mkdir()
+    metadata.write_text("Name: dictstore\nVersion: 0.1.0\nRequires-Dist: alkstore-core>=0.1.0,<0.2")
     done = subprocess.run(
-        [script, "run", "dictstore.harness:DictHarness", "--report", report, *selection],
-        env=os.environ | {"PYTHONPATH": str(ENGINE)},
+        [script, "run", "dictstore.harness:DictHarness", "--report", report],
+        env=os.environ | {"PYTHONPATH": f"{ENGINE}{os.pathsep}{tmp_path}"},
         cwd=tmp_path,
         capture_output=True,
         text=True,
         check=False,
     )
     assert report.exists(), done.stderr
-    outcomes = json.loads(report.read_bytes())["canonical"]["outcomes"]
-    assert [] == [name for name in ids if outcomes[name]["state"] != "held"], done.stdout
+    found = json.loads(report.read_bytes())["canonical"]
+    assert ("0.1", "conforms") == (found["contract"], found["verdict"]), done.stdout
+    assert set(ids) <= found["outcomes"].keys()
+
+
+async def test_missing_feature(store):
+    """A delayed release raises `NotSupported` and leaves the claim usable."""
+    await store.queue("jobs").enqueue(1)
+    handle = await store.queue("jobs").claim_one("worker")
+    with pytest.raises(NotSupported, match=r"snooze.*contract 0\.2"):
+        await handle.release(5)
+    assert await handle.ack()
 
 
 @pytest.mark.parametrize(("kind", "worker"), [("queue", Worker), ("outbox", OutboxWorker)])

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import base64
 import csv
+import functools
 import hashlib
 import json
+import operator
 import sys
 from importlib.metadata import Distribution, PackageNotFoundError, distribution
 from pathlib import Path, PurePosixPath
@@ -103,35 +105,52 @@ def report_of(found: Distribution) -> Path | None:
     return None
 
 
-def unpinned(found: Distribution) -> str | None:
-    """Why what an engine asks of core does not pin the contract; `None` when it does."""
-    contract = contract_version()
-    major, minor = map(int, contract.split("."))
+def contract_of(name: str | None) -> str:
+    """Return an engine's contract: the oldest minor version of core that it allows.
+
+    An engine that is missing or has no valid pin is tested against the current contract.
+    """
     try:
-        asked = [Requirement(text) for text in found.requires or []]
+        return _pinned_contract(installed(name or ""))
+    except UncertifiableError:
+        return contract_version()
+
+
+def unpinned(found: Distribution) -> str | None:
+    """Return why an engine's core requirement does not name a contract, or `None` if it does."""
+    try:
+        _pinned_contract(found)
+    except UncertifiableError as error:
+        return str(error)
+    return None
+
+
+def _pinned_contract(found: Distribution) -> str:
+    major, minor = map(int, contract_version().split("."))
+    try:
+        required = [Requirement(text) for text in found.requires or []]
     except InvalidRequirement as error:
-        return f"{found.name} has a requirement that cannot be read: {error}"
-    asked = [r for r in asked if canonicalize_name(r.name) == CORE]
-    base = [r for r in asked if r.marker is None]
-    if not base:
-        return f"{found.name} does not require {CORE}"
-    # Every one that may come: a hole where the next one is does not pin.
-    others = [
-        f"{one}.{two}.{patch}"
+        raise UncertifiableError(f"{found.name} has an invalid requirement: {error}") from error
+    pins = [r.specifier for r in required if canonicalize_name(r.name) == CORE and not r.marker]
+    if not pins:
+        raise UncertifiableError(f"{found.name} does not require {CORE}")
+    pin = functools.reduce(operator.and_, pins)
+    # Probe well ahead: a range that excludes only the next minor version is not a pin.
+    allowed = [
+        (one, two)
         for one in range(major + 2)
         for two in range(minor + 20)
-        for patch in (0, 1, 99)
         if (one, two) != (major, minor)
+        and any(pin.contains(f"{one}.{two}.{patch}") for patch in (0, 1, 99))
     ]
-    for requirement in base:
-        wanted = requirement.specifier
-        admits = [v for v in others if wanted.contains(v)]
-        if admits or not wanted.contains(distribution(CORE).version, prereleases=True):
-            return (
-                f"{found.name} requires {CORE}{wanted}, which does not pin the contract "
-                f"{contract}: it has to be {CORE}>={contract}.0,<{major}.{minor + 1}"
-            )
-    return None
+    if pin.contains(distribution(CORE).version, prereleases=True):
+        allowed.append((major, minor))
+    if not allowed or min(allowed) < (0, 1) or max(allowed) > (major, minor):
+        raise UncertifiableError(
+            f"{found.name} requires {CORE}{pin}, which does not pin the contract; "
+            f"use {CORE}>={major}.{minor}.0,<{major}.{minor + 1}"
+        )
+    return ".".join(map(str, min(allowed)))
 
 
 def _record(found: Distribution) -> dict[str, str]:

@@ -12,14 +12,14 @@ from alkstore_contract._report.digests import (
     REPORT,
     UncertifiableError,
     code_digest,
-    contract_version,
+    contract_of,
     installed,
     report_of,
     unpinned,
 )
 from alkstore_contract._report.schema import ReportError, read, seal
 from alkstore_contract._report.verdict import expectations
-from alkstore_contract.properties import manifest
+from alkstore_contract.properties import required_by
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -68,6 +68,10 @@ def changes(old: Report, new: Report) -> list[Change]:
     ]
 
 
+def _contract(report: Report) -> str:
+    return contract_of((report.canonical["engine"] or {}).get("name"))
+
+
 def _about_itself(report: Report) -> Iterator[str]:
     if seal(report.canonical) != report.seal:
         yield "The report was edited after it was made."
@@ -77,10 +81,10 @@ def _about_itself(report: Report) -> Iterator[str]:
         yield f"It calls itself conforming, yet these did not hold: {', '.join(wanting)}."
     elif report.canonical["reasons"]:
         yield f"It calls itself conforming, yet says: {'; '.join(report.canonical['reasons'])}."
-    if report.canonical["contract"] != contract_version():
+    if report.canonical["contract"] != _contract(report):
         yield (
-            f"It is about the contract {report.canonical['contract']}; "
-            f"the installed core is of the contract {contract_version()}."
+            f"The report is for contract {report.canonical['contract']}; "
+            f"the installed engine implements contract {_contract(report)}."
         )
 
 
@@ -124,7 +128,7 @@ def _about_the_suite(report: Report) -> Iterator[str]:
     suite = report.canonical["suite"]
     if suite["digest"] is None:
         yield "It does not say which suite it was made with: the kit was an editable installation."
-    expected = expectations(manifest())
+    expected = expectations(required_by(_contract(report)))
     outcomes = report.canonical["outcomes"]
     if absent := sorted(expected.keys() - outcomes.keys()):
         yield f"It lacks properties of this kit: {', '.join(absent)}."

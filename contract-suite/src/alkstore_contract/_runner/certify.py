@@ -14,14 +14,14 @@ from alkstore_contract._report.digests import (
     CORE,
     KIT,
     UncertifiableError,
-    contract_version,
+    contract_of,
     installed,
     unpinned,
 )
 from alkstore_contract._report.schema import Code, Report, make
 from alkstore_contract._report.verdict import INTERRUPTED, UNSELECTED, expectations, judge
 from alkstore_contract._runner.supervisor import Gathered, gather
-from alkstore_contract.properties import manifest
+from alkstore_contract.properties import manifest, required_by
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -55,7 +55,7 @@ def conduct(
     harness: str,
     parts: Sequence[str],
     jobs: int,
-    tell: Callable[[str, Outcome | str], None],
+    tell: Callable[[str, Outcome | str | None], None],
 ) -> Report:
     """Try an engine in child processes and judge what they report.
 
@@ -67,10 +67,9 @@ def conduct(
 
     """
     properties = selected(parts)
-    expected = expectations(manifest())
     began, start = dt.datetime.now(dt.UTC), time.monotonic()
     gathered = Gathered()
-    lost = dict.fromkeys(expected.keys() - {p.id for p in properties}, UNSELECTED)
+    lost = dict.fromkeys(manifest().keys() - {p.id for p in properties}, UNSELECTED)
     try:
         asyncio.run(gather(harness, properties, jobs, tell, gathered))
     except KeyboardInterrupt:
@@ -79,18 +78,20 @@ def conduct(
         lost |= dict.fromkeys({p.id for p in properties} - tried, INTERRUPTED)
     reasons = list(gathered.reasons)
     if parts:
-        reasons.append(f"selected were {', '.join(parts)} only")
+        reasons.append(f"only these were selected: {', '.join(parts)}")
     engine = None
     if gathered.distribution is None:
         reasons.append("no engine told its facts")
     else:
         engine, doubts = _engine_code(gathered.distribution, _one(gathered.engine))
         reasons += doubts
+    contract = contract_of(gathered.distribution)
+    expected = expectations(required_by(contract))
     verdict = judge(expected, gathered.outcomes, lost=lost | gathered.lost, reasons=reasons)
     return make(
         verdict,
         expected,
-        contract=contract_version(),
+        contract=contract,
         suite=Code(name=KIT, version=version(KIT), digest=_one(gathered.suite)),
         core=Code(name=CORE, version=version(CORE), digest=_one(gathered.core)),
         engine=engine,

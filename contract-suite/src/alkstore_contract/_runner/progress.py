@@ -50,8 +50,12 @@ class Progress:
     ) -> None:
         self._bar.stop()
 
-    def tell(self, id_: str, what: Outcome | str) -> None:
-        """One more is done: its outcome, or what became of its process."""
+    def tell(self, id_: str, what: Outcome | str | None) -> None:
+        """Count a property's outcome or crash. `None` means that it does not apply."""
+        if what is None:
+            self._total -= 1
+            self._bar.update(self._task, total=self._total)
+            return
         self._done += 1
         error = what if isinstance(what, str) else what.error
         if error is not None:

@@ -13,8 +13,9 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from attrs import Factory, define, evolve
+from packaging.version import Version
 
-from alkstore_contract._report.digests import UncertifiableError, installed, unpinned
+from alkstore_contract._report.digests import UncertifiableError, contract_of, installed, unpinned
 from alkstore_contract._report.verdict import Expected, judge
 from alkstore_contract._runner.execute import Outcome
 
@@ -88,7 +89,8 @@ class Accounting:
                 lost[node.id] = f"only its {', '.join(sorted(node.passed))} passed"
             elif not node.records:
                 lost[node.id] = "it left no record: the test is not the kit's"
-        return judge(_pristine(), outcomes, lost=lost, reasons=self._reasons())
+        contract = contract_of(min(self._engines, default=None))
+        return judge(_pristine(contract), outcomes, lost=lost, reasons=self._reasons())
 
     def _reasons(self) -> list[str]:
         if len(self._engines) != 1:
@@ -101,7 +103,7 @@ class Accounting:
         return [] if doubt is None else [doubt]
 
 
-def _pristine() -> dict[str, Expected]:
+def _pristine(contract: str) -> dict[str, Expected]:
     """What to expect, from a process in which nothing of the engine or its tests is loaded."""
     listed = subprocess.run(
         [sys.executable, "-P", "-m", "alkstore_contract.cli", "list", "--json"],
@@ -113,6 +115,7 @@ def _pristine() -> dict[str, Expected]:
     return {
         prop["id"]: Expected(digest=prop["digest"], cases=prop["runs"])
         for prop in json.loads(listed.stdout)
+        if Version(prop["since"]) <= Version(contract)
     }
 
 

@@ -14,7 +14,9 @@ from typing import IO, TYPE_CHECKING, Any, Self
 
 from attrs import Factory, define
 
+from alkstore_contract._report.digests import contract_of
 from alkstore_contract._runner.execute import Outcome
+from alkstore_contract.properties import required_by
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Callable, Sequence
@@ -62,12 +64,13 @@ async def gather(
     harness: str,
     properties: Sequence[Property],
     jobs: int,
-    tell: Callable[[str, Outcome | str], None],
+    tell: Callable[[str, Outcome | str | None], None],
     gathered: Gathered,
 ) -> None:
     """Try each property in one of `jobs` child processes; a new one follows one that crashes.
 
-    `tell` gets the id and the outcome of each property, or what became of its process;
+    `tell` gets the id and the outcome of each property, or what became of its process, or `None`
+    if the property is newer than the engine's contract;
     `gathered` gets everything, up to where this is cancelled.
 
     Raises:
@@ -90,7 +93,7 @@ async def _work_if_it_can(
     harness: str,
     waiting: deque[Property],
     gathered: Gathered,
-    tell: Callable[[str, Outcome | str], None],
+    tell: Callable[[str, Outcome | str | None], None],
 ) -> None:
     try:
         await _work(harness, waiting, gathered, tell)
@@ -102,13 +105,17 @@ async def _work(
     harness: str,
     waiting: deque[Property],
     gathered: Gathered,
-    tell: Callable[[str, Outcome | str], None],
+    tell: Callable[[str, Outcome | str | None], None],
 ) -> None:
     while waiting:
         async with _Child.started(harness) as child:
             if not await _greet(child, gathered):
                 waiting.clear()
                 return
+            required = required_by(contract_of(gathered.distribution))
+            for newer in [prop for prop in waiting if prop.id not in required]:
+                waiting.remove(newer)
+                tell(newer.id, None)
             counted = 0
             while waiting:
                 prop = waiting.popleft()

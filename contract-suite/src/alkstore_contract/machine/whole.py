@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, ClassVar
 
 from alkstore_contract.machine import sources
+from alkstore_contract.machine._records import RecordSteps
 from alkstore_contract.machine.claiming import Claiming
 from alkstore_contract.machine.compare import OUTBOX_PREFIX, expected, same_jobs
 from alkstore_contract.machine.copying import Copying
@@ -71,6 +72,10 @@ class _Rhythms(Scheduling):
 
 class Queues(_Jobs, Claiming):
     """Jobs and claims."""
+
+
+class Records(_Jobs, RecordSteps):
+    """Records, and the jobs that own them."""
 
 
 class Outboxes(_Jobs, Delivering):

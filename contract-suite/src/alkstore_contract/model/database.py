@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_contract.model.locks import Locks
 from alkstore_contract.model.queues import Queues
+from alkstore_contract.model.records import Records
 from alkstore_contract.model.schedules import Schedules
 from alkstore_contract.model.streams import Streams
 
@@ -24,12 +25,14 @@ class Database:
         self.streams: Streams = Streams()
         self.locks: Locks = Locks()
         self.schedules: Schedules = Schedules()
+        self.records: Records = Records()
 
     def copy(self) -> Database:
         """The same contents, apart."""
         other = Database()
         other.queues, other.streams = self.queues.copy(), self.streams.copy()
         other.locks, other.schedules = self.locks.copy(), self.schedules.copy()
+        other.records.all = dict(self.records.all)
         return other
 
     def deadlines(self) -> set[int]:
@@ -45,6 +48,7 @@ class Database:
             if job.died_at is not None and job.stamps.retention is not None:
                 times.add(job.died_at + job.stamps.retention)
         times |= {lease.until for lease in self.locks.leases.values()}
+        times |= {row.expires_at for row in self.records.all.values() if row.expires_at}
         return times | {schedule.next_fire_at for schedule in self.schedules.all.values()}
 
 

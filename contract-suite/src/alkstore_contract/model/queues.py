@@ -58,6 +58,11 @@ class Queues:
         job = self.live.get(id_) or self.dead.get(id_)
         return job if job is not None and job.queue == queue else None
 
+    def find(self, ref: str) -> list[Job]:
+        """Return the live and dead jobs with a ref."""
+        jobs = (self.live | self.dead).values()
+        return [job for job in jobs if (job.headers or {}).get("alkstore-ref") == ref]
+
     def stats(self, now: int, queue: str) -> Stats:
         """A job under a live claim is processing, also past its expiry."""
         jobs = self.jobs(queue)
@@ -140,6 +145,24 @@ class Queues:
         if job is not None:
             self.live[job.id] = evolve(job, attempts=job.attempts - 1, claim=None)
         return job is not None
+
+    def snooze(self, now: int, fence: Fence, delay: int) -> bool:
+        """Release a job and make it due in `delay` seconds."""
+        if released := self.release(now, fence):
+            self.adopt(evolve(self.live[fence[0]], run_at=later(now, delay)))
+        return released
+
+    def promote(self, now: int, queue: str, id_: int) -> bool:
+        """Make a delayed job due now."""
+        job = self.live.get(id_)
+        if job is None or job.queue != queue or job.run_at <= now:
+            return False
+        self.adopt(evolve(job, run_at=now))
+        return True
+
+    def delete_unclaimed(self, now: int, queue: str, id_: int) -> bool:
+        """Delete a live job unless it is under a live claim."""
+        return id_ in self.live and not self.live[id_].held(now) and self.cancel(queue, id_)
 
     def retry(self, now: int, fence: Fence, error: str | None, wait: int) -> bool:
         """Pending again in `wait` seconds; without attempts left, dead."""

@@ -141,6 +141,16 @@ async def direct(case: Case, mode: str = MODES[0]) -> Direct:
     return Direct(await case.store(), mode)
 
 
+def ref(number: int) -> str:
+    """Return a job ref that differs from the others only at its end."""
+    return f"{number:032x}"
+
+
+def with_ref(number: int) -> str:
+    """Return encoded headers that hold `ref(number)`."""
+    return f'{{"alkstore-ref":"{ref(number)}"}}'
+
+
 def expect_rows(actual: list[Any], expected: list[Any], what: str) -> None:
     """Compare attrs instances or dicts field by field, types included."""
     present = [row for row in actual if row is not None]

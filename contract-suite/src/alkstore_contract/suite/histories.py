@@ -56,6 +56,12 @@ def notify(harness: Harness) -> None:
     run_histories(machine.Wakes, harness, histories=20, steps=STEPS)
 
 
+@prop("histories.records", decided="Records", since="0.2", group="model", seconds=300)
+def records(harness: Harness) -> None:
+    """In random histories of records and rescheduled jobs every result matches the model."""
+    run_histories(machine.Records, harness, histories=8, steps=STEPS)
+
+
 @prop("histories.all", decided="Guarantees in one table", group="model", seconds=300)
 def everything(harness: Harness) -> None:
     """In random histories of all mechanisms on one database each answer is the model's."""

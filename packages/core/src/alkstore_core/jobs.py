@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
+from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import Claim, Topic
 from alkstore_core.support.durations import (
@@ -33,13 +34,15 @@ class JobHandle:
     `release`: it settles the handle once it is on its way, whatever becomes of it.
     """
 
-    __slots__ = ("_claim", "_extended", "_job", "_runtime", "_settled")
+    __slots__ = ("_claim", "_extended", "_job", "_runtime", "_settled", "_settled_as")
 
     def __init__(self, runtime: Runtime, job: Job) -> None:
         self._runtime = runtime
         self._job = job
         self._claim = Claim(job.id, job.attempts)
         self._settled = False
+        # The worker's history reads this when a handler settles its own job.
+        self._settled_as = "acked"
         self._extended: Callable[[JobHandle, float, int], None] | None = None
 
     @property
@@ -106,6 +109,7 @@ class JobHandle:
         else:
             reason = EXHAUSTED if error is None else error
             moved = await session.bury(job.queue, self._claim, reason)
+        self._settled_as = "retried" if job.attempts < job.max_attempts else "dead"
         self._settled = True
         return moved
 
@@ -123,6 +127,7 @@ class JobHandle:
         if self._runtime.slot.taken:
             await self._runtime.turn("fail")
         moved = await self._runtime.session().bury(self._job.queue, self._claim, error)
+        self._settled_as = "dead"
         self._settled = True
         return moved
 
@@ -158,6 +163,7 @@ class JobHandle:
         Raises:
             DatabaseError: the database refused.
             Closed: the store is not open.
+            NotSupported: `delay` is positive and the engine implements only contract 0.1.
 
         """
         seconds = check_i64("delay", whole_seconds(delay))
@@ -169,8 +175,13 @@ class JobHandle:
         wake = (Topic("queue", queue),)
         session = self._runtime.session()
         self._settled = True
+        self._settled_as = "released"
         if seconds > 0:
-            return await session.snooze(queue, (self._claim,), seconds, wake=wake) > 0
+            try:
+                return await session.snooze(queue, (self._claim,), seconds, wake=wake) > 0
+            except NotSupported:
+                self._settled = False
+                raise
         return await session.release(queue, (self._claim,), wake=wake) > 0
 
     def may_settle(self, runtime: Runtime, queue: str) -> bool:

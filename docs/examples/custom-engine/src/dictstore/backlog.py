@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import evolve
 
 from alkstore_core import JobState
+from alkstore_core.headers import REF_HEADER
 
 if TYPE_CHECKING:
     from alkstore_core import Job
@@ -41,6 +42,8 @@ class Backlog:
         """Processing, by `claim_expires_at`."""
         self.expiring: Order = []
         """All that expire one day, by `expires_at`."""
+        self.refs: dict[str, frozenset[int]] = {}
+        """Ids of live and dead jobs, by ref."""
 
     def copy(self) -> Backlog:
         """One that can be changed apart from this one."""
@@ -53,6 +56,7 @@ class Backlog:
         """Store a live job, new or changed."""
         self._displace(job.id)
         self.jobs[job.id] = job
+        self._index(job)
         if job.expires_at is not None:
             insort(self.expiring, (job.expires_at, job.id))
         if job.state is JobState.PROCESSING:
@@ -66,11 +70,26 @@ class Backlog:
         """Delete a live job."""
         self._displace(job.id)
         del self.jobs[job.id]
+        self._unindex(job)
 
     def bury(self, job: Job, error: str, now: int) -> None:
         """Make a live job a dead one."""
         self.drop(job)
-        self.dead[job.id] = evolve(job, state=JobState.DEAD, last_error=error, died_at=now)
+        self.put_dead(evolve(job, state=JobState.DEAD, last_error=error, died_at=now))
+
+    def put_dead(self, job: Job) -> None:
+        """Store a dead job."""
+        self.dead[job.id] = job
+        self._index(job)
+
+    def pop_dead(self, job_id: int) -> Job:
+        """Delete a dead job and return it."""
+        self._unindex(self.dead[job_id])
+        return self.dead.pop(job_id)
+
+    def find(self, ref: str) -> list[Job]:
+        """Return the live and dead jobs with a ref."""
+        return [self.jobs.get(job_id) or self.dead[job_id] for job_id in self.refs.get(ref, ())]
 
     def held(self, claim: Claim) -> Job | None:
         """The job that is under this very claim, live or lapsed."""
@@ -94,6 +113,15 @@ class Backlog:
                 self.bury(job, EXHAUSTED, now)
             else:
                 self.put(evolve(job, state=JobState.PENDING, **UNCLAIMED), now)
+
+    def _index(self, job: Job) -> None:
+        if ref := (job.headers or {}).get(REF_HEADER):
+            self.refs[ref] = self.refs.get(ref, frozenset()) | {job.id}
+
+    def _unindex(self, job: Job) -> None:
+        ref = (job.headers or {}).get(REF_HEADER)
+        if ref and (others := self.refs.pop(ref) - {job.id}):
+            self.refs[ref] = others
 
     def _displace(self, job_id: int) -> None:
         job = self.jobs.get(job_id)

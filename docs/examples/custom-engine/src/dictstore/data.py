@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
     from alkstore_core import LockInfo, Schedule
+    from alkstore_core.spi import StoredRecord
 
 Sequence = Literal["job", "event", "token"]
 
@@ -74,6 +75,7 @@ class Data:
         self.streams: ByName[Log] = ByName(Log)
         self.leases: dict[str, LockInfo] = {}
         self.schedules: dict[str, Schedule] = {}
+        self.records: dict[str, StoredRecord] = {}
         self._last: Counter[Sequence] = Counter()
 
     def next(self, sequence: Sequence) -> int:
@@ -88,6 +90,7 @@ class Data:
         draft.streams = self.streams.draft()
         draft.leases = self.leases.copy()
         draft.schedules = self.schedules.copy()
+        draft.records = self.records.copy()
         draft._last = self._last.copy()
         return draft
 
@@ -97,4 +100,5 @@ class Data:
         self.streams.adopt(draft.streams)
         self.leases = draft.leases
         self.schedules = draft.schedules
+        self.records = draft.records
         self._last = draft._last

@@ -40,11 +40,11 @@ class DeadLetterPart(Part):
         return swept
 
     async def purge_retired(self, queue: str, limit: int) -> int:
-        dead = (await self.change()).queues.change(queue).dead
+        backlog = (await self.change()).queues.change(queue)
         now = self.now()
-        retired = [job.id for job in dead.values() if _is_retired(job, now)][:limit]
+        retired = [job.id for job in backlog.dead.values() if _is_retired(job, now)][:limit]
         for job_id in retired:
-            del dead[job_id]
+            backlog.pop_dead(job_id)
         return len(retired)
 
     async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]:
@@ -59,7 +59,7 @@ class DeadLetterPart(Part):
         if job_id not in backlog.dead:
             return None
         fresh = evolve(
-            backlog.dead.pop(job_id),
+            backlog.pop_dead(job_id),
             id=data.next("job"),
             state=JobState.PENDING,
             run_at=now,
@@ -75,10 +75,12 @@ class DeadLetterPart(Part):
         return fresh.id
 
     async def purge_dead(self, queue: str, before: int | None, limit: int) -> int:
-        dead = (await self.change()).queues.change(queue).dead
-        purged = [job.id for job in dead.values() if before is None or _died_at(job) < before]
+        backlog = (await self.change()).queues.change(queue)
+        purged = [
+            job.id for job in backlog.dead.values() if before is None or _died_at(job) < before
+        ]
         for job_id in purged[:limit]:
-            del dead[job_id]
+            backlog.pop_dead(job_id)
         return len(purged[:limit])
 
 

@@ -57,6 +57,10 @@ class DictEngine(Engine):
         """Whole unix seconds."""
         return self.read_clock()
 
+    async def precise_now(self) -> float:
+        """Return the time with its fraction of a second."""
+        return time.time() if self.clock is None else self.clock.now()
+
     def read_clock(self) -> int:
         """The host's time, or that of the injected clock."""
         return int(time.time()) if self.clock is None else self.clock.now()

@@ -148,3 +148,38 @@ class QueuePart(Part):
         if job is not None:
             backlog.drop(job)
         return job is not None
+
+    async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
+        queues = (await self.view()).queues
+        return [job for _, backlog in queues for ref in set(refs) for job in backlog.find(ref)]
+
+    async def snooze(
+        self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
+    ) -> int:
+        backlog = (await self.change(urgent=True)).queues.change(queue)
+        now = self.now()
+        held = [job for claim in claims if (job := backlog.live(claim, now))]
+        changes = {"state": JobState.PENDING, "run_at": saturating_add(now, delay), **UNCLAIMED}
+        for job in held:
+            backlog.put(evolve(job, attempts=job.attempts - 1, **changes), now)
+        if held:
+            self.wake(wake)
+        return len(held)
+
+    async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
+        backlog = (await self.change()).queues.change(queue)
+        now = self.now()
+        job = backlog.jobs.get(job_id)
+        if job is None or job.state is not JobState.PENDING or job.run_at <= now:
+            return False
+        backlog.put(evolve(job, run_at=now), now)
+        self.wake(wake)
+        return True
+
+    async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
+        backlog = (await self.change()).queues.change(queue)
+        job = backlog.jobs.get(job_id)
+        if job is None or is_live(job, self.now()):
+            return False
+        backlog.drop(job)
+        return True

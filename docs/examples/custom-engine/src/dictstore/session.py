@@ -12,6 +12,7 @@ from dictstore.dead_letters import DeadLetterPart
 from dictstore.inspection import InspectionPart
 from dictstore.locks import LockPart
 from dictstore.queues import QueuePart
+from dictstore.records import RecordPart
 from dictstore.schedules import SchedulePart
 from dictstore.streams import StreamPart
 from dictstore.transfer import TransferPart
@@ -27,7 +28,14 @@ if TYPE_CHECKING:
 
 
 class Primitives(
-    QueuePart, DeadLetterPart, InspectionPart, StreamPart, LockPart, SchedulePart, TransferPart
+    QueuePart,
+    DeadLetterPart,
+    InspectionPart,
+    StreamPart,
+    LockPart,
+    SchedulePart,
+    RecordPart,
+    TransferPart,
 ):
     """All primitives."""
 

@@ -89,7 +89,7 @@ def _load_job(data: Data, kind: RecordKind, fields: dict[str, Any], now: int) ->
     backlog = data.queues.change(fields["queue"])
     job_id = data.next("job")
     if kind == "dead_jobs":
-        backlog.dead[job_id] = Job(id=job_id, state=JobState.DEAD, **fields)
+        backlog.put_dead(Job(id=job_id, state=JobState.DEAD, **fields))
     else:
         state = JobState(fields.pop("state"))
         backlog.put(Job(id=job_id, state=state, died_at=None, **fields), now)

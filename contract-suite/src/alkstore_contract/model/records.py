@@ -1,0 +1,63 @@
+"""Keyed records with a version, an optional expiry and an optional owner."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from alkstore_contract.model.numbers import later
+
+
+class Record(NamedTuple):
+    """A stored record."""
+
+    key: str
+    value: str
+    version: str
+    expires_at: int | None
+    owner: str | None
+
+    def expired(self, now: int) -> bool:
+        """Check whether the TTL has run out."""
+        return self.expires_at is not None and self.expires_at <= now
+
+
+class Records:
+    """All records of a database."""
+
+    def __init__(self) -> None:
+        self.all: dict[str, Record] = {}
+
+    def present(self, now: int) -> list[Record]:
+        """Return the visible records in key order. An owned one is visible until it is pruned."""
+        return sorted(row for row in self.all.values() if row.owner or not row.expired(now))
+
+    def put(self, record: Record) -> None:
+        """Create or replace a record."""
+        self.all[record.key] = record
+
+    def add(self, now: int, record: Record) -> int:
+        """Create a record if it is absent."""
+        if self._has(now, record.key, None):
+            return 0
+        self.put(record)
+        return 1
+
+    def swap(self, now: int, record: Record, version: str) -> bool:
+        """Replace a record that has this version."""
+        return self.delete(now, record.key, version) and bool(self.add(now, record))
+
+    def delete(self, now: int, key: str, version: str | None) -> bool:
+        """Delete a record that has this version, or any for `None`."""
+        return self._has(now, key, version) and bool(self.all.pop(key))
+
+    def prune(self, now: int, refs: set[str]) -> int:
+        """Delete expired records, but give those owned by one of `refs` another hour."""
+        expired = [row for row in self.all.values() if row.expired(now)]
+        for row in expired:
+            del self.all[row.key]
+            if row.owner in refs:
+                self.put(row._replace(expires_at=later(now, 3600)))
+        return len(expired)
+
+    def _has(self, now: int, key: str, version: str | None) -> bool:
+        return any(row.key == key and version in (None, row.version) for row in self.present(now))
