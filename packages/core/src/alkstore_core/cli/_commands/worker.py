@@ -1,42 +1,56 @@
-"""`worker`: runs the handlers of an application."""
+"""`worker`: run the tasks and handlers of an application."""
 
 from __future__ import annotations
 
-import asyncio
-import importlib
+import importlib.util
 import logging
+import re
+import signal
+import subprocess
 import sys
-import traceback
 from contextlib import asynccontextmanager
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
+from click.core import ParameterSource
 
-from alkstore_core import AlkstoreError, DatabaseError
-from alkstore_core.cli._errors import Refused
+from alkstore_core import AlkstoreError
+from alkstore_core._supervisor.application import describe, load, log_start
+from alkstore_core._supervisor.serving import run_loop, serve
+from alkstore_core._supervisor.settings import Settings
+from alkstore_core.cli._errors import NotInstalled, Refused, status_of
 from alkstore_core.cli._open_store import exists, file_of, opened
-from alkstore_core.cli._params import url_option
+from alkstore_core.cli._params import Integer, url_before, url_option
 from alkstore_core.cli._render.escaping import safe
-from alkstore_core.overview import overview
-from alkstore_core.worker import App
-from alkstore_core.worker import run as run_all
+from alkstore_core.worker._tasks.stores import call
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Collection, Coroutine, Sequence
-    from types import TracebackType
+    from collections.abc import AsyncGenerator
 
     from alkstore_core import Store
+    from alkstore_core._supervisor.child import Child
+    from alkstore_core.worker import App
 
-_ONLY = "Serve this {0}, and besides only what else is named."
+_ONLY = "Process only this {0}. Can be repeated."
 _LEVELS = ("debug", "info", "warning", "error")
 
 _log = logging.getLogger(__name__)
 
 
-@click.command(short_help="Run the handlers of an App, and fire schedules.")
+def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> int | None:
+    if value is None:
+        return None
+    match = re.fullmatch(r"(\d{1,9}(?:\.\d+)?) ?(?:([MG])I?B?)?", value.upper(), re.ASCII)
+    if match is None or not float(match[1]):
+        raise click.BadParameter(f"{value!r} is not a size such as 512M or 1.5G")
+    return int(float(match[1]) * (2**30 if match[2] == "G" else 2**20))
+
+
+@click.command(short_help="Run an App's tasks, handlers and schedules.")
 @click.argument("app", metavar="MODULE:APP")
-@click.option("--queue", "queues", multiple=True, metavar="NAME", help=_ONLY.format("queue"))
+@click.option(
+    "--queue", "queues", multiple=True, metavar="NAME", help=_ONLY.format("queue or task")
+)
 @click.option("--outbox", "outboxes", multiple=True, metavar="NAME", help=_ONLY.format("outbox"))
 @click.option(
     "--consumer", "consumers", multiple=True, metavar="NAME", help=_ONLY.format("consumer")
@@ -45,178 +59,148 @@ _log = logging.getLogger(__name__)
     "--concurrency",
     type=click.IntRange(min=1),
     metavar="N",
-    help="How many handlers at once for each queue and outbox, where a decorator does not say.",
+    help="Override the App's concurrency in each process. A decorator's value still applies.",
 )
-@click.option("--no-schedules", is_flag=True, help="Leave schedules to other processes.")
+@click.option("--no-schedules", is_flag=True, help="Do not fire schedules or periodic tasks.")
+@click.option(
+    "--processes",
+    type=Integer(1, 1024),
+    metavar="N",
+    help="Supervise N worker processes, and restart those that crash.",
+)
+@click.option("--max-jobs", type=Integer(1), metavar="N", help="Replace a process after N jobs.")
+@click.option(
+    "--max-memory",
+    callback=_size,
+    metavar="SIZE",
+    help="Replace a process that uses more memory than this, such as 512M or 2G. Default unit: M.",
+)
+@click.option("--reload", is_flag=True, help="Restart when a Python file changes. For development.")
+@click.option("--burst", is_flag=True, help="Exit when no job is ready. Implies --no-schedules.")
+@click.option(
+    "--health-port",
+    type=Integer(0, 65_535),
+    metavar="PORT",
+    help="Answer HTTP probes at /live and /ready on this port.",
+)
+@click.option(
+    "--health-host",
+    default="127.0.0.1",
+    show_default=True,
+    metavar="HOST",
+    help="The address for --health-port. Kubernetes needs 0.0.0.0.",
+)
 @click.option(
     "--log-level",
     type=click.Choice(_LEVELS),
     default="info",
     show_default=True,
-    help="Of the lines on stderr, unless the application sets logging up.",
+    help="Ignored if the application configures logging.",
 )
 @url_option
-def worker(
-    app: str,
-    url: str | None,
-    queues: Sequence[str],
-    outboxes: Sequence[str],
-    consumers: Sequence[str],
-    concurrency: int | None,
-    log_level: str,
-    *,
-    no_schedules: bool,
-) -> None:
-    """Run the handlers of an App, and fire schedules, until SIGTERM or ctrl-C.
+@click.pass_context
+def worker(ctx: click.Context, /, **options: Any) -> None:
+    """Run an App's tasks, handlers and schedules until SIGTERM or Ctrl-C.
 
-    APP is the name of an alkstore_core.worker.App in MODULE, which is looked for in the working
-    directory, too. The first signal ends what runs in order, a second one without grace.
+    APP is an alkstore_core.worker.App in MODULE, which may be in the working directory. The
+    database is --url, or else the App's own store, or else ALKSTORE_URL.
 
-    With --queue, --outbox or --consumer, each as often as needed, only the handlers of those run.
+    The first signal lets running jobs finish, and a second one cancels them. --max-jobs,
+    --max-memory, --reload and --health-port imply --processes 1.
     """
-    found = load(app)
+    typed = {key for key in options if ctx.get_parameter_source(key) is ParameterSource.COMMANDLINE}
+    if options["reload"] and options["burst"]:
+        ctx.fail("--reload and --burst are mutually exclusive")
+    if "health_host" in typed and "health_port" not in typed:
+        ctx.fail("--health-host requires --health-port")
+    if options["reload"] and importlib.util.find_spec("watchfiles") is None:
+        raise NotInstalled("--reload needs watchfiles: pip install 'alkstore-core[reload]'")
+    app = load(options["app"])
+    # Tasks are enqueued in the App's store whatever the environment says.
+    if "url" not in typed and url_before(ctx) is None and app._source.given:  # noqa: SLF001
+        options["url"] = None
+    if status := _run(app, Settings(**options), None):
+        ctx.exit(status)
+
+
+def run_child() -> None:
+    """Run as a supervised process. The only argument is the descriptor of its socket."""
+    from alkstore_core._supervisor.child import Child  # noqa: PLC0415 - slow to import.
+
+    child = Child(int(sys.argv[1]))
+    status = 1
+    try:
+        status = status_of(lambda: _run(load(child.settings.app), child.settings, child))
+    finally:
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        child.report(status=status)
+    sys.exit(status)
+
+
+def _run(app: App, settings: Settings, child: Child | None) -> int:
+    process = "[%(process)d] " if settings.supervised else ""
     logging.basicConfig(
-        level=log_level.upper(), format="%(asctime)s %(levelname)s %(name)s: %(message)s"
+        level=settings.log_level.upper(),
+        format=f"%(asctime)s {process}%(levelname)s %(name)s: %(message)s",
     )
-    # Seven lines of its own plumbing before the first of ours.
-    logging.getLogger("alembic.runtime.plugins").setLevel(logging.WARNING)
+    for noisy in ("alembic.runtime.plugins", "watchfiles.main"):
+        logging.getLogger(noisy).setLevel(logging.WARNING)
     try:
-        chosen: dict[str, Any] = {"concurrency": concurrency}
-        if queues or outboxes or consumers:
-            chosen |= {"queues": queues, "outboxes": outboxes, "consumers": consumers}
-        _run(_work(url, found, chosen, schedules=not no_schedules))
+        return run_loop(_work(app, settings, child))
     except BaseExceptionGroup as errors:
-        told = "; ".join(_told(error) for error in errors.exceptions)
-        raise Refused(f"several of them failed: {told}") from None
+        described = "; ".join(describe(error) for error in errors.exceptions)
+        raise Refused(f"several workers failed: {described}") from None
 
 
-def load(spec: str) -> App:
-    """The app of `module:name`, the name of an attribute or of an attribute's attribute.
-
-    Raises:
-        ClickException: there is none.
-
-    """
-    module, colon, name = spec.partition(":")
-    if module.endswith(".py") and Path(module).is_file():
-        file = Path(module).resolve().with_suffix("")
-        inside = file.is_relative_to(Path.cwd())
-        spelt = ".".join(file.relative_to(Path.cwd()).parts) if inside else file.name
-        where = "" if inside else f" in {str(file.parent)!r}"
-        raise click.UsageError(
-            f"{module!r} is a file: write its module, as {spelt}:{name or 'app'}{where}"
-        )
-    if not colon or not module or not name:
-        raise click.UsageError(
-            f"{spec!r} does not say where the App is: write module:name, such as tasks:app"
-        )
-    here = str(Path.cwd())
-    if here not in sys.path:
-        sys.path.insert(0, here)
-    try:
-        imported = found = importlib.import_module(module)
-    except (Exception, SystemExit) as error:  # noqa: BLE001 - a module may raise anything.
-        raise Refused(f"cannot import {module!r}: {_told(error)}{_where(error)}") from None
-    for part in name.split("."):
+async def _work(app: App, settings: Settings, child: Child | None) -> int:
+    names = {kind: getattr(settings, kind) for kind in ("queues", "outboxes", "consumers")}
+    async with _store_of(app, settings.url) as (store, where):
         try:
-            found = getattr(found, part)
-        except AttributeError:
-            apps = [repr(key) for key, value in vars(imported).items() if isinstance(value, App)]
-            instead = f", but App {', '.join(apps)}" if apps else ""
-            raise Refused(f"module {module!r} has no {name!r}{instead}") from None
-    if not isinstance(found, App):
-        raise Refused(f"{spec} is of type {type(found).__name__}, and no alkstore_core.worker.App")
-    return found
-
-
-def _run(work: Coroutine[Any, Any, None]) -> None:
-    """Do it in an event loop of its own, which no `SystemExit` of another task ends.
-
-    asyncio raises one out of the loop as well as where its task is awaited: there a handler fails.
-    """
-    with asyncio.Runner() as runner:
-        loop = runner.get_loop()
-        working = loop.create_task(work)
-        while True:
-            try:
-                loop.run_until_complete(working)
-            except SystemExit:
-                if working.done():
-                    raise
-                _log.exception("a task that the application began has exited; the worker goes on")
-            else:
-                return
-
-
-async def _work(url: str | None, app: App, options: dict[str, Any], *, schedules: bool) -> None:
-    """Run what `options` leave of the App; they are those of `App.runners`."""
-    path = file_of(url or "")
-    made = path is not None and not exists(path)
-    async with opened(url, create=True) as store:
-        where = str(path) if path is not None else safe(url or "")
-        try:
-            runners = app.runners(store, schedules=schedules, **options)
+            runners = app.runners(
+                store,
+                schedules=settings.schedules,
+                concurrency=settings.concurrency,
+                **(names if any(names.values()) else {}),
+            )
         except (AlkstoreError, TypeError, ValueError) as error:
             raise Refused(f"the App cannot be run: {error}") from None
-        if not runners and not schedules:
-            raise Refused("the App has no handler, and schedules are left out: nothing to do")
-        if made:
-            _log.warning("there was no file %s: made a new database", where)
-        served = sorted(map(str, runners))
-        if served:
-            _log.info("on %s: %s", where, ", ".join(served))
-        else:
-            _log.warning("on %s: the App has no handler, only schedules are fired", where)
-        # What was left out here is another process's.
-        await _tell_unhandled(store, [f"{kind} {name!r}" for kind, name in app.handled])
-        async with _lifespan(app, store):
-            await run_all(*runners, schedules=store if schedules else None)
+        if not runners and not settings.schedules:
+            raise Refused("the App has no handler and schedules are disabled: nothing to do")
+        if child is None:
+            await call(store, lambda _: log_start(app, store, runners, where))
+            if settings.supervised:
+                return await _supervise(store, settings)
+        await serve(app, store, runners, settings, child)
+        return 0
+
+
+async def _supervise(store: Store, settings: Settings) -> int:
+    from alkstore_core._supervisor.parent import Supervisor  # noqa: PLC0415 - slow to import.
+
+    # `multiprocessing` passes on -O, -W and -X in the same way.
+    flags = subprocess._args_from_interpreter_flags()  # type: ignore[attr-defined]  # noqa: SLF001
+    command = (sys.executable, *flags, "-Pc", f"from {__name__} import run_child; run_child()")
+    return await Supervisor(store, settings, command).run()
 
 
 @asynccontextmanager
-async def _lifespan(app: App, store: Store) -> AsyncGenerator[None]:
-    """What begins or ends badly there is told as the application's."""
-    running = False
-    try:
-        async with app.lifespan(store):
-            running = True
-            yield
-            running = False
-    except Exception as error:
-        if running:
-            raise
-        raise Refused(f"the App's lifespan failed: {_told(error)}{_where(error)}") from None
-
-
-async def _tell_unhandled(store: Store, handled: Collection[str]) -> None:
-    """Where a name is mistyped, jobs would otherwise wait in silence, and so would we."""
-    try:
-        seen = await overview(store)
-    except DatabaseError as error:
-        # The workers bear it, and try again.
-        _log.warning("cannot look for jobs that the App has no handler for: %s", error)
+async def _store_of(app: App, url: str | None) -> AsyncGenerator[tuple[Store, str]]:
+    """Open `url`, or else the App's own store. Provide it with its name for the log."""
+    source = app._source  # noqa: SLF001 - internal to core.
+    target = source.given if url is None else url
+    if target is None or isinstance(target, str):
+        path = file_of(target or "")
+        created = path is not None and not exists(path)
+        async with opened(target, create=True) as store:
+            if created:
+                _log.warning("there was no file %s: made a new database", path)
+            yield store, str(path or safe(target or ""))
         return
-    waiting = [f"{queue.kind} {queue.name!r}" for queue in seen.queues if queue.stats.ready]
-    for what in waiting:
-        if what not in handled:
-            _log.warning("jobs wait in %s, which the App has no handler for", what)
-    for schedule in seen.schedules:
-        if (what := f"queue {schedule.queue!r}") not in (*handled, *waiting):
-            _log.warning(
-                "schedule %r fills %s, which the App has no handler for",
-                schedule.name,
-                what,
-            )
-
-
-def _told(error: BaseException) -> str:
-    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
-
-
-def _where(error: BaseException) -> str:
-    """The line that raised, if it is not one of the import system's own."""
-    trace: TracebackType | None = error.__traceback__
-    frames = [f for f in traceback.extract_tb(trace) if not f.filename.startswith("<frozen")]
-    # The first is ours, and so is the only one of a module that is not there at all.
-    outside = [f for f in frames if f.filename not in {__file__, importlib.__file__}]
-    return f" ({outside[-1].filename}, line {outside[-1].lineno})" if outside else ""
+    if type(target).__module__.startswith("alkstore_mem"):
+        raise click.UsageError(
+            "the App's in-memory store cannot be shared with a worker: use --url"
+        )
+    try:
+        yield await source.open(), f"the App's {type(target).__name__}"
+    finally:
+        await app.close()

@@ -1,0 +1,1 @@
+"""Run an App in worker processes, and restart, recycle and monitor them."""

@@ -1,0 +1,124 @@
+"""Import an App, and report its configuration mistakes."""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import logging
+import sys
+import traceback
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+import click
+
+from alkstore_core.errors import DatabaseError
+from alkstore_core.overview import overview
+from alkstore_core.worker import App
+from alkstore_core.worker._tasks.coordinator import Coordinator
+from alkstore_core.worker._tasks.worker import TaskWorker
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Sequence
+
+    from alkstore_core.store import Store
+    from alkstore_core.worker._runner import Runner
+
+LISTED_TASKS: Final = 3
+
+_log = logging.getLogger("alkstore_core.cli._commands.worker")
+
+
+def load(spec: str) -> App:
+    """Import the App at `module:attribute`. The attribute may be dotted.
+
+    Raises:
+        ClickException: The import failed or found no App.
+
+    """
+    module, colon, name = spec.partition(":")
+    if module.endswith(".py") and Path(module).is_file():
+        file = Path(module).resolve().with_suffix("")
+        inside = file.is_relative_to(Path.cwd())
+        dotted = ".".join(file.relative_to(Path.cwd()).parts) if inside else file.name
+        where = "" if inside else f" in {str(file.parent)!r}"
+        raise click.UsageError(
+            f"{module!r} is a file: write its module, as {dotted}:{name or 'app'}{where}"
+        )
+    if not colon or not module or not name:
+        raise click.UsageError(f"invalid App path {spec!r}: write module:name, such as tasks:app")
+    here = str(Path.cwd())
+    if here not in sys.path:
+        sys.path.insert(0, here)
+    try:
+        imported = found = importlib.import_module(module)
+    except (Exception, SystemExit) as error:  # noqa: BLE001 - a module may raise anything.
+        raise click.ClickException(f"cannot import {module!r}: {_located(error)}") from None
+    for part in name.split("."):
+        try:
+            found = getattr(found, part)
+        except AttributeError:
+            apps = [repr(key) for key, value in vars(imported).items() if isinstance(value, App)]
+            instead = f", but App {', '.join(apps)}" if apps else ""
+            raise click.ClickException(f"module {module!r} has no {name!r}{instead}") from None
+    if not isinstance(found, App):
+        raise click.ClickException(
+            f"{spec} is of type {type(found).__name__}, not alkstore_core.worker.App"
+        )
+    return found
+
+
+@contextlib.asynccontextmanager
+async def lifespan(app: App, store: Store) -> AsyncGenerator[None]:
+    """Enter the App's lifespan, and report its own errors in one line."""
+    running = False
+    try:
+        async with app.lifespan(store):
+            running = True
+            yield
+            running = False
+    except Exception as error:
+        if running:
+            raise
+        raise click.ClickException(f"the App's lifespan failed: {_located(error)}") from None
+
+
+async def log_start(app: App, store: Store, runners: Sequence[Runner], where: str) -> None:
+    """Log what will run, and warn about queues without a handler, which are often typos."""
+    served = sorted(str(r) for r in runners if not isinstance(r, (TaskWorker, Coordinator)))
+    if tasks := sorted(r.name for r in runners if isinstance(r, TaskWorker)):
+        names = ", ".join(tasks[:LISTED_TASKS]) + (", ..." if tasks[LISTED_TASKS:] else "")
+        served.append(f"{len(tasks)} {'tasks' if tasks[1:] else 'task'} ({names})")
+    if served:
+        _log.info("on %s: %s", where, ", ".join(served))
+    else:
+        _log.warning("on %s: the App has no handler, only schedules are fired", where)
+    try:
+        seen = await overview(store)
+    except DatabaseError as error:
+        _log.warning("cannot look for jobs that the App has no handler for: %s", error)
+        return
+    # Handlers that were not selected here may run in another process.
+    handled = [f"{kind} {name!r}" for kind, name in app.handled]
+    waiting = [f"{queue.kind} {queue.name!r}" for queue in seen.queues if queue.stats.ready]
+    for what in waiting:
+        if what not in handled:
+            _log.warning("jobs wait in %s, which the App has no handler for", what)
+    for each in seen.schedules:
+        if (what := f"queue {each.queue!r}") not in (*handled, *waiting):
+            _log.warning("schedule %r fills %s, which the App has no handler for", each.name, what)
+
+
+def describe(error: BaseException) -> str:
+    """Return an exception's type and message."""
+    return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__
+
+
+def _located(error: BaseException) -> str:
+    frames = [
+        frame
+        for frame in traceback.extract_tb(error.__traceback__)
+        if not frame.filename.startswith(("<frozen", __file__, importlib.__file__))
+    ]
+    where = f" ({frames[-1].filename}, line {frames[-1].lineno})" if frames else ""
+    return describe(error) + where

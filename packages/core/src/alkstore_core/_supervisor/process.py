@@ -1,0 +1,166 @@
+"""Start, signal and clean up after one worker process."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import math
+import os
+import signal
+import socket
+import sys
+import time
+from asyncio.subprocess import DEVNULL, PIPE
+from typing import TYPE_CHECKING, Final
+
+from attrs import Factory, evolve, frozen
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Callable, Sequence
+
+FORWARDED: Final = (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
+
+TEARDOWN_S: Final = 15.0
+"""How long a process may take to exit after its grace period."""
+
+EXIT_S: Final = 5.0
+"""How long threads and exit handlers may delay a process that has finished its work."""
+
+ORPHAN_S: Final = 3.0
+"""How long a process may outlive its supervisor."""
+
+# A worker that is frozen or holds the GIL cannot notice that its supervisor was killed. A minimal
+# process therefore leads the worker's process group, and kills it when the supervisor is gone.
+_GUARD: Final = (
+    "import os, signal as s, time; "
+    "[s.signal(n, s.SIG_IGN) for n in (s.SIGTERM, s.SIGINT, s.SIGHUP, s.SIGUSR1, s.SIGUSR2)]; "
+    f"os.read(0, 1); time.sleep({ORPHAN_S}); os.killpg(0, s.SIGKILL)"
+)
+
+
+@frozen(kw_only=True)
+class Report:
+    """What a child has reported about itself."""
+
+    ready: bool = False
+    grace: float = 0
+    worker_ids: dict[str, str] = Factory(dict)
+    """By queue. Sent before the first claim."""
+
+    stuck: Sequence[tuple[str, int, float]] = ()
+    """The queue, id and timeout of each job that has outlived its timeout."""
+
+    idle: bool = False
+    """Whether its burst is complete."""
+
+    stopping: bool = False
+    status: int | None = None
+    """The exit status, if the process reached the end of its work without crashing."""
+
+
+class WorkerProcess:
+    """A running child, as its supervisor sees it."""
+
+    def __init__(self, process: asyncio.subprocess.Process, channel: socket.socket) -> None:
+        self.pid = process.pid
+        self.report = Report()
+        self.killed = False
+        self._process = process
+        self._channel = channel
+        self._buffer = b""
+        self._deadline = math.inf
+
+    def send_signal(self, number: int) -> None:
+        """Signal the process unless it has exited."""
+        if self._process.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(self.pid, number)
+
+    def stop(self) -> None:
+        """Shut the process down with its grace period."""
+        self.send_signal(signal.SIGTERM)
+        self._kill_within(self.report.grace + TEARDOWN_S)
+
+    def abort(self) -> None:
+        """Shut the process down and cancel its running jobs."""
+        self.stop()
+        with contextlib.suppress(OSError):
+            self._channel.send(b"\n")
+        self._kill_within(EXIT_S)
+
+    async def wait(self, on_heartbeat: Callable[[], None]) -> int:
+        """Follow the process's reports until it exits, and return its exit code."""
+        loop = asyncio.get_running_loop()
+        loop.add_reader(self._channel, self._read, on_heartbeat)
+        try:
+            while (code := self._process.returncode) is None:
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(self._process.wait(), 0.5)
+                if self._process.returncode is None and time.monotonic() > self._deadline:
+                    self.killed = True
+                    self.send_signal(signal.SIGKILL)
+            self._read(on_heartbeat)
+            return code
+        finally:
+            loop.remove_reader(self._channel)
+
+    def _read(self, on_heartbeat: Callable[[], None]) -> None:
+        with contextlib.suppress(BlockingIOError, ConnectionError):
+            while data := self._channel.recv(65_536):
+                self._buffer += data
+            asyncio.get_running_loop().remove_reader(self._channel)
+        *lines, self._buffer = self._buffer.split(b"\n")
+        for line in filter(None, lines):
+            self.report = evolve(self.report, **json.loads(line))
+        if lines and self.report.ready:
+            on_heartbeat()
+        if self.report.stopping:
+            self._kill_within(self.report.grace + TEARDOWN_S)
+        if self.report.status is not None:
+            self._kill_within(EXIT_S)
+
+    def _kill_within(self, seconds: float) -> None:
+        self._deadline = min(self._deadline, time.monotonic() + seconds)
+
+
+@contextlib.asynccontextmanager
+async def spawn(command: Sequence[str], start: object) -> AsyncGenerator[WorkerProcess]:
+    """Start a child and send it `start`. Kill it and its subprocesses when the block ends."""
+    guard = await asyncio.create_subprocess_exec(
+        *(sys.executable, "-ISc", _GUARD),
+        stdin=PIPE,
+        stdout=DEVNULL,
+        stderr=DEVNULL,
+        process_group=0,
+    )
+    process = None
+    try:
+        ours, theirs = socket.socketpair()
+        with ours:
+            with theirs:
+                process = await asyncio.create_subprocess_exec(
+                    *(*command, str(theirs.fileno())),
+                    stdin=DEVNULL,
+                    pass_fds=(theirs.fileno(),),
+                    process_group=guard.pid,
+                )
+            ours.settimeout(0)
+            line = json.dumps(start).encode() + b"\n"
+            with contextlib.suppress(ConnectionError):
+                await asyncio.get_running_loop().sock_sendall(ours, line)
+            yield WorkerProcess(process, ours)
+    finally:
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(guard.pid, signal.SIGKILL)
+        await guard.wait()
+        if process is not None:
+            await process.wait()
+
+
+def exit_cause(code: int) -> str:
+    """Describe an exit code."""
+    if code >= 0:
+        return f"exit status {code}"
+    names = {each.value: each.name for each in signal.Signals}
+    return f"killed by {names.get(-code, f'signal {-code}')}"

@@ -1,0 +1,42 @@
+"""The options of `alkstore worker`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from attrs import field, frozen
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+
+@frozen(kw_only=True)
+class Settings:
+    """The command line. A supervisor sends it to its children as JSON."""
+
+    app: str
+    url: str | None = field(repr=False)
+    queues: Sequence[str]
+    outboxes: Sequence[str]
+    consumers: Sequence[str]
+    concurrency: int | None
+    no_schedules: bool
+    log_level: str
+    processes: int | None
+    max_jobs: int | None
+    max_memory: int | None
+    reload: bool
+    burst: bool
+    health_host: str
+    health_port: int | None
+
+    @property
+    def supervised(self) -> bool:
+        """Whether the options need a supervisor process."""
+        options = (self.processes, self.max_jobs, self.max_memory, self.health_port)
+        return self.reload or any(option is not None for option in options)
+
+    @property
+    def schedules(self) -> bool:
+        """Whether schedules and periodic tasks fire. They could keep a burst from ending."""
+        return not (self.no_schedules or self.burst)
