@@ -270,7 +270,7 @@ async def test_an_open_transaction_is_refused(filled, target, write, clock):
 
     writing = asyncio.create_task(writer())
     await begun.wait()
-    await refused(filled, target, "somebody writes to the source")
+    await refused(filled, target, "the source is locked")
     end.set()
     await writing
     await copy_store(filled, target)
@@ -289,7 +289,7 @@ async def test_an_unfinished_copy_is_no_source(filled, target, other, engine):
     (finding,) = await target.diagnose()
     assert ("copy.unfinished", "error") == (finding.code, finding.severity)
     async with Store(DictEngine(engine.clock)) as third:
-        await refused(target, third, "not whole")
+        await refused(target, third, "unfinished copy")
     await copy_store(filled, target)
     assert [] == await target.diagnose()
 
@@ -301,7 +301,7 @@ async def test_the_mark_of_another_copy_is_refused(filled, target, other, engine
         await copy_store(filled, target)
 
     async with Store(DictEngine(engine.clock)) as elsewhere:
-        await refused(elsewhere, target, "mark of a copy of something else")
+        await refused(elsewhere, target, "unfinished copy of something else")
 
 
 @pytest.mark.parametrize("payload", [b"1", b'{"source":1}', b"no json"])
@@ -313,7 +313,7 @@ async def test_a_mark_of_another_version_is_refused(filled, target, other, paylo
     schedules = other.data.schedules
     object.__setattr__(schedules[MARK], "payload", payload)
 
-    await refused(filled, target, "not one of this version")
+    await refused(filled, target, "incompatible release")
 
 
 async def test_two_copies_into_one_target_do_not_mix(filled, other):

@@ -8,7 +8,7 @@ import pytest
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.ops import inspection
+from alkstore_core.sql.ops import inspection, job_control
 from alkstore_core.sql.ops import queues as core_queues
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import claims, dead_letters, queues, streams
@@ -57,6 +57,14 @@ PLANS = {
     "read from": (streams.READ_FROM, {STREAM, "__alkstore_consumers_pkey"}),
     "trim": (streams.TRIM, {STREAM, BY_OFFSET}),
 }
+PLANS |= {
+    "claim sized": (claims.CLAIM_SIZED, PLANS["claim"][1]),
+    "claim anyway sized": (claims.CLAIM_ANYWAY_SIZED, PLANS["claim anyway"][1]),
+    "claim behind sized": (claims.CLAIM_BEHIND_SIZED, PLANS["claim behind"][1]),
+    "snooze": (job_control.SNOOZE, {BY_ID}),
+    "promote one": (job_control.PROMOTE, {BY_ID}),
+    "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
+}
 
 ARGUMENTS = {
     "after": 10,
@@ -68,6 +76,7 @@ ARGUMENTS = {
     "claim_attempts": [1, 1],
     "consumer": "c",
     "created_at": 1,
+    "delay": 5,
     "horizon": 10,
     "key": None,
     "id": 1,

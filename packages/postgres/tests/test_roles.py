@@ -9,12 +9,15 @@ from urllib.parse import urlsplit
 
 import asyncpg
 import pytest
+from old_schemas import old_postgres
 from server import sqlalchemy_url
 from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError, QueueOpts, ScheduleOpts, StopToken
+from alkstore_core.spi import RecordWrite
 from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres.cli import main
 from alkstore_postgres.migrations import REVISION_TABLE, head, scripts
 
 # The guide shows these very statements; `docs/tests` compares them.
@@ -245,3 +248,20 @@ async def test_grants_come_with_later_tables(roles):
     app = await asyncpg.connect(roles.app)
     assert 1 == await app.fetchval("INSERT INTO alkstore.later DEFAULT VALUES RETURNING id")
     await app.close()
+
+
+@pytest.mark.parametrize("upgrader", ["owner", "dba"])
+async def test_roles_through_an_upgrade(roles, upgrader, caplog):
+    """The application works on an old schema, and gets the new tables whichever role upgrades."""
+    await old_postgres(roles.owner, create_schema=False)
+    async with PostgresStore(roles.app) as store:
+        assert "run `alkstore-postgres upgrade` as its owner" in caplog.text
+        await use_queues(store)
+        await use_streams(store)
+        await use_outbox_and_notify(store)
+    assert 2 == await asyncio.to_thread(main, ["upgrade", "--url", roles.app])
+    assert 0 == await asyncio.to_thread(main, ["upgrade", "--url", getattr(roles, upgrader)])
+    for url in (roles.app, roles.owner):
+        async with PostgresStore(url, opts=UNMIGRATED) as store:
+            assert 1 == await store._runtime.session().add_records([RecordWrite("k", "1", "v")])
+            assert await store._runtime.session().delete_record("k", "v")

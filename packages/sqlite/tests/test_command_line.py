@@ -599,7 +599,7 @@ def test_copy_is_whole_and_maps_numbers(do, path, tmp_path, alkstore, monkeypatc
         json.loads(line)["old"] for line in numbers.read_text().splitlines()
     ]
     assert 0 == second.exit_code
-    assert "The target is whole" in second.stdout
+    assert "The copy is complete" in second.stdout
     assert "earlier run" in second.stdout
     assert [] == [*tmp_path.glob("*.part")]
 

@@ -171,7 +171,7 @@ def test_a_map_on_a_full_disk_says_what_to_do(copy, tmp_path, monkeypatch):
         done = copy(tmp_path / "numbers.jsonl")
 
     assert (74, "") == (done.exit_code, done.stdout)
-    assert "the copy is not whole; run the same command again, and it goes on" in done.stderr
+    assert "the copy is incomplete; run the same command again to resume it" in done.stderr
     assert "cannot be written: No space left on device" in done.stderr
     assert not (tmp_path / "numbers.jsonl").exists()
     assert 0 == copy(tmp_path / "numbers.jsonl").exit_code
@@ -188,5 +188,5 @@ def test_a_map_that_fails_at_the_end_is_told_from_a_copy_that_is_whole(copy, tmp
     done = copy(tmp_path / "numbers.jsonl")
 
     assert 74 == done.exit_code
-    assert "the copy is whole, but its map is not" in done.stderr
+    assert "the copy is complete, but its map is not" in done.stderr
     assert [] == [*tmp_path.glob(".*.part")]

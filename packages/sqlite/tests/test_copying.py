@@ -118,7 +118,7 @@ async def test_a_publisher_of_another_process_is_noticed(path, elsewhere, spawn)
         await child.expect("ready")
         child.tell("go")
         await child.expect("made")
-        with pytest.raises(CopyRefused, match=r"somebody writes|still open|has changed"):
+        with pytest.raises(CopyRefused, match=r"is locked|still open|has changed"):
             await copy_store(source, target)
 
 
@@ -134,7 +134,7 @@ async def test_an_open_transaction_of_another_store_is_noticed(path, elsewhere, 
         await source.stream("s").publish(1)
         async with other.transaction() as tx:
             await getattr(tx, write)("s", 2)
-            with pytest.raises(CopyRefused, match="somebody writes to the source"):
+            with pytest.raises(CopyRefused, match="the source is locked"):
                 await copy_store(source, target)
         await copy_store(source, target)
         copied = await target.stream("s").read_since(0, 9)

@@ -8,7 +8,16 @@ from sqlalchemy.dialects import sqlite
 
 from alkstore_core.spi import Entry
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.ops import claims, dead_letters, inspection, queues, signals, streams
+from alkstore_core.sql.ops import (
+    claims,
+    dead_letters,
+    inspection,
+    job_control,
+    queues,
+    records,
+    signals,
+    streams,
+)
 
 READY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_ready (queue=?)"
 DELAYED = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_delayed"
@@ -17,8 +26,30 @@ EXPIRY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_expiry"
 BY_ID = "SEARCH __alkstore_jobs USING INTEGER PRIMARY KEY (rowid=?)"
 STREAM = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream (stream=? AND offset>?)"
 STREAM_ONLY = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream"
+RECORD = "SEARCH __alkstore_records USING INDEX sqlite_autoindex___alkstore_records_1"
+BY_KEY = f"{RECORD} (key=?)"
+BY_REF = {
+    f"SEARCH __alkstore_{table} USING INDEX __alkstore_{table}_ref (<expr>=?)"
+    for table in ("jobs", "dead_jobs")
+}
 
 PLANS = {
+    "find jobs": (job_control.FIND_JOBS, BY_REF),
+    "snooze": (job_control.SNOOZE, {BY_ID}),
+    "promote one": (job_control.PROMOTE, {BY_ID}),
+    "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
+    "get records": (records.GET, {BY_KEY}),
+    "scan records": (records.SCAN, {f"{RECORD} (key>? AND key<?)"}),
+    # It sorts its own batch.
+    "add records": (records.ADD, {BY_KEY, "USE TEMP B-TREE FOR ORDER BY"}),
+    "swap record": (records.SWAP, {BY_KEY}),
+    "delete record": (records.DELETE, {BY_KEY}),
+    "expired records": (
+        records.EXPIRED,
+        {"SEARCH __alkstore_records USING INDEX __alkstore_records_expiry (expires_at<?)"},
+    ),
+    "delete orphans": (records.DELETE_ORPHANS, {BY_KEY, *BY_REF}),
+    "keep owned": (records.KEEP_OWNED, {BY_KEY}),
     "probe": (
         claims.PROBE,
         {

@@ -1,8 +1,8 @@
 -- GET
 SELECT alkstore.__alkstore_records.key, alkstore.__alkstore_records.value, alkstore.__alkstore_records.version, alkstore.__alkstore_records.expires_at, alkstore.__alkstore_records.owner, (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_1
 FROM alkstore.__alkstore_records
-WHERE (alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL) AND alkstore.__alkstore_records.key IN (SELECT (keys.value #>> '{}') AS value_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys) ORDER BY alkstore.__alkstore_records.key;
+WHERE (alkstore.__alkstore_records.expires_at IS NULL OR alkstore.__alkstore_records.expires_at > (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) OR alkstore.__alkstore_records.owner IS NOT NULL) AND alkstore.__alkstore_records.key = ANY (ARRAY(SELECT (keys.value #>> '{}') AS value_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys)) ORDER BY alkstore.__alkstore_records.key;
 
 -- SCAN
 SELECT alkstore.__alkstore_records.key, alkstore.__alkstore_records.value, alkstore.__alkstore_records.version, alkstore.__alkstore_records.expires_at, alkstore.__alkstore_records.owner, (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_1
@@ -35,17 +35,17 @@ WHERE alkstore.__alkstore_records.expires_at <= (SELECT coalesce($1::BIGINT, flo
  LIMIT $2::BIGINT OFFSET 0;
 
 -- DELETE_ORPHANS
-DELETE FROM alkstore.__alkstore_records WHERE alkstore.__alkstore_records.key IN (SELECT alkstore.__alkstore_records.key
+DELETE FROM alkstore.__alkstore_records WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT alkstore.__alkstore_records.key
 FROM alkstore.__alkstore_records
-WHERE alkstore.__alkstore_records.key IN (SELECT (keys.value #>> '{}') AS value_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys) AND alkstore.__alkstore_records.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) FOR UPDATE SKIP LOCKED) AND NOT ((EXISTS (SELECT *
+WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT (keys.value #>> '{}') AS value_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys)) AND alkstore.__alkstore_records.expires_at + 0 <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) FOR UPDATE SKIP LOCKED)) AND NOT ((SELECT count(*) AS count_1
 FROM alkstore.__alkstore_jobs
-WHERE substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = alkstore.__alkstore_records.owner)) OR (EXISTS (SELECT *
+WHERE substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (alkstore.__alkstore_records.owner || '')) > 0 OR (SELECT count(*) AS count_2
 FROM alkstore.__alkstore_dead_jobs
-WHERE substr(alkstore.__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_dead_jobs.headers, 18, 32) = alkstore.__alkstore_records.owner)));
+WHERE substr(alkstore.__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_dead_jobs.headers, 18, 32) = (alkstore.__alkstore_records.owner || '')) > 0);
 
 -- KEEP_OWNED
-UPDATE alkstore.__alkstore_records SET expires_at=CASE WHEN (3600 > 9223372036854775807 - (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + 3600 END WHERE alkstore.__alkstore_records.key IN (SELECT alkstore.__alkstore_records.key
+UPDATE alkstore.__alkstore_records SET expires_at=CASE WHEN (3600 > 9223372036854775807 - (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + 3600 END WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT alkstore.__alkstore_records.key
 FROM alkstore.__alkstore_records
-WHERE alkstore.__alkstore_records.key IN (SELECT (keys.value #>> '{}') AS value_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys) AND alkstore.__alkstore_records.expires_at <= (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) FOR UPDATE SKIP LOCKED) AND alkstore.__alkstore_records.owner IS NOT NULL;
+WHERE alkstore.__alkstore_records.key = ANY (ARRAY(SELECT (keys.value #>> '{}') AS value_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS keys)) AND alkstore.__alkstore_records.expires_at + 0 <= (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) FOR UPDATE SKIP LOCKED)) AND alkstore.__alkstore_records.owner IS NOT NULL;

@@ -1,4 +1,4 @@
-"""Everything that one database holds, moved to another one, on whatever engines they are."""
+"""Copy a store to another database, on the same engine or a different one."""
 
 from alkstore_core.copying._copier import copy_store
 from alkstore_core.copying._report import CopyProgress, CopyReport, Moved

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._runtime.transaction import begin
+from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.copying._marker import MARK, read_mark
 from alkstore_core.errors import CopyRefused, DatabaseError
 from alkstore_core.support.names import SCHEDULER_LOCK
@@ -57,7 +58,7 @@ async def check_apart(source: Runtime, target: Runtime) -> None:
     name = f"{MARK}:{uuid.uuid4().hex}"
     token = await target.session().acquire(name, name, PROBE_S)
     if token is None:
-        raise CopyRefused("the target refused a lock that nobody can hold; its engine is broken")
+        raise CopyRefused("the target's engine failed to grant an unused lock")
     try:
         locks = await source.session().list_locks()
     finally:
@@ -82,7 +83,7 @@ async def check_quiet(source: Runtime) -> None:
         if claimed:
             raise CopyRefused(
                 f"the source's queue {queue!r} has {claimed} live claims: stop its workers, and "
-                "wait until their claims were released or have lapsed"
+                "wait until their claims are released or have expired"
             )
     for stream in await session.names("stream"):
         bounds = await session.bounds(stream)
@@ -94,7 +95,7 @@ async def check_quiet(source: Runtime) -> None:
             )
     if await read_mark(session) is not None:
         raise CopyRefused(
-            "the source is itself the target of a copy that is not whole; finish that one first"
+            "the source is itself the target of an unfinished copy; finish that copy first"
         )
 
 
@@ -114,14 +115,15 @@ async def _check_no_writer(source: Runtime) -> None:
         await (await begin(source)).rollback()
     except DatabaseError as error:
         raise CopyRefused(
-            f"somebody writes to the source ({error}): let open transactions end, and stop its "
-            "writers"
+            f"the source is locked ({error}): let open transactions end, and stop its writers"
         ) from error
 
 
 async def _check_no_leader(session: Session, which: str) -> None:
     if any(lock.name == SCHEDULER_LOCK for lock in await session.list_locks()):
-        raise CopyRefused(f"somebody runs the schedules of the {which}: stop run_schedules there")
+        raise CopyRefused(
+            f"a scheduler runs the schedules of the {which}: stop run_schedules there"
+        )
 
 
 async def is_empty(session: Session) -> bool:
@@ -129,4 +131,4 @@ async def is_empty(session: Session) -> bool:
     for kind in KINDS:
         if await session.dump(kind, None, 1):
             return False
-    return True
+    return not await has_records(session)

@@ -6,6 +6,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NoReturn
 
 from alkstore_core.copying._checks import check_apart, check_not_led, check_quiet, is_empty
+from alkstore_core.copying._keyed_records import RecordCopier
 from alkstore_core.copying._marker import MARK, Mark, Marked, read_mark
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying._report import CopyProgress, CopyReport
@@ -33,29 +34,27 @@ async def copy_store(
     progress: Tell = None,
     batch: int = BATCH,
 ) -> CopyReport:
-    """The target holds everything that the source does, and this was read back from both.
+    """Copy everything in `source` to `target`, and verify it by reading both.
 
-    Copied are jobs (those of outboxes too), dead jobs, events, consumers' positions and
-    schedules, with every field: attempts, stamps, times, errors, headers. Ids and offsets are
-    new and ascend in the old order; a consumer stands at the last copied event that it had
-    passed. A job whose claim has lapsed is copied lapsed. Locks and waiting wakes stay behind.
-    The source is only read. The engines may be any two.
+    Jobs, dead jobs, outbox messages, events, consumer positions, schedules and task state are
+    copied. Ids and offsets are new and keep their order; task refs stay valid. Locks and
+    monitoring data are not copied.
 
-    Stop everybody who works on either store first. When this raises, is cancelled or killed,
-    call it again with the same two: it goes on with the batch that was not committed. A target
-    that carries a schedule named `__alkstore_copy` is not whole yet. When the target already is
-    this copy, nothing is written and the report says so.
+    Stop all processes that use either store first. After an interruption, call this again to
+    resume. A target that is already a complete copy is only verified.
 
-    `map_to` gets each job's and event's numbers before and after, as calls with a `Moved` or as
-    lines of JSON; it is complete when this returns, and to be thrown away when it raises.
-    `progress` is called now and then, `batch` rows are copied in each transaction. Memory grows
-    with the number of consumers and schedules, not of jobs and events.
+    Args:
+        source: an open store. It is only read.
+        target: an open store that is empty, or holds an earlier copy of `source`.
+        map_to: receives the old and new number of each job and event: a function that takes a
+            `Moved`, or a text file for JSON lines. Discard the output if the copy raises.
+        progress: called with a `CopyProgress` after each batch.
+        batch: the maximum number of rows per transaction.
 
     Raises:
-        CopyRefused: the source is in use (live claims, a leading scheduler, open publishers), or
-            changed meanwhile; the target is not empty and not an unfinished copy of just this;
-            both are one database; or the target does not hold what was written to it.
-        DatabaseError: a database refused.
+        CopyRefused: the source is in use or has changed, the target holds other data or cannot
+            store task state, both are the same database, or verification failed.
+        DatabaseError: a database call failed.
         Closed: a store is not open.
 
     """
@@ -76,20 +75,22 @@ class _Copier:
         self._batch = batch
         self._tell = tell
         self._verifier = Verifier(source, target, batch, tell, map_to)
+        self._records = RecordCopier(source, target, batch, tell)
 
     async def run(self) -> CopyReport:
         self._source.session()
         await check_apart(self._source, self._target)
         await check_quiet(self._source)
         await check_not_led(self._target)
+        await self._records.check_supported()
         census = await take_census(self._source, self._batch, self._tell)
         mark = await read_mark(self._target.session())
         if mark is None and not await is_empty(self._target.session()):
-            await self._check_whole_already(census)
-            return _report(census, resumed=True)
+            records = await self._check_whole_already(census)
+            return _report(census, records, resumed=True)
         if mark is not None and mark.source != census.whole:
             raise CopyRefused(
-                "the target carries the mark of a copy of something else, or the source has "
+                "the target holds an unfinished copy of something else, or the source has "
                 "changed since that copy began: start with an empty target"
             )
         marked = Marked(self._target, mark or Mark(source=census.whole, last={}, counts={}))
@@ -98,15 +99,17 @@ class _Copier:
         for kind in NUMBERED:
             await self._copy(kind, census, marked)
         await self._put(marked, "schedules", census.schedules)
+        await self._records.copy(marked)
         try:
             consumers = await self._verifier.walk(census)
             await self._put(marked, "consumers", consumers)
             await self._check_named(census, consumers)
+            records = await self._records.verify()
         except Different as difference:
             await self._refuse(difference, census)
         await self._check_still(census)
         await marked.end()
-        return _report(census, resumed=mark is not None)
+        return _report(census, records, resumed=mark is not None)
 
     async def _copy(self, kind: Numbered, census: Census, marked: Marked) -> None:
         done = marked.mark.counts.get(kind, 0)
@@ -148,16 +151,18 @@ class _Copier:
             "consumers", consumers, await read_named(self._target, "consumers", self._batch)
         )
 
-    async def _check_whole_already(self, census: Census) -> None:
+    async def _check_whole_already(self, census: Census) -> int:
         """A copy may have been killed after it became whole and before anybody heard of it."""
         try:
             await self._check_named(census, await self._verifier.walk(census))
+            records = await self._records.verify()
         except Different as difference:
             raise CopyRefused(
-                "the target is in use: it is not empty, carries no mark of an unfinished copy, "
-                f"and is no copy of the source ({difference}); name an empty one"
+                "the target is in use: it is neither empty, nor an unfinished copy, "
+                f"nor a copy of the source ({difference}); name an empty one"
             ) from None
         await self._check_still(census)
+        return records
 
     async def _check_still(self, census: Census) -> None:
         """Nothing has begun to move while both sides were read."""
@@ -175,14 +180,14 @@ class _Copier:
         if (await take_census(self._source, self._batch, None)).whole != census.whole:
             raise CopyRefused(_MOVED) from None
         raise CopyRefused(
-            f"the target does not hold what was copied into it: {difference}. Either somebody "
-            "works on it, or its engine does not keep rows as they are; start with an empty one"
+            f"the target does not hold what was copied into it: {difference}. Either a store "
+            "was in use, or the engine altered rows; start with an empty target"
         ) from None
 
 
 async def _check_empty(session: Session) -> None:
     if not await is_empty(session):
-        raise CopyRefused("somebody has begun to use the target; name an empty one")
+        raise CopyRefused("another process has begun to use the target; name an empty one")
 
 
 def _check_numbers(kind: RecordKind, page: list[Record], numbers: list[int]) -> None:
@@ -194,13 +199,14 @@ def _check_numbers(kind: RecordKind, page: list[Record], numbers: list[int]) -> 
         )
 
 
-def _report(census: Census, *, resumed: bool) -> CopyReport:
+def _report(census: Census, records: int, *, resumed: bool) -> CopyReport:
     return CopyReport(
         jobs=census.counts["jobs"],
         dead_jobs=census.counts["dead_jobs"],
         events=census.counts["events"],
         consumers=census.counts["consumers"],
         schedules=census.counts["schedules"],
+        records=records,
         digests=census.digests,
         resumed=resumed,
     )
@@ -209,6 +215,6 @@ def _report(census: Census, *, resumed: bool) -> CopyReport:
 _NAMED: Final[tuple[RecordKind, ...]] = ("consumers", "schedules")
 
 _MOVED = (
-    "the source has changed while it was copied: stop everybody who enqueues, publishes, claims "
-    "or sweeps there, and start with an empty target"
+    "the source has changed while it was copied: stop all processes that use it, "
+    "and start with an empty target"
 )

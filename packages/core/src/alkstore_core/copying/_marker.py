@@ -72,7 +72,7 @@ async def read_mark(session: Session) -> Mark | None:
                 return structure(schedule.payload, Mark)
             except CodecError as error:
                 raise CopyRefused(
-                    f"the mark {MARK!r} of an unfinished copy is not one of this version's; "
+                    f"the mark {MARK!r} of an unfinished copy is from an incompatible release; "
                     "start with an empty target"
                 ) from error
     return None
@@ -148,6 +148,6 @@ class Marked:
 
 
 _ANOTHER = (
-    "another copy into this target is under way; let it end, then call again: "
-    "a copy that is whole is only verified"
+    "another copy into this target is running; wait for it and try again: "
+    "a complete copy is only verified"
 )

@@ -16,7 +16,7 @@ Numbered = Literal["jobs", "dead_jobs", "events"]
 
 
 class Moved(NamedTuple):
-    """One job or event and its numbers before and after."""
+    """One job or event with its old and new id or offset."""
 
     kind: Numbered
     name: str
@@ -38,13 +38,13 @@ MapTo: TypeAlias = Callable[[Moved], object] | Writable | None
 
 @frozen(kw_only=True)
 class CopyProgress:
-    """How far one step is with the rows of one kind."""
+    """The progress of one step for one kind of row."""
 
     step: Literal["reading", "copying", "verifying"]
-    kind: RecordKind
+    kind: RecordKind | Literal["records"]
     done: int
     total: int | None
-    """`None` while the source is read for the first time and nobody knows."""
+    """`None` while the total is unknown."""
 
 
 Tell: TypeAlias = Callable[[CopyProgress], object] | None
@@ -52,11 +52,11 @@ Tell: TypeAlias = Callable[[CopyProgress], object] | None
 
 @frozen(kw_only=True)
 class CopyReport:
-    """A copy that is whole: both sides were read back and hold the same.
+    """The row counts of a complete, verified copy.
 
-    `jobs` counts those of queues and outboxes that are not dead. `digests` has a SHA-256 of each
-    kind's rows in their order, without ids and offsets, so it is the same on both sides; that of
-    `consumers` is of their places in the source.
+    `jobs` counts live jobs and outbox messages. `digests` holds a SHA-256 for each kind except
+    records. Digests omit ids and offsets, so they are equal on both sides; that of `consumers`
+    covers their positions in the source.
     """
 
     jobs: int
@@ -67,3 +67,6 @@ class CopyReport:
     digests: Mapping[RecordKind, str]
     resumed: bool
     """Whether an earlier call had begun this copy, or finished it."""
+
+    records: int = 0
+    """Task results, once markers, unique keys, cron positions and pause flags."""

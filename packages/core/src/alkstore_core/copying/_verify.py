@@ -90,7 +90,7 @@ class Verifier:
                 if self._tell is not None and tally.count % self._batch == 0:
                     self._say(kind, tally.count, census)
             if tally.count != census.counts[kind] or tally.digest() != census.digests[kind]:
-                raise Different(f"the {kind} are not those that were there at the beginning")
+                raise Different(f"the {kind} have changed since the copy began")
             self._say(kind, tally.count, census)
         return positions.end()
 
@@ -120,14 +120,14 @@ def check_named(kind: str, expected: Named, found: Named) -> None:
     """
     for key in sorted(expected.keys() | found.keys(), key=repr):
         if expected.get(key) != found.get(key):
-            raise Different(f"the {kind} row {key!r} is another, or on one side only")
+            raise Different(f"the {kind} row {key!r} differs or is on one side only")
 
 
 def _where(kind: str, was: Record | None, is_: Record | None) -> str:
     if was is None or is_ is None:
         there, record = ("source", was) if is_ is None else ("target", is_)
         number = number_of(record.position) if record is not None else 0
-        return f"{kind} {number} of the {there} has nothing beside it on the other side"
+        return f"{kind} {number} of the {there} is missing on the other side"
     names = [name for name in was.fields if was.fields[name] != is_.fields.get(name)]
     return (
         f"{kind} {number_of(was.position)} of the source and {number_of(is_.position)} of the "

@@ -17,12 +17,22 @@ from sqlalchemy.ext.compiler import compiles
 from sqlalchemy.sql.functions import FunctionElement
 
 if TYPE_CHECKING:
-    from sqlalchemy import Dialect
+    from sqlalchemy import Dialect, Select
     from sqlalchemy.sql.compiler import SQLCompiler
     from sqlalchemy.sql.elements import ColumnElement
     from sqlalchemy.sql.selectable import TableValuedAlias
 
-__all__ = ["EMPTY", "FOREVER", "NOW", "Bytes", "Elements", "later", "unindexed", "upsert"]
+__all__ = [
+    "EMPTY",
+    "FOREVER",
+    "NOW",
+    "Bytes",
+    "Elements",
+    "in_rows",
+    "later",
+    "unindexed",
+    "upsert",
+]
 
 upsert = insert
 """`INSERT … ON CONFLICT`; Postgres' construct, which SQLite's compiler takes as well."""
@@ -102,6 +112,30 @@ def unindexed(column: ColumnElement[Any]) -> ColumnElement[Any]:
     Postgres believes statistics of an hour when the index was empty.
     """
     return _Unindexed(column)
+
+
+class _InRows(FunctionElement[Any]):
+    inherit_cache = True
+
+
+@compiles(_InRows)
+def _compile_in_rows(element: _InRows, compiler: SQLCompiler, **kw: Any) -> str:
+    value, rows = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
+    return f"{value} IN {rows}"
+
+
+@compiles(_InRows, "postgresql")
+def _compile_in_rows_postgresql(element: _InRows, compiler: SQLCompiler, **kw: Any) -> str:
+    value, rows = (compiler.process(clause, **kw) for clause in element.clauses.clauses)
+    return f"{value} = ANY (ARRAY{rows})"
+
+
+def in_rows(value: ColumnElement[Any], rows: Select[Any]) -> ColumnElement[Any]:
+    """Return `value IN (rows)` in a form that probes an index once per row.
+
+    Postgres plans `IN` as a join, which reads the whole of a table that it believes to be small.
+    """
+    return _InRows(value, rows.scalar_subquery())
 
 
 class _Blob(FunctionElement[bytes]):

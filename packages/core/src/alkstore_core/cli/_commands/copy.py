@@ -41,7 +41,7 @@ _WIDE: Final = 60
 """Columns from which on a bar says something."""
 
 
-@click.command(name="copy", short_help="Copy all that is in a store to another database.")
+@click.command(name="copy", short_help="Copy a store to another database.")
 @click.argument("source", metavar="SRC")
 @click.argument("target", metavar="DST")
 @click.option(
@@ -49,23 +49,22 @@ _WIDE: Final = 60
     "--map",
     type=click.Path(dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Write the old and new number of each job and event, as lines of JSON.",
+    help="Write the old and new job ids and event offsets as JSON lines.",
 )
 @click.option(
     "--batch",
     type=Integer(1, 100_000),
     default=1000,
     show_default=True,
-    help="Rows of one transaction.",
+    help="Rows per transaction.",
 )
 @json_option
 def copy(source: str, target: str, map_file: Path | None, batch: int, *, as_json: bool) -> None:
-    """Copy all jobs, events, consumers and schedules from SRC to DST, and read them back.
+    """Copy jobs, events, consumers, schedules and task state from SRC to DST, and verify them.
 
-    Both are URLs, or @NAME for one that the environment holds, where no list of processes shows
-    its password. DST is empty, or an unfinished copy of SRC. Stop everybody who works on either
-    first. When it is interrupted or killed, run the same command again: it goes on. What would
-    spoil the copy is refused with status 1.
+    Each is a URL, or @NAME to read the URL from an environment variable. DST must be empty or an
+    unfinished copy of SRC. Stop all processes that use either store first. To resume an
+    interrupted copy, run the same command again. A refused copy exits with status 1.
     """
     report = run(_copy(_url(source), _url(target), map_file, batch))
     if as_json:
@@ -97,7 +96,7 @@ async def _copy(source: str, target: str, map_file: Path | None, batch: int) -> 
                     )
     except NotWritten:
         if report is not None:
-            say("the copy is whole, but its map is not; run the same command again")
+            say("the copy is complete, but its map is not; run the same command again")
         raise
     return report
 
@@ -106,7 +105,7 @@ async def _hinting(copying: Coroutine[Any, Any, CopyReport]) -> CopyReport:
     try:
         return await copying
     except (asyncio.CancelledError, Closed, DatabaseError, NotWritten):
-        say("the copy is not whole; run the same command again, and it goes on")
+        say("the copy is incomplete; run the same command again to resume it")
         raise
 
 
@@ -146,6 +145,7 @@ def _show(report: CopyReport) -> None:
         (kind.replace("_", " "), count(getattr(report, kind)), report.digests.get(kind, "-"))
         for kind in KINDS
     ]
+    rows.append(("records", count(report.records), "-"))
     show(Sheet("", columns, rows))
     how = " (begun by an earlier run)" if report.resumed else ""
-    show(Text(f"The target is whole: both sides were read back and hold the same.{how}"))
+    show(Text(f"The copy is complete and verified.{how}"))

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import delete, or_, select, union_all, update
 
-from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
+from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, unindexed
 from alkstore_core.sql.expressions import (
     argument,
     as_json,
@@ -30,9 +30,9 @@ _refs = select(Elements("refs").text)
 _the_job = (jobs.c.id == argument("id"), of_queue)
 
 FIND_JOBS = union_all(
-    select(*job_columns).where(has_ref(jobs), ref_of(jobs).in_(_refs)),
+    select(*job_columns).where(has_ref(jobs), in_rows(ref_of(jobs), _refs)),
     select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
-        has_ref(dead_jobs), ref_of(dead_jobs).in_(_refs)
+        has_ref(dead_jobs), in_rows(ref_of(dead_jobs), _refs)
     ),
 )
 SNOOZE = (

@@ -10,7 +10,6 @@ from sqlalchemy import (
     and_,
     bindparam,
     delete,
-    exists,
     func,
     literal_column,
     or_,
@@ -20,8 +19,8 @@ from sqlalchemy import (
 )
 
 from alkstore_core.spi import StoredRecord
-from alkstore_core.sql.dialect import NOW, Elements, later, upsert
-from alkstore_core.sql.expressions import ONE, as_json, up_to
+from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, unindexed, upsert
+from alkstore_core.sql.expressions import ONE, ZERO, as_json, up_to
 from alkstore_core.sql.tables import dead_jobs, has_ref, jobs, records, ref_of
 
 if TYPE_CHECKING:
@@ -35,7 +34,7 @@ if TYPE_CHECKING:
 
 _c = records.c
 _present = or_(_c.expires_at.is_(None), _c.expires_at > NOW, _c.owner.is_not(None))
-_among_keys = _c.key.in_(select(Elements("keys").text))
+_among_keys = in_rows(_c.key, select(Elements("keys").text))
 _read = select(*_c, NOW).where(_present).order_by(_c.key)
 
 GET = _read.where(_among_keys)
@@ -78,18 +77,28 @@ SWAP = (
 )
 DELETE = delete(records).where(_expected)
 
-_expired = _c.expires_at <= NOW
+# Postgres may answer EXISTS by hashing every job, and SQLite does not use an expression index
+# against a bare text column.
 _owned = or_(
     *(
-        exists().where(has_ref(table), ref_of(table) == _c.owner).correlate(records)
+        select(func.count())
+        .where(has_ref(table), ref_of(table) == unindexed(_c.owner))
+        .correlate(records)
+        .scalar_subquery()
+        > ZERO
         for table in (jobs, dead_jobs)
     )
 )
-EXPIRED = up_to("limit", select(_c.key).where(_expired).order_by(_c.expires_at))
+EXPIRED = up_to("limit", select(_c.key).where(_c.expires_at <= NOW).order_by(_c.expires_at))
 
-# Rows that an application's transaction has locked are left for the next run.
-_unlocked = _c.key.in_(
-    select(_c.key).where(_among_keys, _expired).correlate(None).with_for_update(skip_locked=True)
+# Rows that an application's transaction has locked are left for the next run. Adding zero
+# keeps the planner on the primary key.
+_unlocked = in_rows(
+    _c.key,
+    select(_c.key)
+    .where(_among_keys, _c.expires_at + ZERO <= NOW)
+    .correlate(None)
+    .with_for_update(skip_locked=True),
 )
 DELETE_ORPHANS = delete(records).where(_unlocked, ~_owned)
 KEEP_OWNED = (

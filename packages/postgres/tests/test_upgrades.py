@@ -1,0 +1,198 @@
+"""Upgrading from the schema of release 0.1, and working without the upgrade, on both engines."""
+
+import asyncio
+import contextlib
+import signal
+import sqlite3
+import sys
+
+import pytest
+from join_clients import KINDS, connect, done
+from old_schemas import old_postgres, old_sqlite
+
+from alkstore_core import DatabaseError, EnqueueOpts, NotSupported
+from alkstore_core.spi import RecordWrite
+from alkstore_core.sql import JoinedSyncTx
+from alkstore_postgres import PostgresOpts, PostgresStore, _engine, cli
+from alkstore_postgres.migrations import as_sql, scripts
+from alkstore_sqlite import SqliteOpts, SqliteStore
+
+pytestmark = pytest.mark.once
+
+REF = "a" * 32
+WRITE = RecordWrite("k/%s", "\"100% 'é' $1 ?\"", "v", 2**62, REF)
+WAITING_BUILD = (
+    "SELECT pid FROM pg_stat_activity WHERE datname = current_database() "
+    "AND wait_event_type = 'Lock' AND query LIKE 'CREATE INDEX%'"
+)
+KILLED_UPGRADE = """
+import os, sqlite3, sys
+from alkstore_sqlite._schema import ensure_schema
+db = sqlite3.connect(sys.argv[1], isolation_level=None)
+db.set_trace_callback(lambda sql: sql == "COMMIT" and os.kill(os.getpid(), 9))
+ensure_schema(sys.argv[1], lambda: db, 5, migrate=True)
+"""
+
+
+async def use_records(tx):
+    """Make every record call in a transaction."""
+    async with tx._turn() as session:
+        assert [1, 0] == [await session.add_records([WRITE]) for _ in range(2)]
+        assert [WRITE[:3]] == [found[:3] for found in await session.get_records([WRITE.key, "x"])]
+        assert await session.swap_record(WRITE._replace(ttl=None, owner=None), "v")
+        await session.put_records([WRITE._replace(version="w")])
+        assert ["w"] == [found.version for found in await session.scan_records("k/", "", 5)]
+        assert 0 == await session.prune_records(5)
+        assert await session.delete_record(WRITE.key, None)
+        return await session.find_jobs([REF])
+
+
+async def upgrade(store):
+    """Open a store, and check that it can use records."""
+    async with store, store.transaction() as tx:
+        await use_records(tx)
+
+
+def command(name, url):
+    """Run `alkstore-postgres`, and return its exit status."""
+    return asyncio.to_thread(cli.main, [name, "--url", url])
+
+
+def query(path, sql):
+    """Run one statement on a SQLite file."""
+    with contextlib.closing(sqlite3.connect(path)) as connection, connection:
+        return connection.execute(sql).fetchall()
+
+
+@pytest.mark.parametrize("kind", KINDS)
+async def test_records_before_and_after_the_upgrade(kind, request, tmp_path, monkeypatch):
+    """On every driver a record call fails harmlessly, and works once another store upgrades."""
+    monkeypatch.setenv("DJANGO_ALLOW_ASYNC_UNSAFE", "1")
+    if "sqlite" in kind:
+        make, opts, address = SqliteStore, SqliteOpts, await old_sqlite(tmp_path / "app.db")
+    else:
+        url = request.getfixturevalue("postgres_url")
+        make, opts, address = PostgresStore, PostgresOpts, await old_postgres(url)
+
+    async def use(tx):
+        return tx.call(use_records) if isinstance(tx, JoinedSyncTx) else await use_records(tx)
+
+    async with make(address, opts=opts(migrate=False)) as store, connect(kind, address) as client:
+        with pytest.raises(NotSupported, match="migrate=True"):
+            await store._runtime.session().put_records([WRITE])
+        async with store.transaction() as tx:
+            with pytest.raises(NotSupported):
+                await use(tx)
+            await tx.enqueue_tx("q", 1)
+        async with client.transaction():
+            tx = store.join(client.subject)
+            await done(tx.enqueue_tx("q", 2, EnqueueOpts(headers={"alkstore-ref": REF})))
+            with pytest.raises(NotSupported):
+                await use(tx)
+            await done(tx.enqueue_tx("q", 3))
+        assert 3 == (await store.queue("q").stats()).ready
+
+        await upgrade(make(address))
+        async with client.transaction():
+            assert [2] == [job.payload_as(int) for job in await use(store.join(client.subject))]
+
+
+async def test_postgres_concurrent_upgrades(postgres_url, sql):
+    """Eight stores upgrade at once. The jobs table and what release 0.1 checks stay the same."""
+    await old_postgres(postgres_url)
+    file = "SELECT pg_relation_filenode('alkstore.__alkstore_jobs')"
+    before = await sql.fetchval(file)
+    stores = [PostgresStore(postgres_url) for _ in range(8)]
+    try:
+        await asyncio.gather(*(store.open() for store in stores))
+        await asyncio.gather(*filter(None, (s._runtime.engine._index_build for s in stores)))
+    finally:
+        await asyncio.gather(*(store.close() for store in stores))
+    assert 0 == await command("check", postgres_url)
+    assert before == await sql.fetchval(file)
+    assert "0001" == await sql.fetchval("SELECT * FROM alkstore.__alkstore_version")
+
+
+@pytest.mark.parametrize("ending", ["commit", "kill", "close"])
+async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch, ending):
+    """Only the index build waits for it, and an interrupted build is redone."""
+    monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
+    monkeypatch.setattr(cli, "LOCK_PATIENCE", 0.1)
+    await old_postgres(postgres_url)
+    await sql.execute("BEGIN; DELETE FROM alkstore.__alkstore_jobs")
+    async with PostgresStore(postgres_url) as store, asyncio.timeout(30):
+        while not (pid := await sql.fetchval(WAITING_BUILD)):
+            await sql.execute("SELECT pg_stat_clear_snapshot(), pg_sleep(0.02)")
+        async with store.transaction() as tx:
+            await use_records(tx)
+            await tx.enqueue_tx("q", 1)
+        assert await (await store.queue("q").claim_one("w")).ack()
+        assert ["postgres.schema.behind"] == [found.code for found in await store.diagnose()]
+        assert (1, 2) == (
+            await command("check", postgres_url),
+            await command("upgrade", postgres_url),
+        )
+        monkeypatch.undo()
+
+        if ending == "close":
+            await store.close()
+        elif ending == "kill":
+            await sql.execute("SELECT pg_terminate_backend($1, 10000)", pid)
+        await sql.execute("COMMIT")
+        await asyncio.wait([store._runtime.engine._index_build])
+    if ending != "commit":
+        assert 0 == await command("upgrade", postgres_url)
+    assert 0 == await command("check", postgres_url)
+
+
+async def test_postgres_upgrade_script(postgres_url, sql):
+    """The printed SQL is a complete upgrade."""
+    await old_postgres(postgres_url)
+    for statement in as_sql("alkstore", scripts(), since="0001").split(";\n\n")[:-1]:
+        await sql.execute(statement)
+    assert 0 == await command("check", postgres_url)
+
+
+async def test_sqlite_killed_then_concurrent_upgrades(tmp_path):
+    """A killed upgrade changes nothing. Eight at once give the schema of a new file."""
+
+    def schema(path):
+        rows = query(path, "SELECT sql FROM sqlite_master WHERE sql NOT NULL ORDER BY name")
+        meta = dict(query(path, "SELECT * FROM __alkstore_meta"))
+        return ["".join(sql.split()) for (sql,) in rows], meta
+
+    path = await old_sqlite(tmp_path / "old.db")
+    before = schema(path)
+    child = await asyncio.create_subprocess_exec(sys.executable, "-c", KILLED_UPGRADE, path)
+    assert -signal.SIGKILL == await child.wait()
+    assert before == schema(path)
+
+    await asyncio.gather(*(upgrade(SqliteStore(path)) for _ in range(8)))
+    await upgrade(SqliteStore(tmp_path / "new.db"))
+    assert schema(tmp_path / "new.db") == schema(path)
+    assert "1" == schema(path)[1]["schema_version"]
+
+
+async def test_sqlite_newer_revision_opens(tmp_path):
+    """A compatible later revision is used and kept."""
+    path, row = tmp_path / "app.db", "WHERE key = 'schema_revision'"
+    await upgrade(SqliteStore(path))
+    query(path, f"UPDATE __alkstore_meta SET value = '10' {row}")
+    await upgrade(SqliteStore(path))
+    assert [("10",)] == query(path, f"SELECT value FROM __alkstore_meta {row}")
+
+
+async def test_sqlite_locked_file_opens(tmp_path, caplog):
+    """An old file opens during another connection's transaction, as it did in release 0.1."""
+    path = await old_sqlite(tmp_path / "app.db")
+    with contextlib.closing(sqlite3.connect(path)) as other:
+        other.execute("BEGIN IMMEDIATE")
+        async with SqliteStore(path, opts=SqliteOpts(busy_timeout=0.1)) as store:
+            assert [] == await store.queues()
+    assert "cannot upgrade the schema" in caplog.text
+
+
+async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
+    """The error names the remedy."""
+    with pytest.raises(DatabaseError, match=r"no alkstore tables.*migrate=True"):
+        await SqliteStore(tmp_path / "app.db", opts=SqliteOpts(migrate=False)).open()
