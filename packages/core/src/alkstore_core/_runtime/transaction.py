@@ -6,7 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import DatabaseError, NotSupported
 
 if TYPE_CHECKING:
     from types import TracebackType
@@ -81,7 +81,8 @@ class OpenTx:
         traceback: TracebackType | None,
     ) -> None:
         try:
-            if exc is not None:
+            # An unsupported call has written nothing.
+            if exc is not None and not isinstance(exc, NotSupported):
                 self._fault = str(exc)
             if exc is not None and not isinstance(exc, Exception):
                 # Before the lock is free: the next call must not run on what is half done.
