@@ -86,9 +86,9 @@ def test_the_error_names_the_grammar():
     with pytest.raises(InvalidSpec) as caught:
         parse_every("*/5 * * * *")
     assert str(caught.value) == (
-        "schedule spec '*/5 * * * *' is not '@every <n><unit>', such as '@every 15m', with n in "
-        "ASCII digits above 0, unit one of s, m, h, d, and at most 2**63-1 seconds; cron "
-        "expressions are not understood"
+        "invalid schedule spec '*/5 * * * *': expected '@every <n><unit>', such as '@every 15m', "
+        "where n is a positive integer, unit is one of s, m, h, d, and the interval is at most "
+        "2**63-1 seconds; cron expressions are not supported here"
     )
     assert caught.value.spec == "*/5 * * * *"
 

@@ -48,7 +48,7 @@ def test_what_is_out_of_range_is_refused(value):
     with pytest.raises(DatabaseError) as caught:
         check_i64("delay", value)
     assert isinstance(caught.value.__cause__, OverflowError)
-    assert str(caught.value) == "delay must lie within -2**63 and 2**63-1"
+    assert str(caught.value) == "delay must be between -2**63 and 2**63-1"
 
 
 @pytest.mark.parametrize("value", [0, -1, -9_223_372_036_854_775_808])

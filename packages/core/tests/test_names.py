@@ -100,7 +100,7 @@ def test_the_message_names_kind_value_and_problem():
     """The error says which kind of name, which value, and what is wrong with it."""
     with pytest.raises(InvalidName) as caught:
         check_name("stream", "a\0b")
-    assert str(caught.value) == r"stream 'a\x00b' holds a NUL character"
+    assert str(caught.value) == r"stream 'a\x00b' contains a NUL character"
     with pytest.raises(InvalidName) as caught:
         check_name("lock", 7)
     assert str(caught.value) == "lock of type int is not a str"
@@ -128,7 +128,7 @@ def test_an_error_about_a_surrogate_can_be_printed():
     """The message is encodable although the name is not."""
     with pytest.raises(InvalidName) as caught:
         check_name("queue", "a\ud800")
-    assert str(caught.value).encode() == rb"queue 'a\ud800' holds a lone surrogate"
+    assert str(caught.value).encode() == rb"queue 'a\ud800' contains a lone surrogate"
 
 
 @pytest.mark.parametrize("error", [InvalidName("queue", "", "is empty"), ReservedName("lock", "x")])

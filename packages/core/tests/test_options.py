@@ -163,7 +163,7 @@ def test_headers_have_room_for_4096_bytes():
     with pytest.raises(CodecError) as caught:
         encode_headers({"k": "é" * 2044 + "x"})
     assert str(caught.value) == (
-        "headers are 4097 bytes of JSON, at most 4096 are stored; put the data into the payload"
+        "headers are 4097 bytes of JSON and the limit is 4096; put the data into the payload"
     )
 
 

@@ -207,7 +207,9 @@ async def test_a_failure_is_a_warning_once(store, telemetry, breaking, caplog):
         await store.queue("work").enqueue(number)
 
     told = [(record.levelname, record.getMessage(), record.exc_info) for record in caplog.records]
-    why = "failed, nothing else does: UnspeakableError whose text cannot be had"
+    why = (
+        "failed, but the traced operation is unaffected: UnspeakableError whose text cannot be had"
+    )
     span, metric = f"tracing: ending a span {why}", f"tracing: recording a metric {why}"
     assert [
         *[("WARNING", span), ("WARNING", metric)],

@@ -205,7 +205,7 @@ async def test_a_silent_database_fails_the_scrape(engine, monkeypatch, store):
     app = metrics_app(store)
     for _ in range(3):
         status, _, body = await ask(app)
-        assert (503, True) == (status, b"has not answered within" in body)
+        assert (503, True) == (status, b"did not respond within" in body)
     assert 1 == engine.calls.count("names")
 
 
@@ -226,5 +226,5 @@ async def test_a_server_may_ask_before_it_begins_and_ends(store):
 
 async def test_no_other_protocol(store):
     """A websocket is refused."""
-    with pytest.raises(ValueError, match="over http, not over websocket"):
+    with pytest.raises(ValueError, match="only http requests, not websocket"):
         await ask(metrics_app(store), kind="websocket")

@@ -62,11 +62,11 @@ def test_scheme_chooses_the_engine(installed, clock, scheme, url):
         (f"postgresql://u:{SECRET}@h/db", "pip install alkstore-postgres"),
         (f"postgresql+psycopg://u:{SECRET}@h/db", "pip install alkstore-postgres"),
         ("mem:", "pip install alkstore-mem"),
-        (f"mysql://u:{SECRET}@h/db", "no engine knows this URL's scheme; installed: none"),
+        (f"mysql://u:{SECRET}@h/db", "no engine supports this URL's scheme; installed: none"),
         (f"postgres://u:{SECRET}@h/db", "pip install alkstore-postgres"),
-        (f"{SECRET}:x@h", "no engine knows"),
-        (f"u{SECRET}@h/db", "starts with a scheme"),
-        ("", "starts with a scheme"),
+        (f"{SECRET}:x@h", "no engine supports"),
+        (f"u{SECRET}@h/db", "must start with a scheme"),
+        ("", "must start with a scheme"),
     ],
 )
 def test_missing_engine_is_named_with_its_install_line(installed, url, advice):
@@ -85,8 +85,8 @@ def test_broken_engines_are_told(installed):
         with pytest.raises(DatabaseError, match="cannot be imported"):
             open_store(url)
     installed(("c", "test_registry:factory"), ("c", "test_registry:not_a_store"))
-    with pytest.raises(DatabaseError, match="several engines claim the scheme 'c'"):
+    with pytest.raises(DatabaseError, match="several engines are registered for the scheme 'c'"):
         open_store("c:")
     installed(("d", "test_registry:not_a_store"))
-    with pytest.raises(DatabaseError, match="gave str, not a Store"):
+    with pytest.raises(DatabaseError, match="returned str, not a Store"):
         open_store("d:")

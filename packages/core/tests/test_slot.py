@@ -134,7 +134,7 @@ async def test_waiting_is_bounded_and_names_the_holder(clock):
         holder = asyncio.create_task(hold(begun, let_go), name="billing")
         await begun.wait()
 
-        with pytest.raises(DatabaseError, match=r"within 0.01 s: task 'billing' has held"):
+        with pytest.raises(DatabaseError, match=r"after 0.01 s .*: task 'billing' has held"):
             await store.queue("q").enqueue(1)
         with pytest.raises(DatabaseError, match="task 'billing'"):
             await store.begin_tx()

@@ -63,7 +63,7 @@ def test_a_call_on_the_stores_own_loop_is_refused(blocking):
     async def on_the_loop():
         blocking.queue("q").enqueue("tea")
 
-    with pytest.raises(DatabaseError, match="would wait for itself for ever"):
+    with pytest.raises(DatabaseError, match="would deadlock"):
         blocking.call(on_the_loop)
 
 
@@ -161,7 +161,7 @@ def test_what_ends_a_loop_from_a_task_of_its_own_ends_nobody_elses_call(blocking
 
     task = blocking.call(start)
     assert [] == blocking.queues()
-    assert "was ended" in caplog.text
+    assert "was interrupted" in caplog.text
     assert isinstance(task.exception(), SystemExit)
 
 
@@ -433,7 +433,7 @@ def test_two_threads_each_with_a_transaction(blocking):
 def test_leaving_a_locks_block_inside_a_transaction_is_refused(blocking):
     """As for tasks: the release would wait for the transaction around it."""
     lock = blocking.try_lock("l", "me", 60)
-    with blocking.transaction(), pytest.raises(DatabaseError, match="leaving the lock's block"):
+    with blocking.transaction(), pytest.raises(DatabaseError, match="releasing the lock"):
         lock.__exit__(None, None, None)
     assert lock.release()
 

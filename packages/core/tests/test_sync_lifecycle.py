@@ -155,7 +155,7 @@ def test_closing_ends_calls_of_other_threads(engine):
     store.close()
     thread.join(10)
 
-    assert ["the store was closed during this call, which was cancelled by that"] == errors
+    assert ["this call was cancelled because the store was closed"] == errors
 
 
 def test_a_lost_store_is_closed_and_complained_about(engine):
@@ -163,7 +163,7 @@ def test_a_lost_store_is_closed_and_complained_about(engine):
     before = threads()
     store = SyncStore(Store(engine))
     store.open()
-    with pytest.warns(ResourceWarning, match="a Store was lost while it was open"):
+    with pytest.warns(ResourceWarning, match="a Store was garbage collected while open"):
         del store
 
     deadline = time.monotonic() + 10

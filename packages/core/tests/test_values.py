@@ -178,7 +178,7 @@ def test_payload_too_large_carries_its_numbers():
     error = pickle.loads(pickle.dumps(errors.PayloadTooLarge(limit=7999, size=8000)))
     assert (error.limit, error.size) == (7999, 8000)
     assert str(error) == (
-        "the encoded payload is 8000 bytes, this engine carries at most 7999; "
+        "the encoded payload is 8000 bytes and this engine's limit is 7999; "
         "store the data and notify its key"
     )
 

@@ -1,4 +1,4 @@
-"""What callers ask for, checked and encoded: the arguments of the seam's primitives.
+"""Validate and encode callers' arguments for the engine interface.
 
 Plain functions without I/O, shared by auto-commit calls, transaction handles and, on SQL
 engines, the joined objects of both the sync and the async kind. Each returns the arguments of

@@ -1,4 +1,4 @@
-"""The runner that fires schedules: one leader among all, and what it does at each tick."""
+"""Elect a scheduler leader and fire the schedules that are due."""
 
 from __future__ import annotations
 
@@ -140,13 +140,13 @@ class _Runner:
                     # A short outage does not end a runner; one that outlasts the lease does.
                     if time.monotonic() - self._reached > LEASE_S:
                         self._give_up(error)
-                    _log.warning("the scheduler tries again: %s", error)
+                    _log.warning("scheduler error, retrying: %s", error)
                     await self._bell.wait_real(RETRY_S)
                 else:
                     await self._bell.wait(mark, pause)
                 if self._bell.closed and not self._stop.stopped:
                     self._runtime.session()
-                    raise Closed("the store's wakes have ended")
+                    raise Closed("the scheduler stopped receiving wakes from the store")
         finally:
             if self._token is not None:
                 await quietly(self._runtime.finish(self._release(self._token)))
@@ -226,7 +226,7 @@ class _Runner:
                         following = min(following, next_look)
             await tx.commit()
         except BaseException:
-            await quietly(tx.end(spent("rolled back, because its tick failed")))
+            await quietly(tx.end(spent("rolled back, because firing its schedules failed")))
             raise
         return following
 
@@ -263,12 +263,14 @@ class _Runner:
 
     def _lose(self) -> None:
         self._token = None
-        raise LeadershipLost("the scheduler's lease is gone; nothing was fired since")
+        raise LeadershipLost("the scheduler lost its leader lease and has fired no schedules since")
 
     def _give_up(self, error: DatabaseError) -> None:
         if self._token is None:
             raise error
-        raise LeadershipLost("the database did not answer for longer than the lease") from error
+        raise LeadershipLost(
+            "the database did not respond before the scheduler's leader lease expired"
+        ) from error
 
     async def _release(self, token: int) -> None:
         # Not through `turn` and `session`: a store that is closing waits for just this.

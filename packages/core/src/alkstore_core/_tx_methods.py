@@ -1,4 +1,4 @@
-"""Every `*_tx` method, once, over whatever session stands behind it."""
+"""The `*_tx` methods that all transaction types share."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ if TYPE_CHECKING:
 
 
 class TxOps(ABC):
-    """The calls that can ride in a transaction.
+    """The operations that can take part in a transaction.
 
-    Nothing is visible outside before its commit; reads see the transaction's own writes.
+    Writes become visible to others at commit. Reads see the transaction's own writes.
 
-    Every call raises `DatabaseError` when the transaction is spent or the database refuses,
-    `Closed` when the store was closed, `InvalidName` and `ReservedName` for names. What fails
-    its checks leaves the transaction usable.
+    Every method raises `DatabaseError` if the transaction has ended or the database fails, `Closed`
+    if the store was closed, and `InvalidName` or `ReservedName` for a bad name. The transaction
+    remains usable after an argument fails validation.
 
-    There is no `claim_tx` and no `lock_tx`: a claim's or a lease's deadline must not hang on how
-    long somebody's business transaction takes.
+    There is no `claim_tx` or `lock_tx`, because the deadline of a claim or lease must not depend on
+    how long an application's transaction takes.
     """
 
     __slots__ = ()
@@ -44,14 +44,14 @@ class TxOps(ABC):
     async def enqueue_tx(
         self, queue: str | Queue, payload: Any, opts: EnqueueOpts | None = None
     ) -> int:
-        """A job is in the queue once the transaction commits; returns its id.
+        """Enqueue a job in this transaction and return its id.
 
-        It gets the options of the `Queue` that is given; by a name alone a plain queue's defaults
-        (300 s visibility, 3 attempts, backoff from 5 s), whatever options handles have.
+        Pass a `Queue` to apply its options. With a queue name, the job gets the defaults: a 300 s
+        visibility timeout, 3 attempts and backoff starting at 5 s.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
-            InvalidArgument: the queue is a handle of another store.
+            CodecError: the payload or headers cannot be encoded.
+            InvalidArgument: the `Queue` belongs to another store.
 
         """
         name, payloads, spec, wake = requests.enqueue(queue, payload, opts, self._runtime)
@@ -61,10 +61,10 @@ class TxOps(ABC):
     async def enqueue_many_tx(
         self, queue: str | Queue, payloads: Iterable[Any], opts: EnqueueOpts | None = None
     ) -> list[int]:
-        """As `enqueue_tx`, for several payloads in one round trip; ids in input order.
+        """Enqueue one job per payload in one round trip and return the ids in input order.
 
         Raises:
-            CodecError: a payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         runtime = self._runtime
@@ -75,10 +75,10 @@ class TxOps(ABC):
     async def outbox_enqueue_tx(
         self, outbox: str, payload: Any, opts: EnqueueOpts | None = None
     ) -> int:
-        """A message is in the outbox exactly when the business write commits; returns its id.
+        """Add a message to an outbox in this transaction and return its id.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         name, payloads, spec, wake = requests.outbox_enqueue(outbox, payload, opts)
@@ -88,10 +88,10 @@ class TxOps(ABC):
     async def publish_tx(
         self, stream: str, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """An event is in the stream once the transaction commits; returns its offset.
+        """Publish an event in this transaction and return its offset.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         name, entries, wake = requests.publish(stream, payload, headers)
@@ -101,10 +101,10 @@ class TxOps(ABC):
     async def publish_with_key_tx(
         self, stream: str, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish_tx`, with a key that readers get back; `None` means no key.
+        """Publish an event with a key (`None` for no key) and return its offset.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         name, entries, wake = requests.publish_with_key(stream, key, payload, headers)
@@ -112,10 +112,10 @@ class TxOps(ABC):
             return (await session.append(name, entries, wake=wake))[0]
 
     async def publish_many_tx(self, stream: str, payloads: Iterable[Any]) -> list[int]:
-        """As `publish_tx`, for several payloads in one round trip; offsets in input order.
+        """Publish one event per payload in one round trip and return the offsets in input order.
 
         Raises:
-            CodecError: a payload is not JSON.
+            CodecError: a payload cannot be encoded.
 
         """
         name, entries, wake = requests.publish_many(stream, payloads)
@@ -123,11 +123,11 @@ class TxOps(ABC):
             return await session.append(name, entries, wake=wake) if entries else []
 
     async def notify_tx(self, channel: str, payload: Any = None) -> None:
-        """Receivers of the channel wake after the commit; a rollback forgets it.
+        """Wake the channel's listeners when this transaction commits.
 
         Raises:
-            CodecError: the payload is not JSON.
-            PayloadTooLarge: the engine cannot carry it.
+            CodecError: the payload cannot be encoded.
+            PayloadTooLarge: the payload exceeds the engine's limit.
 
         """
         topics = requests.notify(channel, payload, self._runtime.engine.notify_limit)
@@ -135,19 +135,19 @@ class TxOps(ABC):
             await session.signal(topics)
 
     async def save_offset_tx(self, stream: str, consumer: str, offset: int) -> None:
-        """The consumer stands at `offset` once the transaction commits, unless it is further."""
+        """Save a consumer's offset in this transaction. A saved offset never decreases."""
         request = requests.save_offset(stream, consumer, offset)
         async with self._turn() as session:
             await session.save_offset(*request)
 
     async def get_job_tx(self, queue: str | Queue, job_id: int) -> Job | None:
-        """The job of this queue, live or dead."""
+        """Return a live or dead job of this queue, or `None` if there is no such job."""
         request = requests.get_job(queue, job_id, self._runtime)
         async with self._turn() as session:
             return await session.get_job(*request)
 
     async def get_offset_tx(self, stream: str, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one.
+        """Return the consumer's saved offset, or 0 if it has none.
 
         Other transactions that read this consumer's offset wait until this one ends.
         """
@@ -156,7 +156,7 @@ class TxOps(ABC):
             return await session.get_offset(*request)
 
     async def read_since_tx(self, stream: str, offset: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above `offset`, ascending; none for a limit of 0 or less."""
+        """Return up to `limit` events after `offset`, in order; none if `limit` is 0 or less."""
         request = requests.read_since(stream, offset, limit)
         async with self._turn() as session:
             return await session.read(*request) if request.limit > 0 else []
@@ -164,7 +164,7 @@ class TxOps(ABC):
     async def read_from_consumer_tx(
         self, stream: str, consumer: str, limit: int
     ) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending.
+        """Return up to `limit` events after the consumer's saved offset, in order.
 
         Other transactions that read this consumer's offset wait until this one ends.
         """

@@ -1,4 +1,4 @@
-"""What happens when a wait is cancelled but the thing waited for must not stop half-way."""
+"""Finish operations that a cancellation must not interrupt."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 async def to_the_end(task: asyncio.Task[T]) -> T:
-    """Wait until `task` has ended; only then let a cancellation of the caller go on."""
+    """Wait for `task` to finish, deferring any cancellation of the caller until then."""
     cancellation: asyncio.CancelledError | None = None
     while not task.done():
         try:
@@ -33,17 +33,17 @@ async def to_the_end(task: asyncio.Task[T]) -> T:
 
 
 class Closable(Protocol):
-    """Something that `async with` has to give back."""
+    """A resource that `async with` must close."""
 
     async def close(self) -> None:
-        """Give it back."""
+        """Release the resource."""
 
 
 C = TypeVar("C", bound=Closable)
 
 
 class Attaching(Generic[C]):
-    """A receiver on its way: `await` it, or use it with `async with`, which closes it."""
+    """A pending receiver. Await it, or use `async with` to close it automatically."""
 
     __slots__ = ("_attach", "_receiver")
 

@@ -1,4 +1,4 @@
-"""What can go wrong, as far as a caller can act on it.
+"""The exceptions that alkstore raises.
 
 "No work", a lost race and a stale handle are values, not errors. Messages name the value and
 what to do about it; they never hold a payload or a password. Every error survives pickling.
@@ -30,7 +30,7 @@ class AlkstoreError(Exception):
 
 
 class PayloadTooLarge(AlkstoreError):  # noqa: N818 - the contract's name, as all below.
-    """A notify payload is larger than the engine can carry; nothing was sent.
+    """A notification's payload exceeds the engine's limit. Nothing was sent.
 
     `limit` and `size` are bytes of the encoded payload. The transaction stays usable.
     """
@@ -42,8 +42,8 @@ class PayloadTooLarge(AlkstoreError):  # noqa: N818 - the contract's name, as al
 
     def __str__(self) -> str:
         return (
-            f"the encoded payload is {self.size} bytes, this engine carries at most "
-            f"{self.limit}; store the data and notify its key"
+            f"the encoded payload is {self.size} bytes and this engine's limit is {self.limit}; "
+            "store the data and notify its key"
         )
 
 
@@ -61,7 +61,7 @@ class InvalidName(AlkstoreError):  # noqa: N818
 
 
 class ReservedName(AlkstoreError):  # noqa: N818
-    """A name lies in the library's own namespace; nothing was written."""
+    """A name starts with the reserved prefix `__alkstore_`. Nothing was written."""
 
     def __init__(self, kind: str, name: str) -> None:
         super().__init__(kind, name)
@@ -76,7 +76,7 @@ class ReservedName(AlkstoreError):  # noqa: N818
 
 
 class InvalidSpec(AlkstoreError):  # noqa: N818
-    """A schedule's spec is not in the grammar; nothing was written."""
+    """A schedule's spec is invalid. Nothing was written."""
 
     def __init__(self, spec: Any) -> None:
         super().__init__(spec)
@@ -84,22 +84,22 @@ class InvalidSpec(AlkstoreError):  # noqa: N818
 
     def __str__(self) -> str:
         return (
-            f"schedule spec {_shown(self.spec)} is not '@every <n><unit>', such as '@every "
-            "15m', with n in ASCII digits above 0, unit one of s, m, h, d, and at most 2**63-1 "
-            "seconds; cron expressions are not understood"
+            f"invalid schedule spec {_shown(self.spec)}: expected '@every <n><unit>', such as "
+            "'@every 15m', where n is a positive integer, unit is one of s, m, h, d, and the "
+            "interval is at most 2**63-1 seconds; cron expressions are not supported here"
         )
 
 
 class Closed(AlkstoreError):  # noqa: N818
-    """The store is not open: not yet, or no more."""
+    """The store has not been opened yet, or has been closed."""
 
 
 class CodecError(AlkstoreError):
-    """A value is not JSON, or stored JSON is not the wanted type."""
+    """A value cannot be encoded as JSON, or stored JSON does not match the requested type."""
 
 
 class DatabaseError(AlkstoreError):
-    """The database refused or was not reached; `__cause__` holds the detail."""
+    """A database operation failed or the database is unreachable. See `__cause__` for details."""
 
 
 class InvalidArgument(DatabaseError):  # noqa: N818
@@ -114,11 +114,11 @@ class NotSupported(DatabaseError):  # noqa: N818
 
 
 class LeadershipLost(AlkstoreError):  # noqa: N818
-    """`run_schedules` no longer leads; it fired nothing after the loss. Call it again."""
+    """`run_schedules` lost its leader lease and stopped firing schedules. Call it again."""
 
 
 class CopyRefused(AlkstoreError):  # noqa: N818
-    """A copy was not begun, or is not whole; the message says what to change. Call it again."""
+    """A copy could not start or is incomplete. Fix the reported problem and run it again."""
 
 
 _SHORT = reprlib.Repr()

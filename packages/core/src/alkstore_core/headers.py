@@ -1,4 +1,4 @@
-"""Headers: a little metadata beside a payload, such as a trace context, as JSON text."""
+"""Encode and decode headers: small metadata, such as a trace context, sent with a payload."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
 def encode_headers(headers: Any) -> str | None:
-    """Encode a dict of str to str as JSON text that any engine can store; `None` stays `None`.
+    """Encode a dict of strings as JSON text that any engine can store; `None` stays `None`.
 
-    Control characters, NUL among them, are escaped in the text and come back.
+    Control characters, including NUL, are escaped and restored on decoding.
 
     Raises:
-        CodecError: not a dict of str to str, a lone surrogate, or more than 4,096 bytes of
-            JSON in UTF-8.
+        CodecError: the headers are not a dict of str to str, contain a lone surrogate, or exceed
+            4,096 bytes as UTF-8 JSON.
 
     """
     if headers is None:
@@ -34,25 +34,25 @@ def encode_headers(headers: Any) -> str | None:
         raise CodecError(f"headers must be a dict of str to str, not {type(headers).__name__}")
     for part in (*headers.keys(), *headers.values()):
         if not isinstance(part, str):
-            raise CodecError(f"headers must be str to str, found {type(part).__name__}")
+            raise CodecError(f"header names and values must be str, found {type(part).__name__}")
     text = _text({REF_HEADER: "", **headers} if REF_HEADER in headers else headers)
     try:
         size = len(text.encode())
     except UnicodeEncodeError:
-        raise CodecError("headers cannot be stored: they hold a lone surrogate") from None
+        raise CodecError("headers cannot be stored: they contain a lone surrogate") from None
     if size > MAX_HEADERS_BYTES:
         raise CodecError(
-            f"headers are {size} bytes of JSON, at most {MAX_HEADERS_BYTES} are stored; "
-            "put the data into the payload"
+            f"headers are {size} bytes of JSON and the limit is {MAX_HEADERS_BYTES}; put the data "
+            "into the payload"
         )
     return text
 
 
 def decode_headers(text: str | None) -> dict[str, str] | None:
-    """Decode what `encode_headers` made.
+    """Decode the output of `encode_headers`.
 
     Raises:
-        CodecError: the text is something else.
+        CodecError: the text is not a JSON object of strings.
 
     """
     if text is None:

@@ -1,4 +1,4 @@
-"""In-process wakes: a `Signals` an engine can fire. Lives on one event loop."""
+"""An in-process implementation of `Signals` for one event loop."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class HubSubscription(Subscription):
         self._finalizer.atexit = False
 
     def fire(self, fired: Fired, mark: int | None) -> None:
-        """Note a signal. A `mark` that was already seen is one commit reported twice."""
+        """Record a signal, ignoring a `mark` that was already seen."""
         if mark is not None:
             if mark <= self._mark:
                 return
@@ -61,7 +61,7 @@ class HubSubscription(Subscription):
         return fired
 
     def close(self) -> None:
-        """End for ever."""
+        """Close the subscription permanently."""
         self._pending = Fired.CLOSED
         if self._finalizer.detach() is not None:
             self._on_close()
@@ -74,7 +74,7 @@ class HubSubscription(Subscription):
 
 
 class Hub(Signals):
-    """Topic → subscriptions. A subscription that is lost without `close` leaves by itself."""
+    """Deliver in-process signals by topic. Garbage-collected subscriptions are removed."""
 
     def __init__(self) -> None:
         self._topics: dict[Topic, dict[int, weakref.ref[HubSubscription]]] = {}
@@ -83,15 +83,15 @@ class Hub(Signals):
 
     @property
     def topics(self) -> Iterable[Topic]:
-        """The topics somebody waits for."""
+        """The topics that have subscribers."""
         return self._topics.keys()
 
     async def subscribe(self, topic: Topic) -> Subscription:
-        """Attach to a topic, from now on."""
+        """Subscribe to a topic's future signals."""
         return self.attach(topic)
 
     def attach(self, topic: Topic, mark: int = 0) -> HubSubscription:
-        """Attach to a topic; signals whose mark is not above `mark` are old news."""
+        """Subscribe to a topic, ignoring signals whose mark is `mark` or lower."""
         self._next += 1
         number = self._next
         loop = asyncio.get_running_loop()
@@ -123,22 +123,22 @@ class Hub(Signals):
                 subscription.fire(Fired.SIGNALLED, mark)
 
     def fire_all(self, fired: Fired) -> None:
-        """Wake everybody, whatever the topic."""
+        """Wake the subscriptions of all topics."""
         for subscription in self._all():
             subscription.fire(fired, None)
 
     def close(self) -> None:
-        """End every subscription, and each later one at once."""
+        """Close all current and future subscriptions."""
         self._closed = True
         self.close_open()
 
     def close_open(self) -> None:
-        """End every subscription that is open now."""
+        """Close the current subscriptions, but accept new ones."""
         for subscription in self._all():
             subscription.close()
 
     def changed(self) -> None:
-        """Called after the set of topics changed; for engines that watch from outside."""
+        """React to a change in the set of topics. Override it to watch an external source."""
 
     def _all(self) -> list[HubSubscription]:
         references = [r for topic in self._topics.values() for r in topic.values()]

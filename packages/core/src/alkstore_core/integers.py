@@ -1,4 +1,4 @@
-"""The one number type of the contract: a signed 64-bit integer."""
+"""Validate signed 64-bit integers and durations."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def check_i64(what: str, value: Any) -> int:
     number: int = value
     if I64_MIN <= number <= I64_MAX:
         return number
-    detail = f"{what} must lie within -2**63 and 2**63-1"
+    detail = f"{what} must be between -2**63 and 2**63-1"
     raise InvalidArgument(detail) from OverflowError(detail)
 
 
@@ -48,17 +48,17 @@ def check_duration(what: str, value: Any) -> int:
 
 
 def saturating_add(a: int, b: int) -> int:
-    """The sum, held at the ends of the i64 range."""
+    """Return the sum, clamped to the signed 64-bit range."""
     return min(max(a + b, I64_MIN), I64_MAX)
 
 
 def with_article(name: str) -> str:
-    """`a` or `an` before the name of a type."""
+    """Prefix a type name with `a` or `an`."""
     return f"{'an' if name[0] in 'AEIOUaeiou' else 'a'} {name}"
 
 
 def check_class(what: str, value: object, wanted: type) -> None:
-    """Refuse an argument of another class.
+    """Check that an argument is an instance of the expected class.
 
     Raises:
         InvalidArgument: with a `TypeError` as its cause.

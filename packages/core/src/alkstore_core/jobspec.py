@@ -1,4 +1,4 @@
-"""How a job is to be stored: the options as they cross the seam, resolved and checked."""
+"""Validated job options, as passed to an engine."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ from attrs import frozen
 
 @frozen(kw_only=True)
 class JobSpec:
-    """Everything a job row gets besides queue and payload.
+    """The validated options that an engine stores with a job.
 
-    At most one of `delay` (seconds from now) and `run_at` (unix seconds) is set; neither means
-    ready at once. `expires` is seconds from now. Only the engine knows "now", so these become
-    stamps there, saturating. `headers` is encoded JSON text.
+    At most one of `delay` (seconds from now) and `run_at` (Unix seconds) is set. If neither is, the
+    job is ready immediately. `expires` is in seconds from now. The engine converts relative times
+    to timestamps with its own clock, clamped to 64 bits. `headers` is encoded JSON text.
     """
 
     priority: int

@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 @final
 class Lock:
-    """A lease on a name. It lapses silently unless renewed in time.
+    """A named lock whose lease expires silently unless it is renewed.
 
-    The handle is fenced by `token`: once its lease has lapsed its calls give `False` and change
-    nothing, whoever holds the lock by then. Pass the token on to what the lock protects, to
-    refuse a late holder there too: tokens only grow. `async with` releases at the end.
+    After the lease expires, `renew` and `release` return `False` and change nothing. Fencing tokens
+    only increase, so pass `token` to the protected resource to let it reject a former holder.
+    `async with` releases the lock at the end of the block.
     """
 
     __slots__ = ("_name", "_owner", "_runtime", "_token")
@@ -33,24 +33,24 @@ class Lock:
 
     @property
     def name(self) -> str:
-        """What is locked."""
+        """The lock's name."""
         return self._name
 
     @property
     def owner(self) -> str:
-        """Who holds it."""
+        """The name of the lock's holder."""
         return self._owner
 
     @property
     def token(self) -> int:
-        """The fencing token, strictly growing through the whole database."""
+        """The fencing token. Tokens increase strictly across all locks in the database."""
         return self._token
 
     async def renew(self, ttl: int | timedelta) -> bool:
-        """The lease now ends `ttl` seconds from now; `False` when it was no longer live.
+        """Set the lease to expire `ttl` seconds from now. Return `False` if it is no longer held.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             InvalidArgument: `ttl` is not a positive duration.
             Closed: the store is not open.
 
@@ -61,10 +61,10 @@ class Lock:
         return await self._runtime.session().renew_as(self._name, self._owner, self._token, seconds)
 
     async def release(self) -> bool:
-        """The lock is free; `False` when the lease was no longer live.
+        """Release the lock. Return `False` if it was no longer held.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             Closed: the store is not open.
 
         """
@@ -89,6 +89,7 @@ class Lock:
     async def _leave(self) -> None:
         # Here, not in the task that ends the release: there the holder would not be recognised.
         self._runtime.slot.check(
-            "leaving the lock's block", "leave it after the transaction has ended"
+            "releasing the lock at the end of its block",
+            "end the transaction before leaving the block",
         )
         await self._runtime.finish(self.release())

@@ -1,4 +1,4 @@
-"""Outboxes: messages that leave exactly when the business write commits."""
+"""Outboxes: messages that are delivered only if the application's transaction commits."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class Delivery(Protocol):
-    """What delivers one message. It may be called twice for one, so it is idempotent."""
+    """A function that delivers one message. It must be idempotent: delivery is at least once."""
 
     def __call__(self, job: JobHandle, /) -> Awaitable[object]:
         """Deliver; raising anything means "try again later"."""
@@ -27,9 +27,9 @@ class Delivery(Protocol):
 
 @final
 class Outbox:
-    """An outbox of one name, over a queue that only it can reach.
+    """A named outbox, backed by a private queue.
 
-    Its messages get 60 s visibility, 5 attempts and backoff from 5 s.
+    Messages have a 60 s visibility timeout, 5 attempts and backoff starting at 5 s.
     """
 
     __slots__ = ("_backing", "_name", "_runtime")
@@ -46,17 +46,18 @@ class Outbox:
 
     @property
     def backing(self) -> JobSource:
-        """The queue behind it, for stats, dead messages, redrive, sweep and wakes."""
+        """The backing queue. Use it for stats, dead letters, redrive, sweep and wakes."""
         return self._backing
 
     async def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """The message is in the outbox, committed; returns its id.
+        """Add a message to the outbox, commit it and return its id.
 
-        In a transaction use `outbox_enqueue_tx`.
+        Inside a transaction, use `outbox_enqueue_tx`.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
-            DatabaseError: the database refused, or an option is not an i64.
+            CodecError: the payload or headers cannot be encoded.
+            DatabaseError: the database operation failed.
+            InvalidArgument: an option is not a 64-bit integer.
             Closed: the store is not open.
 
         """
@@ -67,16 +68,16 @@ class Outbox:
         return (await session.insert_jobs(name, payloads, spec, wake=wake))[0]
 
     async def run_once(self, worker_id: str, delivery: Delivery) -> bool:
-        """Claim one message and deliver it; `True` when there was one, whatever became of it.
+        """Claim and deliver one message. Return `True` if there was one, even if delivery failed.
 
-        The message is acked when `delivery` returns and retried with backoff when it raises,
-        unless the delivery settled the handle itself. A cancelled delivery is neither. Nothing
-        beats the heart meanwhile: a delivery slower than 60 s calls `heartbeat`, or the message
-        may be delivered a second time.
+        The message is acknowledged if `delivery` returns and retried with backoff if it raises,
+        unless `delivery` settled the handle itself. If it is cancelled, the message stays claimed.
+        There is no automatic heartbeat: a delivery that takes longer than 60 s must call
+        `heartbeat`, or the message may be delivered twice.
 
         Raises:
-            InvalidName: the worker id is not legal.
-            DatabaseError: the database refused, or `delivery` is no async function.
+            InvalidName: the worker id is invalid.
+            DatabaseError: the database operation failed, or `delivery` is not an async function.
             Closed: the store is not open.
 
         """

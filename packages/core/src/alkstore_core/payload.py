@@ -28,7 +28,7 @@ MAX_PAYLOAD_BYTES: Final = 2**30
 
 
 def encode_payload(value: Any) -> bytes:
-    """Encode to compact JSON: no spaces, keys in their order, non-ASCII characters as they are.
+    """Encode a value as compact UTF-8 JSON, preserving key order and non-ASCII characters.
 
     Dataclasses, attrs instances and pydantic or SQLModel models become JSON objects. Their typed
     fields may hold UUIDs, decimals, dates, times, durations, enums, bytes, tuples, sets and unions.
@@ -99,8 +99,8 @@ def decode_payload(data: bytes) -> Any:
     """Decode stored JSON.
 
     Raises:
-        CodecError: not UTF-8, not JSON (NaN and infinities are not), nested too deep, or with
-            an integer of more than 4,300 digits.
+        CodecError: the data is not valid UTF-8 JSON, is nested too deeply, or contains NaN,
+            infinity or an integer of more than 4,300 digits.
 
     """
     decode: Callable[[str], Any] = _decode_quickly
@@ -116,7 +116,7 @@ def decode_payload(data: bytes) -> Any:
     except RecursionError:
         problem = "it is nested too deep"
     except _NotFiniteError:
-        problem = "NaN and infinities are no JSON"
+        problem = "NaN and infinity are not valid JSON"
     except ValueError:
         problem = f"it has an integer of more than {MAX_DIGITS} digits"
     raise CodecError(f"cannot decode the payload: {problem}")
@@ -127,11 +127,11 @@ def structure(data: bytes, target: type[T]) -> T: ...
 @overload
 def structure(data: bytes, target: Any) -> Any: ...
 def structure(data: bytes, target: Any) -> Any:
-    """Decode stored JSON and build a `target` of it.
+    """Decode stored JSON as the type `target`.
 
     Raises:
-        CodecError: as `decode_payload`, or the JSON is not a `target`; the message names the
-            places, not the values.
+        CodecError: the data is invalid or does not match `target`. The message names the fields but
+            never includes their values.
 
     """
     return structure_value(decode_payload(data), target)

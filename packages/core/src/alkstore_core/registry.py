@@ -34,16 +34,16 @@ _SCHEME = re.compile(r"([a-z][a-z0-9_.+-]*):", re.IGNORECASE)
 
 
 def open_store(url: str, *, clock: Clock | None = None) -> Store:
-    """An unopened store of the engine that the URL's scheme names; use it with `async with`.
+    """Return an unopened store for a URL. Open it with `async with`.
 
-    `sqlite:///app.db` (after the third slash the path, verbatim), `postgresql://…`,
-    `postgres://…`, `mem:`, or whatever an installed engine registered under the
-    entry point group `alkstore.engines`: a callable `factory(url, *, clock=None) -> Store`.
-    A driver suffix, as in `postgresql+psycopg://` or `sqlite+aiosqlite://`, is accepted.
+    The scheme selects the engine: `sqlite:///app.db` (the path follows the third slash),
+    `postgresql://…`, `postgres://…` or `mem:`. A driver suffix, as in `postgresql+psycopg://` or
+    `sqlite+aiosqlite://`, is accepted. Other engines register a `factory(url, *, clock=None) ->
+    Store` in the entry point group `alkstore.engines`.
 
     Raises:
-        InvalidArgument: the scheme is unknown or the URL is malformed. The message never
-            contains the URL, which may contain a password.
+        InvalidArgument: the scheme is unknown or the URL is malformed. The message omits the URL,
+            which may contain a password.
         DatabaseError: the engine is not installed or cannot be imported.
 
     """
@@ -51,11 +51,11 @@ def open_store(url: str, *, clock: Clock | None = None) -> Store:
     match = _SCHEME.match(url)
     if match is None:
         raise InvalidArgument(
-            "a store's URL starts with a scheme, such as sqlite:///app.db, postgresql://… or mem:"
+            "a store URL must start with a scheme, such as sqlite:///app.db, postgresql://… or mem:"
         )
     store = _factory(match[1].lower())(url, clock=clock)
     if not isinstance(store, Store):
-        raise DatabaseError(f"the engine's factory gave {type(store).__name__}, not a Store")
+        raise DatabaseError(f"the engine's factory returned {type(store).__name__}, not a Store")
     return store
 
 
@@ -67,7 +67,9 @@ def _factory(scheme: str) -> Any:
         found = {entry.value: entry for entry in installed if entry.name == name}
         if len(found) > 1:
             owners = sorted(_owner(entry) for entry in found.values())
-            raise DatabaseError(f"several engines claim the scheme {name!r}: {', '.join(owners)}")
+            raise DatabaseError(
+                f"several engines are registered for the scheme {name!r}: {', '.join(owners)}"
+            )
         for entry in found.values():
             return _load(entry)
     if family in KNOWN:
@@ -77,7 +79,7 @@ def _factory(scheme: str) -> Any:
     names = sorted({entry.name for entry in installed})
     known = ", ".join(f"{name} (pip install {package})" for name, package in KNOWN.items())
     raise InvalidArgument(
-        f"no engine knows this URL's scheme; installed: {', '.join(names) or 'none'}; "
+        f"no engine supports this URL's scheme; installed: {', '.join(names) or 'none'}; "
         f"available: {known}"
     )
 

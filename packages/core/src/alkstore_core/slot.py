@@ -1,4 +1,4 @@
-"""Whose turn it is to write, on an engine with one writer: first come, first served."""
+"""A first-come, first-served write lock for engines that allow one writer."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def act_for(thread: Thread) -> None:
 
 
 class Lease:
-    """The turn of one open transaction, from its begin to its end."""
+    """An open transaction's hold on the write lock."""
 
     __slots__ = ("_caller", "_slot", "name", "since")
 
@@ -54,18 +54,19 @@ class Lease:
 
     @property
     def mine(self) -> bool:
-        """Whether the running task, or the thread it acts for, took this turn and still has it."""
+        """Whether the current task, or the thread it acts for, holds this lease."""
         return self._caller is not None and self._caller() is _caller()
 
     def abandon(self) -> None:
-        """The handle is lost, its end only a matter of time: its caller waits like others now.
+        """Record that the transaction's handle was garbage collected and will be rolled back.
 
-        Called in whichever thread the collector runs.
+        The former holder can then wait for the lock like any other caller. Callable from any
+        thread.
         """
         self._caller = None
 
     def release(self) -> None:
-        """Let the next one write. Idempotent."""
+        """Release the write lock. Idempotent."""
         self._slot.release(self)
 
 
@@ -83,10 +84,11 @@ class _Ticket:
 
 
 class WriterSlot:
-    """At most one open transaction; auto-commit writes pass while there is none.
+    """A first-come, first-served write lock for engines that allow one writer.
 
-    Without this queue writers would meet in the database, where luck decides who waits for
-    ever, and a task that writes beside its own transaction would wait for itself.
+    At most one transaction is open, and autocommit writes run only between transactions. This
+    prevents starvation, and detects a task that would deadlock by writing outside its own open
+    transaction.
     """
 
     def __init__(self, timeout: float) -> None:
@@ -96,10 +98,10 @@ class WriterSlot:
         self.taken: bool = False
 
     async def acquire(self) -> Lease:
-        """Wait for the turn of a transaction.
+        """Acquire the write lock for a transaction.
 
         Raises:
-            DatabaseError: this task already holds one, or nobody let go within the timeout.
+            DatabaseError: this task already holds the lock, or the wait timed out.
 
         """
         self._refuse_holder(
@@ -123,14 +125,13 @@ class WriterSlot:
         return lease
 
     async def turn(self, call: str, instead: str, *, urgent: bool = False) -> None:
-        """Wait until an auto-commit write may go. Call only while the slot is `taken`.
+        """Wait until an autocommit write can run. Call it only while the slot is `taken`.
 
-        An urgent one goes before all who wait: a heartbeat behind a queue of transactions may
-        come after the deadline that it was to extend.
+        An urgent write goes ahead of all waiters, so that queued transactions cannot delay a
+        heartbeat past its deadline.
 
         Raises:
-            DatabaseError: this task's own open transaction is in the way, or somebody else's
-                was for the whole timeout.
+            DatabaseError: this task holds an open transaction, or the wait timed out.
 
         """
         self.check(call, instead)
@@ -141,16 +142,16 @@ class WriterSlot:
         await self._wait(self._queue[place])
 
     def check(self, call: str, instead: str) -> None:
-        """Refuse what would wait for itself.
+        """Check that a write from this task would not deadlock.
 
         Raises:
-            DatabaseError: this task's own open transaction is in the way.
+            DatabaseError: this task holds an open transaction.
 
         """
-        self._refuse_holder(f"{call} would wait for it for ever; {instead}")
+        self._refuse_holder(f"{call} would deadlock; {instead}")
 
     def release(self, lease: Lease) -> None:
-        """Give the turn to whoever waits longest, if `lease` has it."""
+        """Pass the lock to the next waiter, if `lease` holds it."""
         if self._holder is not lease:
             return
         self._holder = None
@@ -190,8 +191,8 @@ class WriterSlot:
         held = time.monotonic() - holder.since
         waiter.set_exception(
             DatabaseError(
-                f"no turn to write within {self._timeout:g} s: {holder.name} has held a "
-                f"transaction open for {held:.1f} s"
+                f"timed out after {self._timeout:g} s waiting for the write lock: {holder.name} "
+                f"has held a transaction open for {held:.1f} s"
             )
         )
 
@@ -200,8 +201,8 @@ class WriterSlot:
         # with it the caller's handle would outlive the task until the collector runs.
         if self._holder is not None and self._holder.mine:
             raise DatabaseError(
-                f"this {_kind(_caller())} holds an open transaction and this store has one writer: "
-                f"{advice}"
+                f"this {_kind(_caller())} holds an open transaction and this store allows only "
+                f"one writer at a time: {advice}"
             )
 
 
@@ -217,5 +218,5 @@ def _kind(caller: _Caller) -> str:
 def _running_task() -> asyncio.Task[Any]:
     task = asyncio.current_task()
     if task is None:
-        raise DatabaseError("a store is used from within an asyncio task")
+        raise DatabaseError("a store must be used from within an asyncio task")
     return task

@@ -1,4 +1,4 @@
-"""Asking long-running calls to end."""
+"""A token that stops long-running calls."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ import contextlib
 
 
 class StopToken:
-    """Stopped once, for ever, for everybody who holds it: tasks, loops and threads alike.
+    """A stop signal that tasks, event loops and threads can share. It cannot be reset.
 
-    Lock-free on purpose: `stop` may run in a signal handler, in the middle of any other call.
+    It uses no locks, so `stop` is safe to call from a signal handler.
     """
 
     def __init__(self) -> None:
@@ -22,7 +22,7 @@ class StopToken:
         return self._stopped
 
     def stop(self) -> None:
-        """Stop; every `wait` returns soon. Idempotent; callable from any thread or signal."""
+        """Wake every `wait` call. Idempotent, and safe in any thread or signal handler."""
         # The flag first: who registers after the snapshot below sees it.
         self._stopped = True
         for waiter, loop in self._waiters.copy().items():
@@ -31,7 +31,7 @@ class StopToken:
                 loop.call_soon_threadsafe(_finish, waiter)
 
     async def wait(self) -> None:
-        """Return once stopped. A cancelled wait leaves nothing behind."""
+        """Wait until `stop` is called. Safe to cancel."""
         loop = asyncio.get_running_loop()
         waiter = loop.create_future()
         self._waiters[waiter] = loop

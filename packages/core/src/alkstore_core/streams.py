@@ -1,4 +1,4 @@
-"""Streams: a durable log, and readers that each keep a place in it."""
+"""Streams: durable event logs with a saved offset for each consumer."""
 
 from __future__ import annotations
 
@@ -33,10 +33,11 @@ CHUNK: Final = 1000
 
 @final
 class StreamHandle:
-    """A stream of one name. Offsets ascend, are never reused and may have gaps.
+    """A named stream of events. Offsets increase, are never reused and may have gaps.
 
-    Calls raise `DatabaseError` when the database refuses or a number is not an i64, `Closed`
-    when the store is not open, and `InvalidName` for consumers and keys.
+    Methods raise `DatabaseError` if the database fails, `InvalidArgument` if a number is not a
+    64-bit integer, `Closed` if the store is not open, and `InvalidName` for an invalid consumer
+    name or key.
     """
 
     __slots__ = ("_name", "_runtime")
@@ -51,10 +52,10 @@ class StreamHandle:
         return self._name
 
     async def publish(self, payload: Any, headers: dict[str, str] | None = None) -> int:
-        """The event is in the stream, committed; returns its offset.
+        """Publish an event, commit it and return its offset.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         name, entries, wake = requests.publish(self._name, payload, headers)
@@ -65,10 +66,10 @@ class StreamHandle:
     async def publish_with_key(
         self, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish`, with a key that readers get back; it does not change the order.
+        """Publish an event with a key and return its offset. The key does not affect ordering.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: the payload or headers cannot be encoded.
 
         """
         name, entries, wake = requests.publish_with_key(self._name, key, payload, headers)
@@ -77,10 +78,10 @@ class StreamHandle:
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
     async def publish_many(self, payloads: Iterable[Any]) -> list[int]:
-        """As `publish`, for several payloads: all or none, offsets in input order.
+        """Publish one event per payload atomically and return the offsets in input order.
 
         Raises:
-            CodecError: a payload is not JSON.
+            CodecError: a payload cannot be encoded.
 
         """
         name, entries, wake = requests.publish_many(self._name, payloads)
@@ -90,34 +91,34 @@ class StreamHandle:
         return await session.append(name, entries, wake=wake) if entries else []
 
     async def read_since(self, offset: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above `offset`, ascending; none for a limit of 0 or less."""
+        """Return up to `limit` events after `offset`, in order; none if `limit` is 0 or less."""
         request = requests.read_since(self._name, offset, limit)
         session = self._runtime.session()
         return await session.read(*request) if request.limit > 0 else []
 
     async def read_from_consumer(self, consumer: str, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending."""
+        """Return up to `limit` events after the consumer's saved offset, in order."""
         request = requests.read_from_consumer(self._name, consumer, limit)
         session = self._runtime.session()
         return await session.read_from(*request) if request.limit > 0 else []
 
     async def save_offset(self, consumer: str, offset: int) -> None:
-        """The consumer stands at `offset`, unless it is further already."""
+        """Save a consumer's offset. A saved offset never decreases."""
         request = requests.save_offset(self._name, consumer, offset)
         if self._runtime.slot.taken:
             await self._runtime.turn("save_offset", "save_offset_tx")
         await self._runtime.session().save_offset(*request)
 
     async def get_offset(self, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """Return the consumer's saved offset, or 0 if it has none."""
         request = requests.get_offset(self._name, consumer)
         return await self._runtime.session().get_offset(*request)
 
     async def trim_to(self, horizon: int) -> int:
-        """Delete events with an offset of `horizon` or less; returns how many.
+        """Delete the events with an offset of `horizon` or less and return how many were deleted.
 
-        Nothing else ever deletes events. Wakes nobody; saved offsets stay good. Works in atomic
-        pieces of 1,000, lowest first.
+        Events are never deleted automatically. They are removed in atomic batches of 1,000, oldest
+        first. Saved offsets remain valid and no receiver is woken.
         """
         until = check_i64("horizon", horizon)
         trimmed = 0
@@ -130,10 +131,10 @@ class StreamHandle:
                 return trimmed
 
     def subscribe(self, consumer: str, stop: StopToken | None = None) -> Attaching[EventReceiver]:
-        """Every event after the consumer's saved offset, and then each new one.
+        """Subscribe to all events after the consumer's saved offset, including future ones.
 
-        `await` it or use `async with`; attached when that returns. `stop` ends the receiver.
-        Nothing is saved unless `save_offset` is called.
+        Await the result or use `async with` to start the subscription. `stop` closes the receiver.
+        Progress is saved only when you call `save_offset`.
         """
         label = check_label("consumer", consumer)
 
@@ -151,20 +152,20 @@ class StreamHandle:
         return Attaching(attach)
 
     async def consumers(self) -> list[ConsumerPosition]:
-        """Every consumer that saved an offset, by name."""
+        """Return every consumer that has saved an offset, sorted by name."""
         return await self._runtime.session().list_consumers(self._name)
 
     async def bounds(self) -> StreamBounds:
-        """The first and last stored offset and the number of events."""
+        """Return the first and last stored offsets and the number of events."""
         return await self._runtime.session().bounds(self._name)
 
 
 @final
 class EventReceiver(Receiver):
-    """A consumer's events in order, from its saved offset on.
+    """Receive a stream's events in order, starting after the consumer's saved offset.
 
-    A missed wake can delay an event, never lose one: a wake says only "read again". If a failover
-    or restore loses what the receiver has read or saved, it resumes from the saved offset.
+    A missed wake can delay an event but never loses it. If a failover or restore loses events or
+    offsets that the receiver has seen, it resumes from the saved offset.
     """
 
     __slots__ = (
@@ -200,10 +201,10 @@ class EventReceiver(Receiver):
         super().__init__(runtime, subscription, stop)
 
     async def recv(self) -> StreamEvent | None:
-        """The next event; `None` once the receiver has ended. A cancelled wait loses nothing.
+        """Wait for the next event, or return `None` if the receiver is closed. Safe to cancel.
 
         Raises:
-            DatabaseError: the database refused; call again to go on at the same place.
+            DatabaseError: the read failed. Call again to resume from the same position.
 
         """
         self._runtime.check_home()
@@ -219,10 +220,10 @@ class EventReceiver(Receiver):
         return event
 
     async def save_offset(self) -> None:
-        """The consumer stands at the event that `recv` gave last; without one nothing happens.
+        """Save the offset of the last event that `recv` returned, if there is one.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             Closed: the store is not open.
 
         """

@@ -1,4 +1,4 @@
-"""Transactions as callers hold them, and what frees the database when a handle is dropped."""
+"""Transaction handles and context managers."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ if TYPE_CHECKING:
 
 
 class TxHandle(TxOps):
-    """A transaction: its `*_tx` methods take effect together at `commit`, or not at all.
+    """A transaction. Its `*_tx` calls take effect together at `commit`, or not at all.
 
-    Losing the last reference without `commit` rolls back; so does closing the store. A handle
-    serves one transaction. Calls of several tasks on one handle take turns.
+    It rolls back if the handle is garbage collected or the store is closed before `commit`. A
+    handle cannot be reused. Concurrent calls on one handle run one at a time.
     """
 
     __slots__ = ("__weakref__", "_drop", "_tx")
@@ -35,23 +35,24 @@ class TxHandle(TxOps):
         self._drop.atexit = False
 
     async def commit(self) -> None:
-        """Make everything durable and visible; then receivers wake. The handle is spent.
+        """Commit the transaction and wake receivers. The handle cannot be used afterwards.
 
-        A cancellation that arrives meanwhile is re-raised after the commit's end.
+        If the task is cancelled meanwhile, the cancellation is raised after the commit finishes.
 
         Raises:
-            DatabaseError: nothing was committed; or, when the message says so, the connection
-                was lost in COMMIT and the outcome is unknown. Also on a spent handle.
-            Closed: the store was closed, the transaction rolled back.
+            DatabaseError: the transaction had already ended, or the commit failed. A failed commit
+                writes nothing, unless the message says that the outcome is unknown because the
+                connection was lost.
+            Closed: the store was closed and the transaction was rolled back.
 
         """
         await self._tx.commit()
 
     async def rollback(self) -> None:
-        """Undo everything. The handle is spent; on a spent handle nothing happens.
+        """Roll back the transaction. Do nothing if it has already ended.
 
         Raises:
-            DatabaseError: the connection failed; the database undoes the transaction by itself.
+            DatabaseError: the connection failed. The database still rolls the transaction back.
 
         """
         await self._tx.rollback()
@@ -93,7 +94,7 @@ class _Beginning(Generic[H_co]):
 
     def _let_go(self) -> OpenTx:
         if self._held is None:
-            raise DatabaseError("leave only a block that was entered")
+            raise DatabaseError("cannot exit a transaction block that was not entered")
         tx, self._held = self._held[0], None
         return tx
 
@@ -122,7 +123,7 @@ class BeginTx(_Beginning[H_co]):
 
 
 class Transaction(_Beginning[H_co]):
-    """`async with`: commits when the block ends well, rolls back when it raises anything."""
+    """An async context manager that commits on success and rolls back on any exception."""
 
     __slots__ = ()
 

@@ -1,4 +1,4 @@
-"""What goes in and comes out: plain frozen values, without behaviour or identity.
+"""Immutable option and result types.
 
 Options are validated where they are used. Times are whole unix seconds, durations whole seconds.
 """
@@ -26,7 +26,7 @@ T = TypeVar("T")
 
 
 class JobState(enum.StrEnum):
-    """Where a job stands. Ready and delayed jobs are both `pending`."""
+    """A job's stored state. Ready and delayed jobs are both `pending`."""
 
     PENDING = "pending"
     PROCESSING = "processing"
@@ -39,10 +39,11 @@ def _run_at(value: int | datetime | None) -> int | None:
 
 @frozen(kw_only=True)
 class EnqueueOpts:
-    """Options of one enqueue; `None` leaves it to the queue.
+    """Options for one enqueue call. `None` selects the queue's default.
 
-    `delay` (from now) wins over `run_at` (absolute). `expires` counts from now. Higher
-    `priority` is claimed first. A `max_attempts` below 1 counts as 1.
+    `delay` (relative) takes precedence over `run_at` (absolute). `expires` is relative to the time
+    of the call. Jobs with a higher `priority` are claimed first. A `max_attempts` below 1 is
+    treated as 1.
 
     `delay` and `expires` take seconds or a `timedelta`. `run_at` takes Unix seconds or an aware
     `datetime`; a naive one raises `InvalidArgument`. All three are rounded up to whole seconds.
@@ -58,10 +59,10 @@ class EnqueueOpts:
 
 @frozen(kw_only=True)
 class QueueOpts:
-    """Options of a queue handle, stamped on each job it enqueues.
+    """Options that a queue handle copies onto each job it enqueues.
 
-    `dead_letter_retention_s` is how long a sweep keeps a dead job, `None` for ever.
-    Durations take seconds or a `timedelta`, which is rounded up to whole seconds.
+    `dead_letter_retention_s` is how long a dead job is kept before a sweep deletes it; `None` keeps
+    it indefinitely. Durations take seconds or a `timedelta`, which is rounded up to whole seconds.
     """
 
     visibility_timeout_s: int = field(default=300, converter=whole_seconds)
@@ -93,7 +94,7 @@ class _Payload:
     def payload_as(self, target: Any, /) -> Any:
         """Decode the payload as a `target`; `Any` and `object` return the plain JSON value.
 
-        Types must match (`1` is no `str`, `"1"` no `int`); unknown fields are ignored.
+        Types must match (`1` is not a `str`, `"1"` is not an `int`); unknown fields are ignored.
         A pydantic model applies its own validation rules instead.
 
         Raises:
@@ -107,10 +108,11 @@ class _Payload:
 # Written out at each class: a type checker sees the fields of no decorator but attrs' own.
 @frozen(kw_only=True, weakref_slot=False)
 class Job(_Payload):
-    """A job as it was when it was read; the handle, not this value, knows whether it is held.
+    """A snapshot of a job. It is not updated when the job changes.
 
-    `run_at` is when it is or was ready. `worker_id`, `claimed_at` and `claim_expires_at` tell
-    of the latest claim, `died_at` and `last_error` of its end or latest failure.
+    `run_at` is when the job becomes ready. `worker_id`, `claimed_at` and `claim_expires_at`
+    describe the latest claim. `last_error` is the latest failure, and `died_at` is when the job was
+    dead-lettered.
     """
 
     id: int
@@ -136,7 +138,7 @@ class Job(_Payload):
     def standing(
         self, now: int
     ) -> Literal["ready", "delayed", "processing", "lapsed", "expired", "dead"]:
-        """Where it stands at `now`, the store's time in unix seconds, as `QueueStats` counts it."""
+        """Return the job's `QueueStats` category at `now`, the store's time in Unix seconds."""
         if self.state is JobState.DEAD:
             return "dead"
         claim = self.claim_expires_at
@@ -151,7 +153,7 @@ class Job(_Payload):
 
 @frozen(kw_only=True, weakref_slot=False)
 class StreamEvent(_Payload):
-    """An event of a stream. Its offset never changes and is the only order; gaps are legal."""
+    """An event in a stream. Events are ordered by offset; offsets are fixed and may have gaps."""
 
     offset: int
     stream: str
@@ -163,7 +165,7 @@ class StreamEvent(_Payload):
 
 @frozen(kw_only=True)
 class Schedule:
-    """A stored schedule; `next_fire_at` is its next boundary."""
+    """A stored schedule. `next_fire_at` is its next run time in Unix seconds."""
 
     name: str
     spec: str
@@ -178,10 +180,10 @@ class Schedule:
 
 @frozen(kw_only=True)
 class QueueStats:
-    """How many jobs of a queue stand where; disjoint counts that add up to all its rows.
+    """A queue's job counts by status. Each job is counted exactly once.
 
-    `lapsed` claims are processing ones past their deadline, `expired` live jobs past their
-    expiry that no sweep has moved yet. `oldest_ready_age_s` is `None` when nothing is ready.
+    `lapsed` counts claimed jobs whose claim has expired. `expired` counts jobs that are past their
+    expiry but have not been swept yet. `oldest_ready_age_s` is `None` if no job is ready.
     """
 
     ready: int
@@ -195,14 +197,14 @@ class QueueStats:
 
 @frozen(kw_only=True)
 class Wake:
-    """Something changed: read again. `channel` is the name that was listened to."""
+    """A signal that data may have changed and should be read again. `channel` is its source."""
 
     channel: str
 
 
 @frozen(kw_only=True)
 class StreamBounds:
-    """First and last stored offset of a stream and how many events lie between; else zeros."""
+    """A stream's first and last stored offsets and its event count. All are 0 if it is empty."""
 
     first: int
     last: int
@@ -211,7 +213,7 @@ class StreamBounds:
 
 @frozen(kw_only=True)
 class ConsumerPosition:
-    """Up to where a consumer has saved its reading of a stream."""
+    """A consumer's saved offset in a stream."""
 
     stream: str
     consumer: str
@@ -220,7 +222,7 @@ class ConsumerPosition:
 
 @frozen(kw_only=True)
 class LockInfo:
-    """A lease somebody holds; `token` is its fencing token."""
+    """A lock that is currently held. `token` is its fencing token."""
 
     name: str
     owner: str
@@ -230,7 +232,7 @@ class LockInfo:
 
 @frozen(kw_only=True)
 class Finding:
-    """One thing an operator should know. `code` is stable, `message` says what to do."""
+    """A result of `diagnose`. `code` is a stable identifier and `message` explains what to do."""
 
     code: str
     severity: Literal["info", "warning", "error"]

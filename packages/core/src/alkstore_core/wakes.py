@@ -17,10 +17,10 @@ if TYPE_CHECKING:
 
 @final
 class WakeReceiver(Receiver):
-    """Wakes of one channel or queue: "something changed, read again".
+    """Receive wakes, which signal that a channel or queue may have changed.
 
-    Wakes are hints: several commits may make one, and one may come twice. A wake never comes
-    before what it announces can be read. Memory is constant, read or not.
+    Wakes are hints: several commits can produce one wake, and a wake can be repeated. The change is
+    always readable by the time its wake arrives. Unread wakes do not accumulate in memory.
     """
 
     __slots__ = ("_channel",)
@@ -36,10 +36,10 @@ class WakeReceiver(Receiver):
         super().__init__(runtime, subscription, stop)
 
     async def recv(self) -> Wake | None:
-        """Wait for a wake; `None` once the receiver has ended. A cancelled wait loses nothing.
+        """Wait for a wake, or return `None` if the receiver is closed. Safe to cancel.
 
-        After a lost connection was restored, a wake's channel is
-        `__alkstore_listener_reconnected__`: read again, whatever you wait for.
+        After a lost connection is restored, a wake with the channel
+        `__alkstore_listener_reconnected__` arrives. Read again, because wakes may have been missed.
         """
         self._runtime.check_home()
         if self._ended:

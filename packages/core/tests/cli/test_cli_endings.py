@@ -176,7 +176,7 @@ def test_an_engine_that_is_not_there_is_no_database():
     done = run("status", "--url", "oracle://host")
 
     assert (3, "") == (done.exit_code, done.stdout)
-    assert "no engine knows this URL's scheme" in done.stderr
+    assert "no engine supports this URL's scheme" in done.stderr
 
 
 def test_version():

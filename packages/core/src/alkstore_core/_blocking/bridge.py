@@ -1,4 +1,4 @@
-"""How the objects of one blocking store reach the asynchronous ones behind them."""
+"""Connect a synchronous store's objects to the asynchronous objects that they wrap."""
 
 from __future__ import annotations
 
@@ -191,7 +191,7 @@ def _lost(portal: Portal, store: Store) -> None:
 
     portal.spawn(close)
     warnings.warn(
-        f"a {type(store).__name__} was lost while it was open: close it, or use `with`",
+        f"a {type(store).__name__} was garbage collected while open: close it, or use `with`",
         ResourceWarning,
         stacklevel=2,
     )

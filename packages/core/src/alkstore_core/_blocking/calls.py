@@ -102,7 +102,7 @@ class Call(Generic[T]):
         error, self._error = self._error, None
         try:
             if error is None:
-                raise Closed("the store was closed during this call, which was cancelled by that")
+                raise Closed("this call was cancelled because the store was closed")
             raise error
         finally:
             del error

@@ -67,9 +67,9 @@ class Portal:
         """
         if self._get_ident() == self._ident:
             raise DatabaseError(
-                "this blocking call was made on the event loop that would have to serve it, and "
-                "would wait for itself for ever: there await the store's own calls, or make this "
-                "one in another thread"
+                "this blocking call would deadlock, because it was made on the event loop that "
+                "must run it; await the async store's methods instead, or call it from another "
+                "thread"
             )
         return call.make(self._submit)
 
@@ -125,7 +125,7 @@ class Portal:
                 self._loop.run_forever()
             except BaseException:  # noqa: BLE001 - logged, with its traceback.
                 # Of somebody's task, which raised what asyncio lets end a loop; others go on.
-                _log.exception("a task on the loop of blocking calls was ended")
+                _log.exception("a task on the background event loop was interrupted")
         try:
             self._loop.run_until_complete(_drain())
             self._loop.run_until_complete(self._loop.shutdown_asyncgens())

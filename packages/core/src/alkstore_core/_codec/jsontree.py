@@ -1,4 +1,4 @@
-"""What JSON can carry unchanged: the one rule behind every payload."""
+"""Check that a value can be stored as JSON without loss."""
 
 from __future__ import annotations
 
@@ -130,7 +130,9 @@ def _equal(plain: T, value: object, path: Path) -> T:
 def _refusal(path: Path, what: str, remedy: str = "convert it first") -> CodecError:
     place = "$" + "".join(map(_step, path[:_SHOWN_STEPS]))
     more = "" if len(path) <= _SHOWN_STEPS else " and below"
-    return CodecError(f"JSON cannot carry {what}, found at {place}{more} in the payload; {remedy}")
+    return CodecError(
+        f"JSON cannot represent {what}, found at {place}{more} in the payload; {remedy}"
+    )
 
 
 def _step(step: str | int) -> str:

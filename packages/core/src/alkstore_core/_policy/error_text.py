@@ -1,4 +1,4 @@
-"""Error texts may hold anything; what is stored of them is always text."""
+"""Convert any error to text that can be stored."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The one spec a schedule has: `@every <n><unit>`."""
+"""Parse the schedule spec `@every <n><unit>`."""
 
 from __future__ import annotations
 

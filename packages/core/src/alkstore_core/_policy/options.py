@@ -1,4 +1,4 @@
-"""Options resolved over a queue's, once, into what is stored with a job."""
+"""Merge enqueue options with a queue's defaults."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which boundaries of a schedule have passed."""
+"""Compute which of a schedule's run times have passed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Claims that strand no job, whenever their caller is cancelled."""
+"""Claim jobs, and release them if the caller is cancelled."""
 
 from __future__ import annotations
 
@@ -76,5 +76,5 @@ async def _give_back(runtime: Runtime, queue: Topic, jobs: list[Job]) -> None:
 async def _release(runtime: Runtime, queue: Topic, claims: list[Claim]) -> None:
     # Not through `turn` and `session`: a store that is closing waits for just this.
     if runtime.slot.taken:
-        await runtime.slot.turn("giving a job back", "wait", urgent=True)
+        await runtime.slot.turn("releasing a job", "wait", urgent=True)
     await runtime.engine.auto.release(queue.name, claims, unseen=True, wake=(queue,))

@@ -1,4 +1,4 @@
-"""What every handle of one store shares: the engine, the writer's slot, and being open."""
+"""The state that a store's handles share: its engine, write lock and lifecycle."""
 
 from __future__ import annotations
 
@@ -241,7 +241,9 @@ class Runtime:
         while self.transactions or self._background:
             for transaction in tuple(self.transactions):
                 await quietly(
-                    transaction.end((Closed, "the store was closed, its transactions rolled back"))
+                    transaction.end(
+                        (Closed, "the store was closed and its transactions were rolled back")
+                    )
                 )
             if self._background:
                 await asyncio.wait(self._background)
@@ -249,14 +251,14 @@ class Runtime:
     def _refusal(self) -> AlkstoreError:
         if self._state == "forked":
             return DatabaseError(
-                "this store was opened before the process forked; its connections are the "
-                "parent's: start processes by spawn or exec and open a store there; under "
+                "this store was opened before the process forked, so its connections belong to "
+                "the parent: start processes by spawn or exec and open a store in each; under "
                 "gunicorn, open it in the first request or remove --preload"
             )
         if self._state == "new":
             return Closed(
-                "the store is not open: use `async with store` or call open() first; a worker's "
-                "handler gets the open one by a parameter `store: Store`"
+                "the store is not open: use `async with store` or call open() first; in a "
+                "worker's handler, declare a parameter `store: Store` to receive the open store"
             )
         if self._state == "closed":
             return Closed("the store is closed: construct and open a new one")

@@ -135,7 +135,7 @@ class QueueWakes(Hub):
                 return
             except AlkstoreError as error:
                 if not failed:
-                    _log.warning("cannot ask for due jobs, trying again: %s", error)
+                    _log.warning("cannot check for due jobs, trying again: %s", error)
                 failed = True
             await self._pause(mark, pause)
             # Whoever was woken is about to claim, and would have to share the database with us.

@@ -1,4 +1,4 @@
-"""What all receivers have in common: how they end."""
+"""The closing behaviour that all receivers share."""
 
 from __future__ import annotations
 
@@ -50,14 +50,14 @@ class Receiver:
             self._lost.atexit = False
 
     def end(self) -> None:
-        """End now; a pending `recv` returns `None`. Idempotent."""
+        """Close the receiver synchronously. A pending `recv` returns `None`. Idempotent."""
         self._ended = True
         self._subscription.close()
         if self._lost is not None:
             self._lost()
 
     async def close(self) -> None:
-        """The receiver has ended: `recv` gives `None`, for ever. Idempotent."""
+        """Close the receiver. From now on, `recv` returns `None`. Idempotent."""
         self._runtime.check_home()
         self.end()
 

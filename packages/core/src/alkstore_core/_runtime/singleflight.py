@@ -1,4 +1,4 @@
-"""Questions that several readers ask at once, put to the database once."""
+"""Combine identical concurrent reads into one database query."""
 
 from __future__ import annotations
 

@@ -1,10 +1,10 @@
-"""Traces and metrics by OpenTelemetry's API, for who installs `alkstore-core[otel]`.
+"""OpenTelemetry traces and metrics. Requires `alkstore-core[otel]`.
 
-`instrument` makes a store's producers send their trace context along, in the headers of jobs,
-messages and events; the middlewares `trace_jobs` and `trace_events` go on with it around each
-handler. Nothing else in core knows this package, so who does not import it pays nothing.
+`instrument` adds the trace context to the headers of jobs, messages and events. The middlewares
+`trace_jobs` and `trace_events` continue the trace in handlers. This package adds no overhead unless
+you import it.
 
-Names are those of OpenTelemetry's semantic conventions for messaging.
+Names follow OpenTelemetry's semantic conventions for messaging.
 """
 
 try:

@@ -1,4 +1,4 @@
-"""What spans and metrics are called, and what is said of a destination.
+"""Names and attributes of spans and metrics.
 
 OpenTelemetry's semantic conventions for messaging, as of their release 1.45; what they have no
 word for stands in their namespace for a system's own, `messaging.alkstore`.

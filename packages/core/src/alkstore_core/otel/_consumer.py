@@ -1,4 +1,4 @@
-"""The consumers' side: a span around each handler, in the trace of who sent the message."""
+"""Trace handler calls as part of the sender's trace."""
 
 from __future__ import annotations
 
@@ -46,15 +46,14 @@ def trace_jobs(
     tracer_provider: TracerProvider | None = None,
     meter_provider: MeterProvider | None = None,
 ) -> Middleware[JobHandle]:
-    """A middleware for a `Worker`, an `OutboxWorker` or an `App`: a span around each handler.
+    """Return a middleware that traces each handler call of a `Worker`, `OutboxWorker` or `App`.
 
-    The span is a child of the one that enqueued the job, so all of it is one trace; with
-    `link_only` it begins a trace of its own, or goes on with the current one, and links to the
-    other. It is current within the handler, also in the thread of a plain function.
+    The handler's span is a child of the span that enqueued the job. With `link_only`, it links to
+    that span instead, and continues the current trace or starts a new one. The span is current
+    inside the handler, including a synchronous handler's thread.
 
-    Put it first: what is outside of it is not measured, and an error that a middleware outside
-    of it turns into another one is recorded as it was. The providers are the global ones unless
-    they are given.
+    List this middleware first: it does not measure the middlewares before it, or see how they
+    change an exception. The providers default to the global ones.
     """
     processing = _Processing(tracer_provider, meter_provider, link_only=link_only)
 
@@ -76,7 +75,7 @@ def trace_events(
     tracer_provider: TracerProvider | None = None,
     meter_provider: MeterProvider | None = None,
 ) -> Middleware[StreamEvent]:
-    """As `trace_jobs`, for a `Consumer`, whose name it tells."""
+    """Return a middleware like `trace_jobs` for a `Consumer`. Spans include its name."""
     processing = _Processing(tracer_provider, meter_provider, link_only=link_only)
 
     async def traced(event: StreamEvent, call_next: CallNext) -> object:
@@ -106,13 +105,13 @@ class _Processing:
         self._duration = meter.create_histogram(
             "messaging.process.duration",
             unit="s",
-            description="Duration of a handler's call.",
+            description="Duration of handler calls.",
             explicit_bucket_boundaries_advisory=BUCKETS,
         )
         self._consumed = meter.create_counter(
             "messaging.client.consumed.messages",
             unit="{message}",
-            description="Number of messages that handlers were called for.",
+            description="Number of messages passed to handlers.",
         )
         self._link_only = link_only
         self._guard = Guard()
@@ -180,9 +179,9 @@ class _Processing:
     ) -> None:
         """Each step for itself, so that the failure of one takes no other along."""
         cancelled = isinstance(error, asyncio.CancelledError)
-        with self._guard.step("asking for an outcome"):
+        with self._guard.step("reading a handler's outcome"):
             said.update(_ended(error))
-        with self._guard.step("telling a span its outcome"):
+        with self._guard.step("recording the outcome on a span"):
             span.set_attributes({key: said[key] for key in (OUTCOME, ERROR) if key in said})
             if ERROR in said:
                 text = str(said[ERROR]) if error is None or cancelled else error_text(error)

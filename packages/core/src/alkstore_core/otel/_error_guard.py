@@ -1,4 +1,4 @@
-"""What fails within tracing changes nothing of what is traced."""
+"""Keep tracing errors from affecting the traced operation."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Guard:
         self._told.add(what)
         _log.log(
             logging.WARNING if first else logging.DEBUG,
-            "tracing: %s failed, nothing else does: %s",
+            "tracing: %s failed, but the traced operation is unaffected: %s",
             *(what, storable_error(error)),
             exc_info=error if first else None,
         )

@@ -1,4 +1,4 @@
-"""The producers' side: a span for each sending, and its context in the headers."""
+"""Trace send operations and add the trace context to their headers."""
 
 from __future__ import annotations
 
@@ -47,22 +47,21 @@ def instrument(
     tracer_provider: TracerProvider | None = None,
     meter_provider: MeterProvider | None = None,
 ) -> None:
-    """Whatever this store sends from now on is traced and counted, in transactions and beside.
+    """Trace and count everything that this store sends, inside and outside transactions.
 
-    Each `enqueue`, `publish`, `*_many` and `*_tx` of it, also on joined transactions, and each
-    firing of a schedule is a span of its own, whose context goes along in the headers. Headers
-    that hold a trace context already are left as they are, and the span links to it. Where the
-    4,096 bytes of headers do not suffice the context is left out. Nor does anything else that
-    fails within tracing fail a call, or keep it from having succeeded: it is logged.
+    Each enqueue, publish and schedule firing gets a span, including the `*_many` and `*_tx` forms
+    and calls on joined transactions. The trace context is sent in the headers, unless it would
+    exceed their 4,096-byte limit. If the headers already contain a trace context, they are
+    unchanged and the span links to it. Tracing errors are logged and never fail a call.
 
-    A span ends with its call. What a transaction sends is there only if it commits.
+    A span ends when its call returns, so it is recorded even if the transaction rolls back.
 
-    Call it once, before or after `open`; a transaction that is open already is not traced. The
-    providers are the global ones unless they are given.
+    Call this once, before or after `open`. Transactions that are already open are not traced. The
+    providers default to the global ones.
 
     Raises:
-        Closed: the store was closed; none of it opens again.
-        TypeError: it is no store.
+        Closed: the store was closed.
+        TypeError: the argument is not a store.
 
     """
     inner: object = store.wrapped if isinstance(store, SyncStore) else store
@@ -91,7 +90,7 @@ class _Producer:
         self._duration = meter.create_histogram(
             "messaging.client.operation.duration",
             unit="s",
-            description="Duration of an operation that the producer began.",
+            description="Duration of send operations.",
             explicit_bucket_boundaries_advisory=BUCKETS,
         )
         self._sent = meter.create_counter(
@@ -122,13 +121,13 @@ class _Producer:
             )
         with self.guard.step("making a span current"):
             token = contexts.attach(trace.set_span_in_context(sending.span))
-        with self.guard.step("making headers of a trace context"):
+        with self.guard.step("encoding a trace context as headers"):
             sending.carrier = carrier_of(trace.set_span_in_context(sending.span))
         began = time.perf_counter()
         try:
             yield sending
         except BaseException as error:
-            with self.guard.step("telling a span its error"):
+            with self.guard.step("recording the error on a span"):
                 said[ERROR] = error_type(error)
                 sending.span.set_attribute(ERROR, said[ERROR])
                 sending.span.set_status(Status(StatusCode.ERROR, error_text(error)))
@@ -175,7 +174,7 @@ class _Sending:
     def told(self, ids: list[int]) -> list[int]:
         """The ids, after the span has heard of a single one."""
         if len(ids) == 1:
-            with self._guard.step("telling a span its message"):
+            with self._guard.step("recording the message on a span"):
                 self.span.set_attribute(MESSAGE, str(ids[0]))
         return ids
 

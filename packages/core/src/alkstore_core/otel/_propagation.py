@@ -1,4 +1,4 @@
-"""The trace context in headers, which hold 4,096 bytes and belong to the caller."""
+"""Read and write the trace context in headers, within their 4,096-byte limit."""
 
 from __future__ import annotations
 

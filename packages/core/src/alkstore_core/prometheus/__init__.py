@@ -1,7 +1,7 @@
-"""Metrics in Prometheus' text format, for who installs `alkstore-core[prometheus]`.
+"""Prometheus metrics. Requires `alkstore-core[prometheus]`.
 
-`WorkerMetrics` counts what handlers do, within the process that runs them. `metrics_text` and
-`metrics_app` show what stands in a store, whoever works on it.
+`WorkerMetrics` measures the handlers in this process. `metrics_text` and `metrics_app` report the
+state of the whole store.
 """
 
 try:

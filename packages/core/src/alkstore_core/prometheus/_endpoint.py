@@ -1,4 +1,4 @@
-"""What stands in a store, as text that Prometheus reads, and a small program that serves it."""
+"""Render a store's metrics in the Prometheus text format and serve them over ASGI."""
 
 from __future__ import annotations
 
@@ -39,16 +39,16 @@ AsgiApp: TypeAlias = Callable[
 async def metrics_text(
     store: Store, *, registry: CollectorRegistry | None = REGISTRY, limit: int = LIMIT
 ) -> str:
-    """What stands in an open store, in Prometheus' text format.
+    """Return an open store's metrics in the Prometheus text format.
 
-    Behind it, what the process counts in `registry`, such as `WorkerMetrics`; nothing for
-    `None`. Of queues with outboxes, of streams, of consumers and of schedules the first
-    `limit` are shown; how many more there are says `alkstore_omitted`.
+    The metrics in `registry`, such as `WorkerMetrics`, are appended unless it is `None`. `limit`
+    applies separately to queues (including outboxes), streams, consumers and schedules.
+    `alkstore_omitted` reports how many were left out.
 
-    It asks the database several questions for each queue and stream, one after another.
+    Each queue and stream costs several sequential database queries.
 
     Raises:
-        DatabaseError: the database refused.
+        DatabaseError: the database operation failed.
         Closed: the store is not open.
         ValueError: `limit` is below 1.
 
@@ -64,13 +64,12 @@ async def metrics_text(
 def metrics_app(
     store: Store, *, registry: CollectorRegistry | None = REGISTRY, limit: int = LIMIT
 ) -> AsgiApp:
-    """An ASGI application that answers every GET with `metrics_text`; mount it at `/metrics`.
+    """Return an ASGI application that serves `metrics_text`. Mount it at `/metrics`.
 
-    It runs on the event loop that opened the store. While the database does not answer, or the
-    store is not open, it says 503 with the reason, so that a scrape fails and shows as `up 0`;
-    it waits 20 seconds at most. A scrape that comes while another one is being answered gets
-    the same answer, so a slow database counts for one of them at a time, however many there are.
-    It asks nobody who they are: serve it where only your monitoring can reach it.
+    Run it on the event loop that opened the store. If the store is not open, or the database fails
+    or takes more than 20 seconds, it responds with 503 and the reason, so Prometheus records `up
+    0`. Concurrent scrapes share one result. There is no authentication: expose it only to your
+    monitoring system.
 
     Raises:
         ValueError: `limit` is below 1.
@@ -90,7 +89,7 @@ def metrics_app(
         if scope["type"] == "lifespan":
             await _live(receive, send)
         elif scope["type"] != "http":
-            raise ValueError(f"metrics are served over http, not over {scope['type']}")
+            raise ValueError(f"the metrics app supports only http requests, not {scope['type']}")
         elif scope["method"] not in {"GET", "HEAD"}:
             await _answer(send, scope, 405, "only GET and HEAD\n", (b"allow", b"GET, HEAD"))
         else:
@@ -101,7 +100,7 @@ def metrics_app(
                 _log.warning("metrics: %s", error)
                 await _answer(send, scope, 503, f"{error}\n")
             except TimeoutError:
-                late = f"the database has not answered within {ANSWER_S:.0f} seconds"
+                late = f"the database did not respond within {ANSWER_S:.0f} seconds"
                 _log.warning("metrics: %s", late)
                 await _answer(send, scope, 503, f"{late}\n")
             else:

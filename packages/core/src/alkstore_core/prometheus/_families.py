@@ -1,4 +1,4 @@
-"""An overview as Prometheus' metric families, with a bound on how many series they become."""
+"""Convert a store overview to a limited number of Prometheus series."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ def families_of(seen: Overview, limit: int) -> list[Metric]:
         *_of_streams(seen.streams[:limit]),
         *_of_consumers(consumers[:limit]),
     ]
-    locks = GaugeMetricFamily("alkstore_locks", "Leases that somebody holds.", len(seen.locks))
+    locks = GaugeMetricFamily("alkstore_locks", "Number of locks currently held.", len(seen.locks))
     next_fires = GaugeMetricFamily(
         "alkstore_schedule_next_fire_timestamp_seconds",
-        "When a schedule fires next, in unix time.",
+        "Next run time of a schedule, in Unix seconds.",
         labels=("schedule",),
     )
     for schedule in seen.schedules[:limit]:
         next_fires.add_metric((schedule.name,), schedule.next_fire_at)
     omitted = GaugeMetricFamily(
         "alkstore_omitted",
-        "How many are not shown here, because there are more than the limit.",
+        "Number of items omitted from these metrics because of the limit.",
         labels=("what",),
     )
     for what, found in (
@@ -48,12 +48,12 @@ def families_of(seen: Overview, limit: int) -> list[Metric]:
 def _of_queues(queues: tuple[QueueOverview, ...]) -> list[Metric]:
     jobs = GaugeMetricFamily(
         "alkstore_queue_jobs",
-        "Jobs of a queue, or messages of an outbox, by where they stand.",
+        "Number of jobs in a queue, or messages in an outbox, by state.",
         labels=("queue", "kind", "state"),
     )
     oldest = GaugeMetricFamily(
         "alkstore_queue_oldest_ready_age_seconds",
-        "For how long the oldest ready job has been ready; 0 when none is.",
+        "Seconds that the oldest ready job has waited; 0 if no job is ready.",
         labels=("queue", "kind"),
     )
     for queue in queues:
@@ -65,7 +65,7 @@ def _of_queues(queues: tuple[QueueOverview, ...]) -> list[Metric]:
 
 def _of_streams(streams: tuple[StreamOverview, ...]) -> list[Metric]:
     events = GaugeMetricFamily(
-        "alkstore_stream_events", "Events that are stored of a stream.", labels=("stream",)
+        "alkstore_stream_events", "Number of events stored in a stream.", labels=("stream",)
     )
     last = GaugeMetricFamily(
         "alkstore_stream_last_offset", "The offset of a stream's last event.", labels=("stream",)
@@ -84,7 +84,7 @@ def _of_consumers(consumers: list[tuple[str, ConsumerOverview]]) -> list[Metric]
     )
     lags = GaugeMetricFamily(
         "alkstore_consumer_lag_events",
-        "Stored events behind the offset that a consumer has saved.",
+        "Number of stored events after a consumer's saved offset.",
         labels=("stream", "consumer"),
     )
     for stream, consumer in consumers:

@@ -1,4 +1,4 @@
-"""What handlers did: counted by middlewares, in the process that runs them."""
+"""Middlewares that count and time handler calls."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)
 
 
 class WorkerMetrics:
-    """Counters and histograms of one registry, and the middlewares that move them.
+    """Prometheus metrics for handlers, and the middlewares that record them.
 
-    `alkstore_jobs_handled_total` and `alkstore_events_handled_total` count by outcome, the
-    histograms `alkstore_job_duration_seconds` and `alkstore_event_duration_seconds` measure,
-    `alkstore_jobs_timed_out_total` counts what took longer than its worker's `timeout`. Labels
-    are the names of queues, streams and consumers that have a handler here, so they are few.
+    `alkstore_jobs_handled_total` and `alkstore_events_handled_total` count calls by outcome.
+    `alkstore_job_duration_seconds` and `alkstore_event_duration_seconds` are histograms.
+    `alkstore_jobs_timed_out_total` counts calls that exceeded the worker's `timeout`. Labels name
+    only the queues, streams and consumers that this process handles.
 
-    Put its middlewares first: what is outside of them is not measured. One object serves all
-    workers of a process; a second one on the same registry is refused by it, with `ValueError`.
+    List these middlewares first, because they do not measure the ones before them. Share one
+    instance among all workers of a process: a second one on the same registry raises `ValueError`.
     """
 
     def __init__(
@@ -42,32 +42,32 @@ class WorkerMetrics:
         event = ("stream", "consumer")
         self._jobs = Counter(
             "alkstore_jobs_handled",
-            "Calls of handlers for jobs and messages, by what became of the job.",
+            "Job and outbox handler calls, by outcome.",
             (*job, "outcome"),
             registry=registry,
         )
         self._timed_out = Counter(
             "alkstore_jobs_timed_out",
-            "Calls of handlers for jobs and messages that took longer than the timeout.",
+            "Job and outbox handler calls that timed out.",
             job,
             registry=registry,
         )
         self._job_seconds = Histogram(
             "alkstore_job_duration_seconds",
-            "How long handlers of jobs and messages took.",
+            "Duration of job and outbox handler calls.",
             job,
             registry=registry,
             buckets=buckets,
         )
         self._events = Counter(
             "alkstore_events_handled",
-            "Calls of handlers for events, by what became of the event.",
+            "Event handler calls, by outcome.",
             (*event, "outcome"),
             registry=registry,
         )
         self._event_seconds = Histogram(
             "alkstore_event_duration_seconds",
-            "How long handlers of events took.",
+            "Duration of event handler calls.",
             event,
             registry=registry,
             buckets=buckets,
@@ -81,9 +81,9 @@ class WorkerMetrics:
         return await self._counted(labels, call_next, self._jobs, self._job_seconds)
 
     async def events(self, event: StreamEvent, call_next: CallNext) -> object:
-        """The middleware for a `Consumer`: `middlewares=[m.events]`. It labels by its name.
+        """The middleware for a `Consumer`: `middlewares=[m.events]`.
 
-        Without one, in a loop of one's own, that label is empty.
+        Metrics are labelled with the consumer's name. Outside a `Consumer`, that label is empty.
         """
         attempt = attempt_under_way.get()
         consumer = None if attempt is None else attempt.consumer

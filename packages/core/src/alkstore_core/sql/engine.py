@@ -16,18 +16,18 @@ if TYPE_CHECKING:
 
 
 class SqlEngine(Engine):
-    """What a SQL engine adds to the seam, so that a caller's own transaction can carry ops."""
+    """An engine that can run its operations in an application's own SQL transaction."""
 
     schema: str | None = None
     """The schema that holds the tables, in a database that has schemas."""
 
     @abstractmethod
     def read_clock(self) -> int | None:
-        """The time that ops get as `now`, or `None` for the database's; from any thread."""
+        """Return the current time, or `None` to use the database's. Must be thread-safe."""
 
     @abstractmethod
     def check_joinable(self, connection: Connection) -> None:
-        """Refuse a caller's connection that cannot carry ops safely. Called in a transaction.
+        """Check that an application's connection is safe to join. Called in a transaction.
 
         Raises:
             DatabaseError: it is not prepared, or not on this store's database.
@@ -48,4 +48,4 @@ class SqlEngine(Engine):
 
     @abstractmethod
     def joined_session(self, driver: Driver) -> SqlSession:
-        """A session in a transaction that somebody else commits: it wakes nobody by itself."""
+        """Return a session for a joined transaction. It must not wake receivers directly."""

@@ -1,4 +1,4 @@
-"""What the ops on jobs have in common: columns, conditions, changes."""
+"""Columns, conditions and updates shared by the job operations."""
 
 from __future__ import annotations
 

@@ -80,7 +80,7 @@ class JoinedSyncTx:
     def enqueue_tx(
         self, queue: str | Queue | Wrapper, payload: Any, opts: EnqueueOpts | None = None
     ) -> int:
-        """A job is in the queue once the transaction commits; returns its id."""
+        """Enqueue a job in this transaction and return its id."""
         return run_blocking(self._tx.enqueue_tx(unwrapped(queue), payload, opts))
 
     def enqueue_many_tx(
@@ -89,47 +89,47 @@ class JoinedSyncTx:
         payloads: Iterable[Any],
         opts: EnqueueOpts | None = None,
     ) -> list[int]:
-        """As `enqueue_tx`, for several payloads in one round trip; ids in input order."""
+        """Enqueue one job per payload and return the ids in input order."""
         return run_blocking(self._tx.enqueue_many_tx(unwrapped(queue), payloads, opts))
 
     def outbox_enqueue_tx(self, outbox: str, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """A message is in the outbox exactly when the business write commits; returns its id."""
+        """Add a message to an outbox in this transaction and return its id."""
         return run_blocking(self._tx.outbox_enqueue_tx(outbox, payload, opts))
 
     def publish_tx(self, stream: str, payload: Any, headers: dict[str, str] | None = None) -> int:
-        """An event is in the stream once the transaction commits; returns its offset."""
+        """Publish an event in this transaction and return its offset."""
         return run_blocking(self._tx.publish_tx(stream, payload, headers))
 
     def publish_with_key_tx(
         self, stream: str, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish_tx`, with a key that readers get back."""
+        """Publish an event with a key (`None` for no key) and return its offset."""
         return run_blocking(self._tx.publish_with_key_tx(stream, key, payload, headers))
 
     def publish_many_tx(self, stream: str, payloads: Iterable[Any]) -> list[int]:
-        """As `publish_tx`, for several payloads in one round trip; offsets in input order."""
+        """Publish one event per payload and return the offsets in input order."""
         return run_blocking(self._tx.publish_many_tx(stream, payloads))
 
     def notify_tx(self, channel: str, payload: Any = None) -> None:
-        """Receivers of the channel wake after the commit; a rollback forgets it."""
+        """Wake the channel's listeners when this transaction commits."""
         run_blocking(self._tx.notify_tx(channel, payload))
 
     def save_offset_tx(self, stream: str, consumer: str, offset: int) -> None:
-        """The consumer stands at `offset` once the transaction commits, unless it is further."""
+        """Save a consumer's offset in this transaction. A saved offset never decreases."""
         run_blocking(self._tx.save_offset_tx(stream, consumer, offset))
 
     def get_job_tx(self, queue: str | Queue | Wrapper, job_id: int) -> Job | None:
-        """The job of this queue, live or dead."""
+        """Return a live or dead job of this queue, or `None` if there is no such job."""
         return run_blocking(self._tx.get_job_tx(unwrapped(queue), job_id))
 
     def get_offset_tx(self, stream: str, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """Return the consumer's saved offset, or 0 if it has none."""
         return run_blocking(self._tx.get_offset_tx(stream, consumer))
 
     def read_since_tx(self, stream: str, offset: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above `offset`, ascending; none for a limit of 0 or less."""
+        """Return up to `limit` events after `offset`, in order; none if `limit` is 0 or less."""
         return run_blocking(self._tx.read_since_tx(stream, offset, limit))
 
     def read_from_consumer_tx(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending."""
+        """Return up to `limit` events after the consumer's saved offset, in order."""
         return run_blocking(self._tx.read_from_consumer_tx(stream, consumer, limit))

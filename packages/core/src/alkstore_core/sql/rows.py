@@ -1,4 +1,4 @@
-"""Rows to values. A hundred claims are a hundred rows, so this is a hot place."""
+"""Convert database rows to value objects. This is a hot path."""
 
 from __future__ import annotations
 
@@ -51,7 +51,8 @@ def ascending(result: Result, expected: int) -> list[int]:
     """
     if len(result.rows) != expected:
         raise DatabaseError(
-            f"the database stored {len(result.rows)} of {expected} rows: a trigger on the table?"
+            f"the database stored {len(result.rows)} of {expected} rows; check for a trigger on "
+            "the table"
         )
     return sorted(key for (key,) in result.rows)
 
@@ -172,7 +173,7 @@ def _headers(text: Any, what: str, key: object) -> dict[str, str] | None:
     try:
         return decode_headers(text)
     except CodecError as error:
-        _log.warning("the headers of %s %r are left out: %s", what, key, error)
+        _log.warning("ignoring the unreadable headers of %s %r: %s", what, key, error)
         return None
 
 

@@ -1,4 +1,4 @@
-"""The store of a SQL engine: business writes ride in the same transaction."""
+"""A store whose transactions can include the application's own SQL."""
 
 from __future__ import annotations
 
@@ -31,18 +31,18 @@ T = TypeVar("T")
 
 
 class SqlTxHandle(TxHandle):
-    """A transaction whose connection carries the caller's own statements as well."""
+    """A transaction whose `connection` can also run the application's own statements."""
 
     __slots__ = ()
 
     @property
     def connection(self) -> AsyncConnection:
-        """The transaction's connection; what is executed on it commits with the handle.
+        """The SQLAlchemy connection. Statements executed on it are part of this transaction.
 
-        Do not commit or roll back on it, and do not keep it beyond the handle.
+        Do not commit or roll back on it, and do not use it after the transaction ends.
 
         Raises:
-            DatabaseError: the handle is spent.
+            DatabaseError: the transaction has ended.
             Closed: the store was closed.
 
         """
@@ -62,15 +62,15 @@ class SqlStore(Store):
         self._sql_engine = engine
 
     def begin_tx(self) -> BeginTx[SqlTxHandle]:
-        """A transaction: `await` it, or use `async with`, which rolls back unless committed."""
+        """Begin a transaction. Await it, or use `async with` to roll back unless committed."""
         return BeginTx(self._runtime, SqlTxHandle)
 
     def transaction(self) -> Transaction[SqlTxHandle]:
-        """`async with`: commits when the block ends well, rolls back when it raises anything."""
+        """Return an async context manager that commits on success and rolls back on error."""
         return Transaction(self._runtime, SqlTxHandle)
 
     async def with_tx(self, f: Callable[[SqlTxHandle], Awaitable[T]]) -> T:
-        """Commit what `f` did and return its value; whatever it raises rolls back first."""
+        """Run `f` in a transaction, commit and return its result. Roll back if it raises."""
         async with self.transaction() as tx:
             return await f(tx)
 

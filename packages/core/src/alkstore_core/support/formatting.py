@@ -1,4 +1,4 @@
-"""What operators' tools show alike, each in its own way: since when, and payloads laid out."""
+"""Time and payload formatting shared by the command line and the status page."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which names are legal. The rules are the same on every engine and for all six kinds."""
+"""Validate names. The rules are the same on every engine."""
 
 from __future__ import annotations
 
@@ -72,12 +72,12 @@ def _legal(kind: str, value: str) -> str:
     if not plain or plain.isspace():
         raise InvalidName(kind, plain, "is empty or only whitespace")
     if "\0" in plain:
-        raise InvalidName(kind, plain, "holds a NUL character")
+        raise InvalidName(kind, plain, "contains a NUL character")
     try:
         size = len(plain.encode())
     except UnicodeEncodeError:
-        raise InvalidName(kind, plain, "holds a lone surrogate") from None
+        raise InvalidName(kind, plain, "contains a lone surrogate") from None
     if size > MAX_NAME_BYTES:
-        problem = f"is {size} bytes in UTF-8, at most {MAX_NAME_BYTES} are legal"
+        problem = f"is {size} bytes in UTF-8 and the limit is {MAX_NAME_BYTES}"
         raise InvalidName(kind, plain, problem)
     return plain

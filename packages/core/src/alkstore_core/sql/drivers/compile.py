@@ -1,4 +1,4 @@
-"""Core statements to SQL text, once per statement and dialect, and ops driven by that text.
+"""Compile and cache SQLAlchemy Core statements, and run operations with the compiled SQL.
 
 For drivers that run DBAPI connections without SQLAlchemy's own execution. Bind and result
 processors are not applied: the tables use types whose Python values the drivers take and give

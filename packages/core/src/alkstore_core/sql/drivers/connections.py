@@ -1,4 +1,4 @@
-"""Ops inside a transaction that lives on a SQLAlchemy connection, async or sync."""
+"""Run operations in a transaction on a sync or async SQLAlchemy connection."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What blocking drivers have in common: their connections, their errors, waiting for a lock."""
+"""Connection types, errors and lock waits shared by the synchronous drivers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""When a writer that is never out of work leaves the lock to other processes."""
+"""Decide when a busy writer yields the write lock to other processes."""
 
 from __future__ import annotations
 

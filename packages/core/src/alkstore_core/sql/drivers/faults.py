@@ -1,4 +1,4 @@
-"""What the SQL engines say when the database does not do as asked.
+"""Build the errors that the SQL engines raise for database failures.
 
 The driver's error is the cause of each; none of these texts carries a statement's parameters.
 """
@@ -11,9 +11,9 @@ from alkstore_core.errors import DatabaseError
 def locked(database: str, busy_timeout: float, cause: BaseException | None) -> DatabaseError:
     """Nothing was done: somebody else's transaction outlasted our patience."""
     return _caused(
-        f"{database} stayed locked by another connection or process for {busy_timeout:g} s; "
-        "find the transaction that is open that long, or raise busy_timeout. If it is this task's "
-        "own, on an application's session: use store.join(session) and its *_tx methods",
+        f"{database} stayed locked by another connection or process for {busy_timeout:g} s; end "
+        "the long-running transaction, or raise busy_timeout. If this task opened that "
+        "transaction on an application session, use store.join(session) and its *_tx methods",
         cause,
     )
 
@@ -29,13 +29,13 @@ def commit_failed(database: str, cause: BaseException) -> DatabaseError:
 
 def refused(database: str, cause: BaseException | None) -> DatabaseError:
     """Nothing was done: the database said no."""
-    return _caused(f"{database} refused an operation: {reason(cause)}", cause)
+    return _caused(f"an operation on {database} failed: {reason(cause)}", cause)
 
 
 def reason(error: BaseException | None) -> str:
     """The driver's own words, without SQLAlchemy's statement and parameters around them."""
     told = str(getattr(error, "orig", None) or error)
-    return told or ("no answer in time" if isinstance(error, TimeoutError) else "")
+    return told or ("timed out" if isinstance(error, TimeoutError) else "")
 
 
 def _caused(message: str, cause: BaseException | None) -> DatabaseError:

@@ -1,4 +1,4 @@
-"""One thread, one blocking connection, many callers: group commit.
+"""Group commit: run many callers' operations on one connection in one thread.
 
 Every auto-commit call of an embedded engine goes through a `Runner`. Callers of one event loop
 turn are handed over together and share a transaction, so that a durable commit is paid once for

@@ -123,4 +123,4 @@ def run_blocking(work: Coroutine[Any, Any, T]) -> T:
         value: T = stop.value
         return value
     work.close()
-    raise AssertionError("a call on a blocking connection was about to suspend")
+    raise AssertionError("cannot await during a call on a synchronous connection")

@@ -153,8 +153,8 @@ class SqlAlchemyOwner(Owner):
         """Raise `DatabaseError` if the joined transaction has ended."""
         if self._root is not None and target.get_transaction() is not self._root:
             raise DatabaseError(
-                "the transaction that this object joined has ended; one joined object serves one "
-                "transaction: call store.join again in the next one"
+                "the transaction that this object joined has ended; call store.join again for "
+                "each new transaction"
             )
 
     async def failed(self, error: Exception) -> Exception:

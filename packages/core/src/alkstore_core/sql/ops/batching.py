@@ -1,4 +1,4 @@
-"""Ops of several callers that can be one: the other half of group commit.
+"""Merge several callers' operations into one for group commit.
 
 Fifty producers that enqueue one job each in the same turn cost one statement, not fifty. Only
 ops that mean the same when they are run together are listed here; when a merged op fails its

@@ -1,4 +1,4 @@
-"""The claim: its cost depends on what it hands out and what came due, not on what waits.
+"""Claim jobs at a cost that does not depend on the size of the backlog.
 
 It takes from the ready jobs only, best first, so what became claimable since the last claim
 has to be made ready before. One cheap question tells whether there is any; mostly there is not.

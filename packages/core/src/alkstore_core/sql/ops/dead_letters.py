@@ -1,4 +1,4 @@
-"""Jobs that died: how they get there, what is done with them, how they leave.
+"""Dead-letter, redrive and delete jobs.
 
 A dead move is an insert and a delete in one op, so in one transaction: no reader and no crash
 finds the job in both places or in neither.

@@ -1,4 +1,4 @@
-"""Jobs from enqueue to their end, except claiming (`claims`) and dying (`dead_letters`)."""
+"""Job operations other than claiming (`claims`) and dead-lettering (`dead_letters`)."""
 
 from __future__ import annotations
 

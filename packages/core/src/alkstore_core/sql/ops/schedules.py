@@ -1,4 +1,4 @@
-"""Schedules: what is to be enqueued when; firing them is core's business."""
+"""Store and read schedules."""
 
 from __future__ import annotations
 

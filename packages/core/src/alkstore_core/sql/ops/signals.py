@@ -1,4 +1,4 @@
-"""Wakes that travel in the database itself: notified channels, and what a watcher looks at."""
+"""Store notifications in the database and poll for changes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Streams: events in the order of their offsets, and how far consumers have read."""
+"""Store and read stream events and consumer offsets."""
 
 from __future__ import annotations
 
