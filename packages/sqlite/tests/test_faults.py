@@ -131,7 +131,7 @@ async def test_a_lock_left_in_ones_own_transaction_is_refused_at_once(patient):
     """Leaving `async with lock` while the task's own transaction is open does not wait."""
     lock = await patient.try_lock("l", "me", 60)
     async with asyncio.timeout(10), patient.begin_tx():
-        with pytest.raises(DatabaseError, match="leave it after the transaction"):
+        with pytest.raises(DatabaseError, match="end the transaction before leaving"):
             await leave(lock)
     assert await lock.release()
 

@@ -76,7 +76,7 @@ async def test_no_store_joins_another_name_of_its_file(store, path):
     other.hardlink_to(path)
     engine = prepare_engine(create_async_engine(f"sqlite+aiosqlite:///{other}"))
     async with engine.connect() as connection:
-        with pytest.raises(DatabaseError, match=r"link\.db, another name \(hard link\) of"):
+        with pytest.raises(DatabaseError, match=r"link\.db, a hard link to"):
             await store.join(connection).enqueue_tx("q", 1)
     await engine.dispose()
 

@@ -203,8 +203,8 @@ async def test_a_second_name_of_the_file_is_a_finding(store, path):
     [finding] = await store.diagnose()
 
     assert ("sqlite.file.names", "warning") == (finding.code, finding.severity)
-    assert f"{path} is one of 2 names" in finding.message
-    assert "remove the others" in finding.message
+    assert f"{path} is one of 2 hard links" in finding.message
+    assert "remove the other links" in finding.message
     other.unlink()
     assert [] == await store.diagnose()
 

@@ -113,7 +113,7 @@ async def test_nothing_goes_on_in_a_vanished_transaction(store, sql, begun, kind
     """After SQLite rolled back by itself each call and statement is refused, nothing stays."""
     async with begun(kind) as tx:
         await tx.vanish(cause)
-        with pytest.raises(DatabaseError, match="no longer there"):
+        with pytest.raises(DatabaseError, match="no longer active"):
             await LATER[later](tx)
         await tx.rollback()
 
@@ -141,7 +141,7 @@ async def test_a_block_with_a_vanished_transaction_does_not_end_well(store, sql)
         with contextlib.suppress(Exception):
             await tx.connection.execute(text("INSERT OR ROLLBACK INTO orders VALUES (1)"))
 
-    with pytest.raises(DatabaseError, match="no longer there"):
+    with pytest.raises(DatabaseError, match="no longer active"):
         await store.with_tx(work)
 
     assert NOTHING == await traces(store, sql)

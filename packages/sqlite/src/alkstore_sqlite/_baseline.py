@@ -1,4 +1,4 @@
-"""The other side of every ratio: the plain `sqlite3` module on our tables.
+"""The benchmark baseline: equivalent statements on the plain `sqlite3` module.
 
 The strictest opponent that does the same row work: no names to check, no payloads to encode, no
 wakes to send, statements cached by the driver, rows fetched as tuples. Needs no extra.

@@ -1,4 +1,4 @@
-"""What an operator should know about a database file and the SQLite library."""
+"""Diagnose problems with the database file and the SQLite library."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ def _hard_links(path: str) -> Iterator[Finding]:
             code="sqlite.file.names",
             severity="warning",
             message=(
-                f"{path} is one of {names} names of its file (hard links): SQLite keeps a "
-                "write-ahead log for each name, and programs that use different ones destroy the "
-                "database; remove the others, and make backups with SQLite's own means"
+                f"{path} is one of {names} hard links to the same file: SQLite keeps a separate "
+                "write-ahead log for each, so using more than one corrupts the database; remove "
+                "the other links, and make backups with VACUUM INTO or SQLite's backup API"
             ),
         )
 
@@ -61,7 +61,7 @@ async def _large_log(file: FileIdentity) -> list[Finding]:
     cause = (
         "a checkpoint could not run; check for a long write transaction or a full disk"
         if copied is None
-        else "some connection keeps a read transaction open, so that SQLite cannot reuse it"
+        else "a connection keeps a read transaction open, so SQLite cannot reuse the log"
     )
     size = _stat(str(checkpointer.log), "st_size")
     message = f"the write-ahead log of {file.path} has {size} bytes: {cause}"

@@ -29,8 +29,8 @@ def refuse_inherited(path: str) -> None:
     key = _key(path)
     if key in _inherited:
         raise DatabaseError(
-            f"{path} was open when this process was forked, and SQLite's locks do not survive "
-            "that: start processes by spawn or exec, or fork before the file is opened; under "
+            f"{path} was open when this process was forked, and SQLite's locks do not survive a "
+            "fork: start processes by spawn or exec, or fork before the file is opened; under "
             "gunicorn, close it before the import ends or remove --preload"
         )
 

@@ -62,13 +62,13 @@ def check_file(file: str, identity: FileIdentity) -> None:
     """Raise `InvalidArgument` unless `file` is the store's database file."""
     if not identity.names(file):
         raise InvalidArgument(
-            f"the joined connection is on {file or 'a database without a file'}, this store "
-            f"on {identity.path}"
+            f"the joined connection is on {file or 'a database without a file'}, but this store "
+            f"is on {identity.path}"
         )
     if other_link(file, identity.path):
         raise InvalidArgument(
-            f"the joined connection is on {file}, another name (hard link) of {identity.path}: "
-            "SQLite takes them for two databases and destroys both; use one name"
+            f"the joined connection is on {file}, a hard link to {identity.path}: SQLite treats "
+            "them as separate databases, which corrupts the file; use the same path for both"
         )
 
 

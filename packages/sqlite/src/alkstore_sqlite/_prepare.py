@@ -1,4 +1,4 @@
-"""Making an application's own SQLAlchemy engine fit to carry alkstore's transactions."""
+"""Configure an application's SQLAlchemy engine for alkstore's transactions."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def prepare_engine(
         busy_timeout: seconds that a transaction waits for the lock.
 
     Raises:
-        TypeError: no SQLAlchemy engine.
+        TypeError: the argument is not a SQLAlchemy engine.
         ValueError: not a SQLite engine, or an option out of its range.
 
     """
@@ -267,8 +267,8 @@ def in_transaction(driver: Any) -> bool:
 def no_transaction() -> DatabaseError:
     """What is said when a transaction has vanished."""
     return DatabaseError(
-        "this transaction is no longer there: SQLite rolled it back after an error, or it was "
-        "ended on its connection; nothing more is done in it, begin another one"
+        "this transaction is no longer active: SQLite rolled it back after an error, or it was "
+        "ended directly on its connection; begin another one"
     )
 
 

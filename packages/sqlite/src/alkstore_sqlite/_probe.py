@@ -1,4 +1,4 @@
-"""What a commit changed, read from the tables: nothing has to be written for a wake."""
+"""Read the tables to detect what a commit changed, so that wakes need no extra writes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Wakes on SQLite: at once after our own commits, by the watcher after everybody else's."""
+"""Deliver wakes directly for this store's commits, and through the watcher for all others."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Transactions of our own: a SQLAlchemy connection for the caller's statements and for ours."""
+"""Store-owned transactions, on a SQLAlchemy connection shared with the application."""
 
 from __future__ import annotations
 

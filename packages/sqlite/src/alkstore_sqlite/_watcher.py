@@ -1,4 +1,4 @@
-"""Other processes' commits, noticed within a millisecond.
+"""Poll the database file for other processes' commits.
 
 `PRAGMA data_version` changes when another connection has committed to the file. A thread asks
 for it at the poll interval while somebody waits, and only when it moved looks what is new:
@@ -198,7 +198,11 @@ class Watcher:
         _settle(self._ended, None)
         if failure is not None:
             self._thread = None
-            logger.error("alkstore: watching %s ended, receivers close: %s", self._path, failure)
+            logger.error(
+                "alkstore: stopped watching %s for commits, closing its receivers: %s",
+                self._path,
+                failure,
+            )
             self._on_death()
 
 

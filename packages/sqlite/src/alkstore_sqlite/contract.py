@@ -1,4 +1,4 @@
-"""The engine as the conformance kit sees it; needs the extra `contract`."""
+"""The conformance suite's harness for SQLite. Requires the `contract` extra."""
 
 from __future__ import annotations
 

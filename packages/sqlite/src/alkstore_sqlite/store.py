@@ -17,11 +17,11 @@ if TYPE_CHECKING:
 
 
 class SqliteStore(SqlStore):
-    """A store in one SQLite file, shared by any number of processes of one host.
+    """A store in one SQLite file, shared by any number of processes on one host.
 
-    `path` is a plain path on a local disk, never taken for a URI; the file is made when it is
-    missing, its directory is not. SQLite's `-wal` and `-shm` files stand beside it. With an
-    injected `clock` that clock stamps and judges everything.
+    `path` is a path on a local disk, not a URI. The file is created if it is missing, but its
+    directory must exist. SQLite keeps its `-wal` and `-shm` files next to it. Timestamps and
+    deadlines use the host's clock, unless you pass `clock`.
     """
 
     def __init__(
@@ -31,7 +31,7 @@ class SqliteStore(SqlStore):
         opts: SqliteOpts | None = None,
         clock: Clock | None = None,
     ) -> None:
-        """Prepare; nothing is opened before `open()` or `async with`."""
+        """Configure the store. Open it with `open()` or `async with`."""
         super().__init__(SqliteEngine(path, SqliteOpts() if opts is None else opts, clock))
 
     def advisories(self) -> list[Finding]:
