@@ -63,7 +63,7 @@ async def test_what_a_server_refuses_to_commit_is_not_in_doubt(store, sql):
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", 1)
     await tx.connection.execute(text("INSERT INTO business VALUES (1), (1)"))
-    with pytest.raises(DatabaseError, match="refused") as refusal:
+    with pytest.raises(DatabaseError, match=r"an operation on .* failed") as refusal:
         await tx.commit()
     assert "unknown" not in str(refusal.value)
     assert 0 == (await store.queue("q").stats()).ready

@@ -300,7 +300,7 @@ async def test_a_wrong_listen_url_is_refused(postgres_url, databases):
     with databases.empty() as elsewhere:
         opts = PostgresOpts(listen_url=elsewhere)
         async with PostgresStore(postgres_url, opts=opts) as store:
-            with pytest.raises(DatabaseError, match="listen_url leads to another database"):
+            with pytest.raises(DatabaseError, match="listen_url points to another database"):
                 await store.listen("x")
 
 
@@ -318,7 +318,7 @@ async def test_a_right_listen_url_is_taken(postgres_url, sql, proxy_to):
 async def test_a_pooler_without_another_address_is_refused(postgres_url):
     """Behind a pooler in transaction mode nothing would ever be heard: an error says so."""
     async with PostgresStore(postgres_url, opts=PostgresOpts(pgbouncer=True)) as store:
-        with pytest.raises(DatabaseError, match="give listen_url"):
+        with pytest.raises(DatabaseError, match="with listen_url"):
             await store.listen("x")
         # The rest works.
         assert 1 == await store.queue("q").enqueue(1)

@@ -172,7 +172,7 @@ async def test_a_silent_peer_keeps_nobody_from_subscribing(signals_on, proxy_to,
     kept = await signals.subscribe(X)
     proxy.stall()
     async with asyncio.timeout(10):
-        with pytest.raises(DatabaseError, match="cannot listen to the test database: no answer"):
+        with pytest.raises(DatabaseError, match="cannot listen to the test database: timed out"):
             await signals.subscribe(Topic("channel", "y"))
     proxy.resume()
     async with asyncio.timeout(10):

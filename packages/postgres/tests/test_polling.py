@@ -125,7 +125,7 @@ async def test_schedules_are_run(polling, other):
 
 async def test_channels_are_refused(polling):
     """A notify leaves nothing in the tables: listening says so, instead of hearing nothing."""
-    with pytest.raises(DatabaseError, match="give listen_url"):
+    with pytest.raises(DatabaseError, match="with listen_url"):
         await polling.listen("x")
     # Whoever listens elsewhere hears it.
     await polling.notify("x", 1)

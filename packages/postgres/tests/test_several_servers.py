@@ -191,7 +191,7 @@ async def test_why_none_will_do(silent):
     store = PostgresStore(url, opts=PostgresOpts(connect_timeout=0.3))
     with pytest.raises(DatabaseError) as refused:
         await store.open()
-    assert f"{silent}: no answer in 0.3 s; 127.0.0.1:{port}: " in str(refused.value)
+    assert f"{silent}: timed out after 0.3 s; 127.0.0.1:{port}: " in str(refused.value)
     assert "s3cr3t" not in str(refused.value)
 
 

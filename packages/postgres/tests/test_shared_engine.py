@@ -99,7 +99,7 @@ async def test_a_listener_that_fails_undoes_nothing(engine, sql, caplog):
         assert not fails
         assert 23 == await sql.fetchval(JOBS)
         assert 23 == (await queue.stats()).ready
-    assert 3 == sum("could not be given back" in record.message for record in caplog.records)
+    assert 3 == sum("cannot return a connection" in record.message for record in caplog.records)
 
 
 async def test_a_listener_that_fails_hides_no_outcome(postgres_url, store, sql, caplog):
@@ -123,7 +123,7 @@ async def test_a_listener_that_fails_hides_no_outcome(postgres_url, store, sql, 
             await lease.give_back()
         assert 0 == engine.pool.checkedout()
         await engine.dispose()
-    assert sum("taken out of the pool" in record.message for record in caplog.records)
+    assert sum("cannot remove a connection" in record.message for record in caplog.records)
 
 
 async def test_a_connection_that_died_in_the_pool(engine, sql):

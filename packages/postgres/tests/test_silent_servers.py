@@ -82,7 +82,7 @@ async def test_opening_ends(hasty, postgres_url):
         proxy.silent = True
         store = PostgresStore(proxy.url, opts=BRIEF)
         async with asyncio.timeout(BOUND):
-            with pytest.raises(DatabaseError, match="no answer in time"):
+            with pytest.raises(DatabaseError, match="timed out"):
                 await store.open()
 
 
@@ -109,7 +109,7 @@ async def test_a_silent_read_is_not_asked_again(hasty, store, postgres_url):
     async with Deaf(postgres_url) as proxy, PostgresStore(proxy.url, opts=opts) as other:
         proxy.deaf_to = b"__alkstore_jobs"
         async with asyncio.timeout(BOUND):
-            with pytest.raises(DatabaseError, match="no answer in time"):
+            with pytest.raises(DatabaseError, match="timed out"):
                 await other.queue("q").stats()
         assert 1 == proxy.swallowed
 
@@ -121,7 +121,7 @@ async def test_an_engine_keeps_no_silent_connection(hasty, store, postgres_url):
         proxy.deaf_to = b"__alkstore_jobs"
         opts = attrs.evolve(BRIEF, statement_timeout=0.3)
         async with asyncio.timeout(BOUND):
-            with pytest.raises(DatabaseError, match="no answer in time"):
+            with pytest.raises(DatabaseError, match="timed out"):
                 await PostgresStore(engine, opts=opts).open()
             async with engine.connect() as connection:
                 assert 1 == await connection.scalar(text("SELECT 1"))
@@ -136,7 +136,7 @@ async def test_a_begin_that_ends_its_connection(postgres_url):
     ):
         proxy.deadly = True
         async with asyncio.timeout(BOUND):
-            with pytest.raises(DatabaseError, match="refused an operation"):
+            with pytest.raises(DatabaseError, match=r"an operation on .* failed"):
                 await store.begin_tx()
         assert driver.TRIES == proxy.begun
         proxy.deadly = False

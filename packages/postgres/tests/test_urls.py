@@ -90,7 +90,7 @@ async def test_connect_timeout():
     """A silent server gets the URL's timeout."""
     with socket.create_server(("127.0.0.1", 0)) as silent:
         query = f"hostaddr=127.0.0.1&port={silent.getsockname()[1]}&connect_timeout=0.05"
-        with pytest.raises(DatabaseError, match=r"no answer in 0\.05 s"):
+        with pytest.raises(DatabaseError, match=r"timed out after 0\.05 s"):
             await PostgresStore(f"postgresql://me@/shop?{query}").open()
 
 

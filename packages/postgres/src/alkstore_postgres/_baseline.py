@@ -1,4 +1,4 @@
-"""Plain asyncpg that does the same row work: what our rates are divided by.
+"""The benchmark baseline: equivalent statements on plain asyncpg.
 
 The strictest opponent there is: our own tables and indexes, nothing checked, nobody woken,
 statements prepared, rows left as the driver gives them, as few round trips as a program that

@@ -106,8 +106,8 @@ class Home:
                 self._refresh_blocking()
         if found is None or not self._identity.matches(found):
             raise InvalidArgument(
-                "the joined connection is on another database than this store, or sees another "
-                f"schema {self.schema!r} there"
+                f"the joined connection is on another database, or its schema {self.schema!r} is "
+                "not the one that this store uses"
             )
         cache[self._cache_key] = self._identity
 
@@ -120,7 +120,8 @@ class Home:
         """
         if connection.dialect.name != "postgresql":
             raise InvalidArgument(
-                f"the joined connection is on {connection.dialect.name}, this store on Postgres"
+                f"the joined connection is on {connection.dialect.name}, but this store is on "
+                "Postgres"
             )
         try:
             run_blocking(self.verify(SqlAlchemyAdapter(connection, self.check), connection.info))
@@ -139,7 +140,7 @@ class Home:
             await self._refresh()
         if row is None or not self._identity.matches(_Identity(*row)):
             raise InvalidArgument(
-                "listen_url leads to another database than the store's own address"
+                "listen_url points to another database; it must point to the store's database"
             )
 
     async def _refresh(self) -> None:

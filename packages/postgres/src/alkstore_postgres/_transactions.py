@@ -1,4 +1,4 @@
-"""Transactions of our own: a SQLAlchemy connection for the caller's statements and for ours."""
+"""Store-owned transactions, on a SQLAlchemy connection shared with the application."""
 
 from __future__ import annotations
 
@@ -145,7 +145,8 @@ class Transactions:
             await _give_up(connection, raw)
             raise DatabaseError(
                 "there was nothing to commit: a COMMIT, ROLLBACK or PREPARE TRANSACTION on its "
-                "connection had ended this transaction; what became of its writes is unknown here"
+                "connection had already ended this transaction; whether its writes were "
+                "committed is unknown"
             )
         try:
             status = await raw.execute("COMMIT", timeout=self._timeout)
@@ -159,7 +160,7 @@ class Transactions:
         try:
             await connection.close()
         except Exception:  # noqa: BLE001 - of the application's listeners; it is committed
-            _log.exception("a connection could not be given back to the pool")
+            _log.exception("cannot return a connection to the pool")
             raw.terminate()
         if status != "COMMIT":
             raise DatabaseError(
@@ -245,8 +246,8 @@ class RawDriver(Driver):
         self._watch.check()
         if not self._raw.is_in_transaction():
             raise DatabaseError(
-                "this transaction is no longer there: it was lost or ended on its connection; "
-                "nothing more is done in it, begin another one"
+                "this transaction is no longer active: it was lost, or ended directly on its "
+                "connection; begin another one"
             )
         steps = self._compiler.requests(op, args, self._now)
         try:

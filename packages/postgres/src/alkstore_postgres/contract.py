@@ -1,4 +1,4 @@
-"""The engine as the conformance kit sees it; needs the extra `contract`, and a server.
+"""The conformance suite's harness for Postgres. Requires the `contract` extra and a server.
 
 The server is the one that `ALKSTORE_TEST_POSTGRES` names, as a URL whose role may create databases.
 Each process that tries properties has a database there: what is notified in one reaches all its
@@ -70,7 +70,7 @@ class PostgresHarness(Harness):
         self.url = os.environ.get(SERVER, "")
         if not self.url:
             message = (
-                f"{SERVER} is not set: it names the server to test on, as a URL whose role may "
+                f"{SERVER} is not set: set it to the URL of a test server, with a role that can "
                 "create databases"
             )
             raise LookupError(message)

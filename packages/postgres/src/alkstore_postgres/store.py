@@ -20,9 +20,9 @@ if TYPE_CHECKING:
 class PostgresStore(SqlStore):
     """A store in one schema of a Postgres database, shared by any number of hosts.
 
-    It is given a libpq URL (`postgresql://user:password@host:port/database?sslmode=…`), or the
-    application's own `AsyncEngine` on asyncpg, whose pool it then shares and does not dispose.
-    The database's clock stamps and judges everything; with an injected `clock` that one does.
+    Pass a libpq URL (`postgresql://user:password@host:port/database?sslmode=…`) or your
+    application's asyncpg `AsyncEngine`. The store shares that engine's pool and does not dispose of
+    it. Timestamps and deadlines use the database's clock, unless you pass `clock`.
     """
 
     def __init__(
@@ -32,10 +32,10 @@ class PostgresStore(SqlStore):
         opts: PostgresOpts | None = None,
         clock: Clock | None = None,
     ) -> None:
-        """Prepare; nothing is opened before `open()` or `async with`.
+        """Configure the store. Open it with `open()` or `async with`.
 
         Raises:
-            DatabaseError: neither a Postgres URL nor an `AsyncEngine` on asyncpg.
+            DatabaseError: the target is neither a Postgres URL nor an asyncpg `AsyncEngine`.
 
         """
         if opts is not None:
@@ -44,23 +44,24 @@ class PostgresStore(SqlStore):
             dialect = target.dialect
             if (dialect.name, dialect.driver) != ("postgresql", "asyncpg"):
                 raise InvalidArgument(
-                    "a store takes an engine on postgresql+asyncpg, not on "
+                    "PostgresStore requires an engine that uses postgresql+asyncpg, not "
                     f"{dialect.name}+{dialect.driver}"
                 )
         elif isinstance(target, str):
             opts = apply_url_options(target, opts or PostgresOpts())
         else:
             raise InvalidArgument(
-                f"a store takes a Postgres URL or an AsyncEngine, not {type(target).__name__}"
+                "PostgresStore requires a Postgres URL or an AsyncEngine, not "
+                f"{type(target).__name__}"
             )
         super().__init__(PostgresEngine(target, PostgresOpts() if opts is None else opts, clock))
 
 
 def engine_from_url(url: str, *, clock: Clock | None = None) -> PostgresStore:
-    """An unopened store with the default options.
+    """Return an unopened store for a Postgres URL, with the default options.
 
     Raises:
-        DatabaseError: the URL has another shape.
+        DatabaseError: the URL is invalid.
 
     """
     return PostgresStore(url, clock=clock)

@@ -1,4 +1,4 @@
-"""Connections outside of the pool: for what has to go on while the pool is exhausted."""
+"""Dedicated connections for work that must continue when the pool is exhausted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Ops of auto-commit calls, each in a task of ours on a connection of the pool."""
+"""Run each autocommit operation in its own task on a pooled connection."""
 
 from __future__ import annotations
 

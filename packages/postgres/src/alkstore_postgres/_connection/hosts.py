@@ -1,4 +1,4 @@
-"""Servers: those a URL names, tried one after the other, and whether one will do."""
+"""Try the servers in a URL in order and check that they are usable."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ if TYPE_CHECKING:
 
     from alkstore_postgres._connection.urls import Place
 
-STANDBY: Final = "the server is a standby, where nothing can be written"
-_ELSEWHERE: Final = "give the address of the primary, or those of all servers"
+STANDBY: Final = "the server is a standby and cannot accept writes"
+_ELSEWHERE: Final = "use the primary's address, or list all servers in the URL"
 _READ_ONLY: Final = "the server is read-only by default"
 _NO_ROOT_CERTIFICATE: Final = (
     "cannot verify the server: ~/.postgresql/root.crt does not exist; add sslrootcert=system "
@@ -180,8 +180,8 @@ async def check_server(engine: AsyncEngine, describe: str, patience: float | Non
             encoding, recovering, read_only = (await connection.execute(_FITNESS)).one()
     if encoding != "UTF8":
         raise DatabaseError(
-            f"cannot use the {describe}: its encoding is {encoding}, which does not hold every "
-            "text: create one with ENCODING 'UTF8'"
+            f"cannot use the {describe}: its encoding is {encoding}, which cannot store all "
+            "Unicode text; create a database with ENCODING 'UTF8'"
         )
     if recovering:
         raise DatabaseError(
@@ -209,4 +209,4 @@ def _may_be_elsewhere(error: Exception) -> bool:
 
 def _refusal(place: Place, error: Exception, timeout: float) -> str:
     silent = isinstance(error, TimeoutError) and not str(error)
-    return f"{place}: " + (f"no answer in {timeout:g} s" if silent else reason(error))
+    return f"{place}: " + (f"timed out after {timeout:g} s" if silent else reason(error))

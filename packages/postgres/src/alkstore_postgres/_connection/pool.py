@@ -1,4 +1,4 @@
-"""Connections out of SQLAlchemy's pool: checked out, judged, and given back clean or not at all."""
+"""Check connections out of SQLAlchemy's pool, then return or discard them."""
 
 from __future__ import annotations
 
@@ -198,7 +198,7 @@ class Lease:
             else:
                 await greenlet_spawn(self._fairy.close)
         except Exception:  # noqa: BLE001 - theirs
-            _log.exception("a connection could not be given back to the pool")
+            _log.exception("cannot return a connection to the pool")
             self.raw.terminate()
 
     def put_back(self) -> None:
@@ -216,7 +216,7 @@ class Lease:
             try:
                 await greenlet_spawn(step)
             except Exception:  # noqa: BLE001 - theirs
-                _log.exception("a connection could not be taken out of the pool")
+                _log.exception("cannot remove a connection from the pool")
 
 
 class Connections:
@@ -321,14 +321,14 @@ class Connections:
 
     def unreachable(self, error: BaseException) -> DatabaseError:
         """Nothing was done: there was no connection to do it on."""
-        told = reason(error) or "no answer in time"
+        told = reason(error) or "timed out"
         return DatabaseError(f"cannot connect to the {self._describe}: {told}")
 
     def exhausted(self, error: BaseException) -> DatabaseError:
         """Nothing was done: all connections were in use for too long."""
         message = (
-            f"no connection to the {self._describe} became free in time: all of them are in use, "
-            "by open transactions or by many calls; end transactions sooner, or raise pool_size "
+            f"timed out waiting for a free connection to the {self._describe}: all are in use by "
+            "open transactions or concurrent calls; end transactions sooner, or raise pool_size "
             "or pool_timeout"
         )
         failure = DatabaseError(message)

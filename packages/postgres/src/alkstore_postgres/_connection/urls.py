@@ -146,8 +146,8 @@ def wanted_attribute(url: str) -> str:
         return "any"
     if wanted not in ATTRIBUTES:
         raise InvalidArgument(
-            f"target_session_attrs is {wanted!r} in the Postgres URL: a store writes, so it takes "
-            f"{', '.join(ATTRIBUTES[:-1])} or {ATTRIBUTES[-1]}"
+            f"target_session_attrs is {wanted!r} in the Postgres URL, but a store needs a "
+            f"writable server: use {', '.join(ATTRIBUTES[:-1])} or {ATTRIBUTES[-1]}"
         )
     return wanted
 

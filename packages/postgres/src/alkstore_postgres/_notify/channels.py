@@ -1,4 +1,4 @@
-"""The names under which topics are notified in the database."""
+"""Map topics to Postgres notification channels."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The connection that listens: on channels somebody waits for, and back after every outage."""
+"""Maintain the LISTEN connection and reconnect after an outage."""
 
 from __future__ import annotations
 

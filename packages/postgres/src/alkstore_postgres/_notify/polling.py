@@ -1,4 +1,4 @@
-"""Wakes where LISTEN does not work: a look at the tables, again and again.
+"""Poll the tables for changes where LISTEN is unavailable.
 
 It says of queues that work is ready, of streams that there are later events, of schedules that
 they are others than before. Nothing in the tables tells of a notified channel.
@@ -29,8 +29,8 @@ LATEST: Final = 30.0
 """Seconds between two looks at most, while the database does not answer."""
 
 NO_CHANNELS: Final = (
-    "this store looks at the tables instead of listening (poll_interval), and a notify leaves "
-    "nothing there: give listen_url, an address where LISTEN works, instead of poll_interval"
+    "listen() is unavailable with poll_interval, because polling cannot detect notifications; "
+    "replace poll_interval with listen_url, set to an address that supports LISTEN"
 )
 
 Seen = dict[Topic, Any]
@@ -116,11 +116,11 @@ class PollingSignals(Hub):
                 return
             except Exception as error:  # noqa: BLE001 - nothing may end wakes for ever
                 failures += 1
-                _log.warning("cannot look for news: %s", error)
+                _log.warning("cannot poll for changes: %s", error)
                 continue
             if failures:
                 failures = 0
-                _log.info("looking for news in the %s again", self._describe)
+                _log.info("polling the %s again", self._describe)
                 self.fire_all(Fired.RECONNECTED)
             self._tell(seen)
             self._last = {topic: self._last.get(topic) for topic in self.topics}

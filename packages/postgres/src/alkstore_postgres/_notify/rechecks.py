@@ -1,4 +1,4 @@
-"""Looking again where a read had to hold events back.
+"""Recheck streams whose events were held back by an open transaction.
 
 What a read waits for is the end of somebody's transaction. One that commits notifies; one that
 rolls back, or only holds a note in another stream's name, says nothing.

@@ -1,4 +1,4 @@
-"""Wakes: at once after this store's own commits, by NOTIFY after everybody's."""
+"""Deliver wakes directly for this store's commits, and by NOTIFY for all commits."""
 
 from __future__ import annotations
 

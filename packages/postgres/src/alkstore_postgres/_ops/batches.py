@@ -1,4 +1,4 @@
-"""Enqueues, publishes and acks of several callers as one statement, and large calls as several."""
+"""Merge concurrent enqueues, publishes and acks into one statement, and split large calls."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How far the claims of a queue have got, for as long as it takes long to find that out.
+"""Remember a queue's claim position while scanning from the start is slow.
 
 A claim walks the index of ready jobs from its beginning. Usually that is where the best job
 stands. But while a transaction somewhere keeps an old snapshot (a dump, a long report), no

@@ -1,4 +1,4 @@
-"""The claim: one statement, as long as nothing came due since the last one.
+"""Claim jobs, in a single statement unless jobs have come due since the last claim.
 
 It takes from the ready jobs only and passes over rows that another claim is just taking. What
 came due meanwhile has to be made ready before, or the order would not hold; so the statement

@@ -1,4 +1,4 @@
-"""Jobs that die: one statement that deletes and inserts, so no crash finds them twice or never."""
+"""Dead-letter jobs atomically, with one statement that deletes and inserts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Locks: the token is drawn and the lease taken in one statement."""
+"""Acquire a lock and its fencing token in one statement."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Jobs from enqueue to their end, where many write at once."""
+"""Job operations that are safe with concurrent writers."""
 
 from __future__ import annotations
 

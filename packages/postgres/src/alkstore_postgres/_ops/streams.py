@@ -1,4 +1,4 @@
-"""Streams: no reader passes an offset that can still commit.
+"""Stream operations that never skip an offset that may still commit.
 
 Offsets come from a sequence, and transactions do not commit in the order in which they drew
 them. So a publisher first notes how far the sequence was, in a shared advisory lock that it
@@ -199,8 +199,8 @@ _gone = locked(events, among(events.c.offset, _trimmed), skip=True)
 TRIM = delete(events).where(among(events.c.offset, _gone))
 
 UNREADABLE: Final = (
-    "events cannot be read in a transaction at {}: its snapshot is older than the question which "
-    "events may still come, so some would be skipped; read outside of it, or at READ COMMITTED"
+    "events cannot be read in a transaction at {}: its snapshot can hide newly committed events, "
+    "which would be skipped; read outside the transaction, or use READ COMMITTED"
 )
 ON_STANDBY: Final = (
     "events cannot be read on a standby: it does not know which transactions are still publishing "
