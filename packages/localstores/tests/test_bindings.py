@@ -120,7 +120,7 @@ def test_a_malformed_kv_binding_is_invalid(binding):
 def test_a_binding_of_an_older_release_makes_nothing(tmp_path):
     """Neither file nor directory: whoever has that file open must not get company."""
     legacy = {"service": "local-queue", "queuePath": str(tmp_path / "queue")}
-    with pytest.raises(LocalStoreError, match="open no queue files") as caught:
+    with pytest.raises(LocalStoreError, match="no longer supported") as caught:
         LocalHttpQueue.from_binding("jobs", environ(jobs=legacy))
     assert "BINDING_CONFIG_INVALID" == caught.value.code
     assert [] == list(tmp_path.iterdir())

@@ -260,7 +260,7 @@ async def test_a_silent_owner_is_given_up(wire):
             return False
 
         wire.script += [drip, reply()]
-        with pytest.raises(LocalStoreError, match=r"no answer within 0\.3 s") as caught:
+        with pytest.raises(LocalStoreError, match=r"no response within 0\.3 s") as caught:
             await queue.send("x")
         assert "unknown" == caught.value.context["acceptance"]
         assert 1 == len(wire.requests)
@@ -272,7 +272,7 @@ async def test_nobody_there_is_an_unknown_outcome_too(unused_tcp_port):
         with pytest.raises(LocalStoreError, match="unknown") as caught:
             await queue.send("x")
     assert "QUEUE_OPERATION_FAILED" == caught.value.code
-    assert "whether the owner is running" in str(caught.value)
+    assert "the queue server is running" in str(caught.value)
 
 
 async def test_a_connection_that_was_closed_while_idle_is_not_used(wire, queue):

@@ -203,7 +203,7 @@ def test_the_guard_waits_for_whoever_is_about_to_find_out(tmp_path):
         os.ftruncate(descriptor, 4096)
         assert _lock(descriptor, fcntl.F_WRLCK)
         assert not is_live(database)
-        with pytest.raises(LocalStoreError, match=r"db-tshm was not to be had for 0\.05 s"):
+        with pytest.raises(LocalStoreError, match=r"db-tshm within 0\.05 s"):
             Guard(database, 0.05)
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             waiting = pool.submit(Guard, database, 30)
@@ -297,7 +297,7 @@ async def test_a_lock_file_that_cannot_be_read_is_not_taken_for_free(tmp_path, p
     for ask in (is_locked, is_live):
         with pytest.raises(OSError, match="symbolic links"):
             ask(str(lock).removesuffix("-tshm" if ask is is_live else ""))
-    with pytest.raises(LocalStoreError, match="in use cannot be told") as caught:
+    with pytest.raises(LocalStoreError, match=r"cannot check whether .* is in use") as caught:
         refuse_live(str(path))
     assert caught.value.code == "LOCAL_FILESYSTEM_ERROR"
     with pytest.raises(LocalStoreError) as caught:

@@ -96,7 +96,7 @@ def test_an_existing_destination_is_refused(state, refuses, snapshot, kind):
         if kind == "full":
             (destination / "localqueue.sqlite").write_bytes(b"x")
     before = snapshot(state / "queue-owned")
-    refuses(match="exists already")
+    refuses(match="already exists")
     assert before == snapshot(state / "queue-owned")
 
 
@@ -123,7 +123,7 @@ def test_a_process_that_holds_a_sidecar_is_refused(state, refuses, suffix):
 def test_a_running_owner_is_refused(state, refuses):
     """Its lock on the state directory is asked for."""
     with OwnerLock(StateDirectory(state)):
-        refuses(match="owner")
+        refuses(match="already owned")
 
 
 @pytest.mark.parametrize("resource", ["../jobs", "", "a/b", "j" * 65, ".", "jobs\n", None])
@@ -144,11 +144,11 @@ def test_another_format_is_refused(state, refuses):
 
 def test_what_is_no_queue_is_refused(state, refuses):
     """No directory, one without a database, and one that is only linked."""
-    refuses("other", match="no directory")
+    refuses("other", match="not a directory")
     (state / "queue" / "other").mkdir()
-    refuses("other", match=r"no localqueue\.sqlite")
+    refuses("other", match=r"does not contain localqueue\.sqlite")
     (state / "queue" / "linked").symlink_to("jobs")
-    refuses("linked", match="no directory")
+    refuses("linked", match="not a directory")
 
 
 def test_a_backup_that_differs_stops_it(state, refuses, monkeypatch):
@@ -160,7 +160,7 @@ def test_a_backup_that_differs_stops_it(state, refuses, monkeypatch):
         (target / "notes" / "read.me").write_text("cut")
 
     monkeypatch.setattr(migration, "copytree", lossy)
-    refuses(code="LOCAL_FILESYSTEM_ERROR", match="not what was copied")
+    refuses(code="LOCAL_FILESYSTEM_ERROR", match="does not match the original")
 
 
 def test_the_backup_is_durable_before_anything_is_moved(state, refuses, synced, monkeypatch):

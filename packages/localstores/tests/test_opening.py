@@ -277,7 +277,7 @@ async def test_a_log_without_its_database_is_refused(home, path, refuses, there)
     (home / "kept").rename(f"{path}-wal")
     if there:
         path.touch()
-    await refuses(match="-wal holds transactions")
+    await refuses(match="-wal contains transactions")
 
 
 async def test_a_data_dir_below_a_file_is_a_filesystem_error(tmp_path, driver, snapshot):

@@ -122,7 +122,7 @@ def test_a_damaged_token_file_is_an_error(tmp_path, content):
     path = tmp_path / "jobs"
     path.touch(0o600)
     path.write_text(content)
-    with pytest.raises(LocalStoreError, match="no token") as caught:
+    with pytest.raises(LocalStoreError, match="not contain a valid token") as caught:
         Tokens(tmp_path).issue("jobs")
     assert "LOCAL_FILESYSTEM_ERROR" == caught.value.code
 
@@ -454,7 +454,7 @@ async def test_a_socket_that_a_killed_owner_left_is_no_obstacle(tmp_path):
 async def test_a_missing_state_directory_is_not_made_by_asking(tmp_path):
     """A typing error must not look like an empty owner."""
     for request in ({"command": "stats"}, {"command": "delete", "resource": "jobs"}):
-        with pytest.raises(LocalStoreError, match="no state directory"):
+        with pytest.raises(LocalStoreError, match="not a state directory"):
             await asyncio.to_thread(ask, tmp_path / "typo", request)
     assert not (tmp_path / "typo").exists()
 

@@ -138,7 +138,7 @@ def test_outcomes_and_counts_arrive_as_they_were_given():
 )
 def test_an_answer_of_another_shape_is_an_error(read, answer):
     """Nothing is made up where something is missing."""
-    with pytest.raises(ValueError, match="it is not"):
+    with pytest.raises(ValueError, match=r"^expected "):
         read(answer)
 
 

@@ -1,4 +1,4 @@
-"""Bindings: what `ALIEN_<NAME>_BINDING` says about the store of that name.
+"""Read a store's configuration from the environment variable `ALIEN_<NAME>_BINDING`.
 
 Each is read when it is asked for, so a malformed one breaks no other. No message repeats what a
 binding holds: it may be a credential.
@@ -30,7 +30,7 @@ _TOKEN = re.compile(r"[\x21-\x7e]+")
 
 
 class QueueBinding(NamedTuple):
-    """Where a queue's owner listens, and the queue's credential."""
+    """A queue's endpoint URL and token."""
 
     endpoint: str
     token: str
@@ -40,16 +40,16 @@ class QueueBinding(NamedTuple):
 
 
 def variable(name: str) -> str:
-    """The environment variable of a binding."""
+    """Return the name of a binding's environment variable."""
     return f"ALIEN_{name.upper().replace('-', '_')}_BINDING"
 
 
 def kv_binding(name: str, environ: Mapping[str, str] | None = None) -> str:
-    """The data directory of a key-value store.
+    """Return the data directory from a key-value store's binding.
 
     Raises:
-        LocalStoreError: BINDING_NOT_CONFIGURED: the variable is not set; BINDING_CONFIG_INVALID:
-            it is no binding of a local key-value store.
+        LocalStoreError: `BINDING_NOT_CONFIGURED` if the variable is not set;
+            `BINDING_CONFIG_INVALID` if it does not describe a local key-value store.
 
     """
     where, fields = _read(name, environ, KV_SERVICE)
@@ -57,11 +57,12 @@ def kv_binding(name: str, environ: Mapping[str, str] | None = None) -> str:
 
 
 def queue_binding(name: str, environ: Mapping[str, str] | None = None) -> QueueBinding:
-    """The endpoint and the token of a queue.
+    """Return the endpoint and token from a queue's binding.
 
     Raises:
-        LocalStoreError: BINDING_NOT_CONFIGURED: the variable is not set; BINDING_CONFIG_INVALID:
-            it is no binding of a local queue over HTTP, or one of an older release.
+        LocalStoreError: `BINDING_NOT_CONFIGURED` if the variable is not set;
+            `BINDING_CONFIG_INVALID` if it does not describe a local HTTP queue or is from an older
+            release.
 
     """
     where, fields = _read(name, environ, QUEUE_SERVICE)
@@ -70,10 +71,10 @@ def queue_binding(name: str, environ: Mapping[str, str] | None = None) -> QueueB
 
 
 def check_queue_binding(binding: QueueBinding, where: str) -> QueueBinding:
-    """A binding that can be used.
+    """Validate a queue binding and return it.
 
     Raises:
-        LocalStoreError: BINDING_CONFIG_INVALID: it cannot.
+        LocalStoreError: `BINDING_CONFIG_INVALID` if the endpoint or token is invalid.
 
     """
     try:
@@ -84,9 +85,11 @@ def check_queue_binding(binding: QueueBinding, where: str) -> QueueBinding:
     except ValueError:
         usable = False
     if not usable or not binding.endpoint.isascii() or not binding.endpoint.isprintable():
-        raise _invalid(where, "its endpoint is no http or https address")
+        raise _invalid(where, "its endpoint is not an http or https URL")
     if not _TOKEN.fullmatch(binding.token):
-        raise _invalid(where, "its token holds characters that no header can carry")
+        raise _invalid(
+            where, "its token contains characters that are not allowed in an HTTP header"
+        )
     return binding
 
 
@@ -105,13 +108,17 @@ def _read(name: str, environ: Mapping[str, str] | None, service: str) -> tuple[s
         # Without the parser's words and its context, which would repeat the text.
         fields = None
     if not isinstance(fields, dict):
-        raise _invalid(where, "it is no JSON object")
+        raise _invalid(where, "it is not a JSON object")
     found = fields.get("service")
     if found == _LEGACY_QUEUE and service == QUEUE_SERVICE:
         raise _invalid(
             where,
-            f"its service is {_LEGACY_QUEUE!r}: applications open no queue files any more",
-            hint="have the binding made anew by a release whose queues have an owner",
+            f"its service is {_LEGACY_QUEUE!r}, which is no longer supported: applications now "
+            "reach queues over HTTP",
+            hint=(
+                "replace the binding with the endpoint and token from alkstore-localstores "
+                "create-queue"
+            ),
         )
     if found != service:
         raise _invalid(where, f"its service is not {service!r}")
@@ -121,7 +128,7 @@ def _read(name: str, environ: Mapping[str, str] | None, service: str) -> tuple[s
 def _text(where: str, fields: dict[str, Any], field: str) -> str:
     value = fields.get(field)
     if not isinstance(value, str) or not value:
-        raise _invalid(where, f"its {field} is missing, or no text")
+        raise _invalid(where, f"its {field} is missing or is not a string")
     return value
 
 

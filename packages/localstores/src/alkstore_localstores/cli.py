@@ -1,4 +1,4 @@
-"""The command `alkstore-localstores`. Each `cli_*` module adds commands of its own.
+"""The `alkstore-localstores` command.
 
 A command is a parser whose default `run` is a function or a coroutine function of the parsed
 options; it returns an exit status, or nothing for 0. A `LocalStoreError` is printed, status 1.

@@ -1,4 +1,4 @@
-"""`LocalHttpQueue`: a queue through its owner. Needs the extra `http`."""
+"""`LocalHttpQueue`: the client for the queue server. Requires the `http` extra."""
 
 from __future__ import annotations
 
@@ -49,22 +49,22 @@ _AT_ONCE = 1 << 18
 
 
 class LocalHttpQueue(Queue):
-    """A queue at `endpoint`, the whole URL, with the queue's `token`.
+    """An HTTP client for the queue at the full URL `endpoint`, authenticated by `token`.
 
-    Each call is one request, never repeated and never redirected: when it fails on the way, it
-    may have been carried out or not, and the error says that this is unknown.
+    Requests are never retried and redirects are not followed. If a request fails in transit, the
+    operation may have taken effect, and the error says that the outcome is unknown.
     """
 
     def __init__(
         self, endpoint: str, token: str, *, timeout: float | timedelta = TIMEOUT_SECONDS
     ) -> None:
-        """`timeout` is in seconds and covers the whole call.
+        """Configure the client. `timeout` is in seconds and covers a whole call.
 
         Raises:
-            LocalStoreError: BINDING_CONFIG_INVALID: this is no HTTP address, or no token.
+            LocalStoreError: `BINDING_CONFIG_INVALID` if the endpoint or token is invalid.
 
         """
-        what = "the endpoint with its token"
+        what = "the queue configuration"
         binding = check_queue_binding(QueueBinding(endpoint, token), what)
         try:
             self._url = URL(binding.endpoint, encoded=True)
@@ -84,7 +84,7 @@ class LocalHttpQueue(Queue):
 
     @classmethod
     def from_binding(cls, name: str, environ: Mapping[str, str] | None = None) -> Self:
-        """The queue of a binding, from `ALIEN_<NAME>_BINDING`.
+        """Return the queue configured in the environment variable `ALIEN_<NAME>_BINDING`.
 
         Raises:
             LocalStoreError: BINDING_NOT_CONFIGURED, BINDING_CONFIG_INVALID.
@@ -96,10 +96,10 @@ class LocalHttpQueue(Queue):
         return f"LocalHttpQueue({self.endpoint!r})"
 
     async def open(self) -> None:
-        """Get ready to connect; the first call does.
+        """Open the client. It connects on the first call.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: it is open already.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the client is already open.
 
         """
         if self._session is not None:
@@ -124,19 +124,19 @@ class LocalHttpQueue(Queue):
             await session.close()
 
     async def purge(self) -> None:
-        """Delete every message, leased ones as well.
+        """Delete all messages, including leased ones.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: they were not deleted, or nobody knows.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed or its outcome is unknown.
 
         """
         await self._ask(protocol.read_null, "purge")
 
     async def stats(self) -> QueueStats:
-        """Count the messages.
+        """Return the message counts by state.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: it failed.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed.
 
         """
         return await self._ask(protocol.read_stats, "stats")
@@ -171,7 +171,7 @@ class LocalHttpQueue(Queue):
         try:
             return read(answer)
         except ValueError as error:
-            raise self._unknown(operation, f"the answer makes no sense: {error}") from error
+            raise self._unknown(operation, f"invalid response: {error}") from error
 
     async def _ask_batch(
         self, read: Callable[[Any], list[T]], operation: protocol.Operation, **fields: Any
@@ -181,7 +181,7 @@ class LocalHttpQueue(Queue):
             return read(answer)
         except ValueError as error:
             raise LocalStoreError(
-                QUEUE_BATCH_RESPONSE_INVALID, f"the answer makes no sense: {error}"
+                QUEUE_BATCH_RESPONSE_INVALID, f"invalid response: {error}"
             ) from error
 
     async def _request(self, operation: protocol.Operation, fields: dict[str, Any]) -> Any:
@@ -211,7 +211,7 @@ class LocalHttpQueue(Queue):
             # Closing cancels those who wait for a connection, and nobody has cancelled us.
             reason = "the client was closed"
         except TimeoutError:
-            reason = f"no answer within {self._timeout:g} s"
+            reason = f"no response within {self._timeout:g} s"
         except (aiohttp.ClientError, OSError, ValueError) as error:
             reason = f"{type(error).__name__}: {error}"
         else:
@@ -223,7 +223,7 @@ class LocalHttpQueue(Queue):
         try:
             answer = parse(content.decode())
         except ValueError as error:
-            reason = f"its status is {status}, and its body no JSON"
+            reason = f"the response has status {status} and its body is not JSON"
             raise self._unknown(operation, reason) from error
         if status == HTTPStatus.OK:
             return answer
@@ -234,7 +234,9 @@ class LocalHttpQueue(Queue):
         try:
             return LocalStoreError.from_envelope(answer)
         except (ValueError, AttributeError):
-            return self._unknown(operation, f"its status is {status}, without an error of ours")
+            return self._unknown(
+                operation, f"the response has status {status} and no recognized error"
+            )
 
     def _unknown(self, operation: str, reason: str) -> LocalStoreError:
         return LocalStoreError(
@@ -242,5 +244,8 @@ class LocalHttpQueue(Queue):
             f"{operation} at {self.endpoint}: whether it was accepted is unknown ({reason}); it "
             "was sent at most once and is not retried",
             context={"operation": operation, "acceptance": "unknown"},
-            hint="see whether the owner is running, and look before you send again",
+            hint=(
+                "check that the queue server is running, and whether the call took effect, "
+                "before you retry"
+            ),
         )

@@ -1,4 +1,4 @@
-"""The one error of this package: what happened, under a code that machines can act on."""
+"""`LocalStoreError` and its error codes."""
 
 from __future__ import annotations
 
@@ -68,12 +68,12 @@ def shown(value: object) -> str:
 
 
 class LocalStoreError(AlkstoreError):
-    """An operation of a local store failed; `code` says how, `message` with which value.
+    """A local store operation failed. `code` identifies the error and `message` describes it.
 
-    `hint` says what to do about it, `context` holds the values as data. `retryable` tells that
-    the same call may succeed later, not that this one did nothing: the message says so where
-    that is unknown. `internal` errors are not for the eyes of a remote caller. `source` is the
-    local store's error behind this one; an error of a driver is the `__cause__`.
+    `hint` suggests a fix and `context` contains the relevant values. `retryable` means that the
+    call may succeed later, not that it had no effect: the message says if the outcome is unknown.
+    Do not show `internal` errors to remote callers. `source` is the underlying `LocalStoreError`,
+    and `__cause__` is the driver's exception.
     """
 
     def __init__(
@@ -88,7 +88,7 @@ class LocalStoreError(AlkstoreError):
         http_status_code: int | None = None,
         source: LocalStoreError | None = None,
     ) -> None:
-        """`retryable` and `http_status_code` are those of the code where they are not given."""
+        """Create an error. The defaults of `retryable` and `http_status_code` depend on `code`."""
         super().__init__(code, message)
         meaning = MEANINGS.get(code)
         self.code = code
@@ -110,7 +110,7 @@ class LocalStoreError(AlkstoreError):
         return _unpickle, (self.__dict__,)
 
     def envelope(self) -> dict[str, Any]:
-        """The error as a JSON object; fields without a value are left out."""
+        """Return the error as a JSON object, omitting fields that have no value."""
         found = {name: getattr(self, field) for name, field in _ENVELOPE.items()}
         envelope = {n: v for n, v in found.items() if n in _ALWAYS or v is not None}
         if self.source is not None:
@@ -119,10 +119,10 @@ class LocalStoreError(AlkstoreError):
 
     @classmethod
     def from_envelope(cls, envelope: Mapping[str, Any]) -> LocalStoreError:
-        """The error that an envelope describes.
+        """Build an error from the JSON object that `envelope` returns.
 
         Raises:
-            ValueError: it has no code or no message, or a field of another type.
+            ValueError: the code or message is missing, or a field has the wrong type.
 
         """
         given: dict[str, Any] = {field: envelope.get(name) for name, field in _ENVELOPE.items()}

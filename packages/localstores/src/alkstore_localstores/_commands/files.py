@@ -1,4 +1,4 @@
-"""`inspect` and `migrate-legacy`: for stores that nobody uses at the moment."""
+"""The `inspect` and `migrate-legacy` commands, which work on stopped stores."""
 
 from __future__ import annotations
 
@@ -17,18 +17,22 @@ def add_commands(
 ) -> None:
     """Add both."""
     inspect = commands.add_parser(
-        "inspect", parents=[common], help="say what is in a stopped store's file"
+        "inspect",
+        parents=[common],
+        help="show the format, row counts and integrity of a stopped store's file",
     )
     inspect.add_argument("file", help="the path of a localkv.sqlite or localqueue.sqlite")
     inspect.set_defaults(run=_inspect)
     migrate = commands.add_parser(
         "migrate-legacy",
         parents=[common],
-        help="move a queue of an older release, with everything stopped, to where its owner "
-        "keeps it",
+        help=(
+            "back up a queue from an older release and move it to the current layout; stop "
+            "the server and all clients first"
+        ),
     )
     migrate.add_argument(
-        "--state-dir", required=True, help="the directory in which the owner keeps its queues"
+        "--state-dir", required=True, help="the directory where the queue server stores its queues"
     )
     migrate.add_argument("resource", help="the queue's name")
     migrate.set_defaults(run=_migrate)

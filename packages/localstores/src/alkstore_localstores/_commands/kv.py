@@ -35,23 +35,28 @@ def add_commands(
     rules = "1 to 512 of the characters A-Z a-z 0-9 - _ : ."
     for verb, what in ((get, "key"), (put, "key"), (scan, "prefix")):
         verb.add_argument(
-            "--data-dir", required=True, help="the directory of localkv.sqlite; made if missing"
+            "--data-dir",
+            required=True,
+            help="the directory that contains localkv.sqlite; created if missing",
         )
         verb.add_argument(
             "--driver",
             choices=("sqlite3", "turso"),
             default="sqlite3",
-            help="what opens the file (%(default)s); turso needs the extra of that name",
+            help="database driver (default: %(default)s); turso requires the [turso] extra",
         )
         verb.add_argument(what, help=rules)
 
-    put.add_argument("value", help="the value, as text; - for standard input, byte for byte")
-    put.add_argument("--ttl", type=float, help="seconds until it expires")
-    put.add_argument("--if-absent", action="store_true", help="only if there is no such key")
+    put.add_argument("value", help="the value as text, or - to read raw bytes from standard input")
+    put.add_argument("--ttl", type=float, help="seconds until the key expires")
     put.add_argument(
-        "--if-version", help="only if it still has the version that get --json printed"
+        "--if-absent", action="store_true", help="write only if the key does not exist"
     )
-    scan.add_argument("--limit", type=int, help="list at most so many")
+    put.add_argument(
+        "--if-version",
+        help="write only if the key still has this version, as printed by get --json",
+    )
+    scan.add_argument("--limit", type=int, help="maximum number of keys to list")
 
 
 async def _get(options: argparse.Namespace) -> int:
@@ -79,7 +84,10 @@ async def _put(options: argparse.Namespace) -> int:
     if options.json:
         show_json({"applied": applied})
     elif not applied:
-        sys.stderr.write(f"{options.key!r} was not written: its condition does not hold\n")
+        sys.stderr.write(
+            f"{options.key!r} was not written: the --if-absent or --if-version condition was not "
+            "met\n"
+        )
     return 0 if applied else 1
 
 

@@ -1,4 +1,4 @@
-"""How the commands speak: tables for people, JSON for scripts."""
+"""Print command output as tables or JSON."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`serve`, `create-queue`, `delete-queue` and `stats`: the owner of a state directory.
+"""The `serve`, `create-queue`, `delete-queue` and `stats` commands.
 
 But for `serve` they ask the owner that is running, and else own the directory for a moment.
 """
@@ -24,41 +24,57 @@ def add_commands(
 ) -> None:
     """Add all four."""
     serve = commands.add_parser(
-        "serve", parents=[common], help="own a state directory and serve its queues over HTTP"
+        "serve",
+        parents=[common],
+        help=(
+            "run the queue server (the owner), which serves a state directory's queues over HTTP"
+        ),
     )
-    serve.add_argument("--host", default="127.0.0.1", help="where to listen (%(default)s)")
     serve.add_argument(
-        "--port", type=int, required=True, help="0 takes any that is free, and it is printed"
+        "--host", default="127.0.0.1", help="address to listen on (default: %(default)s)"
+    )
+    serve.add_argument(
+        "--port",
+        type=int,
+        required=True,
+        help="port to listen on; 0 picks a free port and prints it",
     )
     serve.add_argument(
         "--url",
-        help="the address for clients, when it is another: http://host.docker.internal:8071",
+        help=(
+            "URL for clients, if it differs from the listen address, such as "
+            "http://host.docker.internal:8071"
+        ),
     )
     serve.add_argument(
         "--driver",
         choices=("sqlite3", "turso"),
         default="sqlite3",
-        help="what opens the files (%(default)s); turso needs the extra of that name",
+        help="database driver (default: %(default)s); turso requires the [turso] extra",
     )
     serve.set_defaults(run=_serve)
     create = commands.add_parser(
         "create-queue",
         parents=[common],
-        help="make a queue, or find it, and print its endpoint and its token",
+        help="create a queue if it is missing, and print its endpoint and token",
     )
     create.add_argument("resource", help="the queue's name: 1 to 64 letters, digits, '_' and '-'")
     create.set_defaults(run=_create)
     delete = commands.add_parser(
-        "delete-queue", parents=[common], help="delete a queue with all that is in it"
+        "delete-queue", parents=[common], help="delete a queue and all its messages"
     )
     delete.add_argument("resource", help="the queue's name")
     delete.set_defaults(run=_delete)
-    stats = commands.add_parser("stats", parents=[common], help="count the messages of queues")
-    stats.add_argument("resource", nargs="?", help="the name of one queue; all without it")
+    stats = commands.add_parser(
+        "stats", parents=[common], help="show message counts for each queue"
+    )
+    stats.add_argument("resource", nargs="?", help="the queue's name (default: all queues)")
     stats.set_defaults(run=_stats)
     for command in (serve, create, delete, stats):
         command.add_argument(
-            "--state-dir", required=True, help="the directory in which the owner keeps its queues"
+            "--state-dir",
+            required=True,
+            help="the directory where the queue server stores its queues",
         )
 
 

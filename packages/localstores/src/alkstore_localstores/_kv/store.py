@@ -44,7 +44,7 @@ T = TypeVar("T")
 
 @attrs.frozen
 class KvEntry:
-    """A live key, its value, and the version that conditional writes of this key take."""
+    """A key, its value, and the version to pass as `if_version` in a conditional write."""
 
     key: str
     value: bytes
@@ -53,20 +53,20 @@ class KvEntry:
 
 @attrs.frozen
 class KvPage:
-    """Entries by key, and the cursor for the next page; `None` when no live key follows."""
+    """A page of entries in key order. `next_cursor` is `None` on the last page."""
 
     items: tuple[KvEntry, ...]
     next_cursor: str | None
 
 
 class LocalKv:
-    """A key-value store under `data_dir`, opened by `open` or `async with`.
+    """A key-value store in `data_dir`. Open it with `open` or `async with`.
 
-    Keys are 1 to 512 of the characters `A-Z a-z 0-9 - _ : .`, values 0 to 24,576 bytes. A write
-    that has returned is on the disk. Any number of stores and processes may have one directory
-    open at the same time, on the same driver; of racing conditional writes one wins.
+    Keys are 1 to 512 of the characters `A-Z a-z 0-9 - _ : .`, and values are 0 to 24,576 bytes. A
+    write is durable when it returns. Any number of stores and processes can share a directory if
+    they use the same driver. If conditional writes race, exactly one succeeds.
 
-    An expired entry reads as absent. It stays in the file until a `get` or `exists` meets it.
+    An expired entry is treated as missing. It is deleted when `get` or `exists` finds it.
     """
 
     def __init__(
@@ -77,18 +77,18 @@ class LocalKv:
         clock: Callable[[], int] | None = None,
         multiprocess: bool = True,
     ) -> None:
-        """Prepare the store; nothing is opened before `open` or `async with`.
+        """Configure the store without opening it.
 
         Args:
-            data_dir: the directory of `localkv.sqlite`; created if missing.
+            data_dir: the directory that contains `localkv.sqlite`; created if missing.
             driver: `"sqlite3"` or `"turso"`.
-            clock: returns unix milliseconds in place of the host's time.
+            clock: a function that returns Unix milliseconds. Defaults to the host's clock.
             multiprocess: pass False when one process owns the store. The store then uses one
-                connection, and Turso runs in single-process mode, which locks out other
-                processes. The file format is the same.
+                connection, and Turso runs in single-process mode, which locks out other processes.
+                The file format is the same.
 
         Raises:
-            LocalStoreError: there is no such driver, or `data_dir` is no path.
+            LocalStoreError: the driver is unknown, or `data_dir` is not a path.
 
         """
         format_ = attrs.evolve(KV, multiprocess=multiprocess)
@@ -102,7 +102,7 @@ class LocalKv:
         *,
         driver: DriverName = "sqlite3",
     ) -> Self:
-        """The store of a binding, from `ALIEN_<NAME>_BINDING`.
+        """Return the store configured in the environment variable `ALIEN_<NAME>_BINDING`.
 
         Raises:
             LocalStoreError: `BINDING_NOT_CONFIGURED`, `BINDING_CONFIG_INVALID`.
@@ -112,20 +112,21 @@ class LocalKv:
 
     @property
     def data_dir(self) -> str:
-        """The directory of the file, as an absolute path."""
+        """The absolute path of the directory that contains the database file."""
         return self._file.data_dir
 
     async def open(self) -> None:
-        """Make or check the file and connect; see `StoreFile.open` for what is refused.
+        """Open the database file, creating it if it is missing.
 
         Raises:
-            LocalStoreError: nothing is open, and what was refused is unchanged.
+            LocalStoreError: the file is inaccessible, damaged, in another format, or in use by an
+                incompatible driver. It is left unchanged.
 
         """
         await self._file.open()
 
     async def close(self) -> None:
-        """Finish what was accepted, then let go of the file. Idempotent."""
+        """Wait for pending operations and close the file. Idempotent."""
         await self._file.close()
 
     async def __aenter__(self) -> Self:
@@ -141,11 +142,11 @@ class LocalKv:
         await self.close()
 
     async def get(self, key: str) -> KvEntry | None:
-        """The entry of a key, or `None` when there is none or it has expired.
+        """Return a key's entry, or `None` if it is missing or has expired.
 
         Raises:
-            LocalStoreError: `INVALID_INPUT` for a key out of its rules, `KV_OPERATION_FAILED`
-                when the file fails or the row holds what this format does not.
+            LocalStoreError: `INVALID_INPUT` if the key is invalid; `KV_OPERATION_FAILED` if the
+                read fails or the stored row is malformed.
 
         """
         check_key(key)
@@ -155,7 +156,7 @@ class LocalKv:
         return self._entry(row)
 
     async def exists(self, key: str) -> bool:
-        """Whether a key has a live entry; the value is not read.
+        """Return whether a key exists and has not expired, without reading its value.
 
         Raises:
             LocalStoreError: as `get`.
@@ -174,23 +175,23 @@ class LocalKv:
         if_absent: bool = False,
         if_version: str | None = None,
     ) -> bool:
-        """Write an entry; whether it was written, which without a condition it always is.
+        """Write an entry. Return `False` if a condition was not met, and `True` otherwise.
 
-        `ttl` is in seconds, to the millisecond; 0 stores an entry that reads as absent, and an
-        entry without one never expires. With `if_absent` only a key without a live entry is
-        written, with `if_version` only a live entry of the version that a read returned. A put
-        that was applied gives the entry a new version.
+        `ttl` is in seconds, with millisecond precision. By default the entry never expires, and
+        with 0 it expires immediately. `if_absent` writes only if the key is missing or expired.
+        `if_version` writes only if an unexpired entry still has that version. Every successful
+        write gives the entry a new version.
 
         Raises:
-            LocalStoreError: `INVALID_INPUT` for a key, value, ttl or version out of their rules;
-                `KV_OPERATION_FAILED` when the file fails: nothing was written, unless the
-                message says that this is unknown.
+            LocalStoreError: `INVALID_INPUT` if an argument is invalid; `KV_OPERATION_FAILED` if the
+                write fails. Nothing was written, unless the message says that the outcome is
+                unknown.
 
         """
         check_key(key)
         check_value(value)
         if if_absent and if_version is not None:
-            raise invalid("a put is either if_absent or if_version, not both")
+            raise invalid("if_absent and if_version are mutually exclusive")
         version = None if if_version is None else read_version(if_version, key)
         now = self._file.read_clock()
         expires_at = None if ttl is None else min(now + milliseconds(ttl), I64_MAX)
@@ -202,7 +203,7 @@ class LocalKv:
         return await self._write(op, key, value, expires_at)
 
     async def delete(self, key: str, *, if_version: str | None = None) -> bool:
-        """Delete an entry; true, or with `if_version` whether it was live and of that version.
+        """Delete an entry. Return `False` only if `if_version` matches no unexpired entry.
 
         Raises:
             LocalStoreError: as `put`.
@@ -219,15 +220,15 @@ class LocalKv:
     async def scan_prefix(
         self, prefix: str, *, limit: int = SCAN_LIMIT, cursor: str | None = None
     ) -> KvPage:
-        """A page of the live entries whose keys begin with `prefix`, by key.
+        """Return a page of the unexpired entries whose keys start with `prefix`, in key order.
 
-        The prefix follows the rules of a key. `cursor` is the `next_cursor` of the page before,
-        of the same prefix; keys that come and go in between make no key of the rest appear twice
-        or be left out. A limit of 0 gives an empty page and the cursor back.
+        The prefix must be a valid key. To continue, pass the previous page's `next_cursor` as
+        `cursor`, with the same prefix. Concurrent writes never cause other keys to be repeated or
+        skipped. A limit of 0 returns an empty page with the same cursor.
 
         Raises:
-            LocalStoreError: `INVALID_INPUT` for a prefix, limit or cursor out of their rules,
-                `KV_OPERATION_FAILED` as `get`.
+            LocalStoreError: `INVALID_INPUT` if an argument is invalid; `KV_OPERATION_FAILED` if the
+                read fails or a stored row is malformed.
 
         """
         check_key(prefix, "prefix")
@@ -242,7 +243,7 @@ class LocalKv:
         return KvPage(entries, None if is_last else cursor_after(prefix, entries[-1].key))
 
     async def scan(self, prefix: str) -> AsyncIterator[KvEntry]:
-        """Iterate over the live entries whose keys begin with `prefix`, by key.
+        """Iterate over the unexpired entries whose keys start with `prefix`, in key order.
 
         Reads a page at a time, so keys that are put or deleted meanwhile may or may not be seen.
 
@@ -260,19 +261,19 @@ class LocalKv:
                 return
 
     async def len(self) -> int:
-        """How many entries are live.
+        """Return the number of unexpired entries.
 
         Raises:
-            LocalStoreError: `KV_OPERATION_FAILED`, the file fails.
+            LocalStoreError: `KV_OPERATION_FAILED` if the read fails.
 
         """
         return await self._read(kv_ops.count)
 
     async def keys(self) -> list[str]:
-        """The keys of all live entries, ascending, read at once.
+        """Return all unexpired keys in ascending order, from a single read.
 
         Raises:
-            LocalStoreError: `KV_OPERATION_FAILED`, the file fails or a key is no text.
+            LocalStoreError: `KV_OPERATION_FAILED` if the read fails or a stored key is not text.
 
         """
         found = await self._read(kv_ops.keys)
@@ -321,7 +322,7 @@ class LocalKv:
     def _odd(self, key: str, column: str, value: object, wanted: str) -> LocalStoreError:
         return self._file.failed(
             f"the {column} stored for {key!r} in {self._file.path} is of type "
-            f"{type(value).__name__}, and has to be {wanted}",
+            f"{type(value).__name__}, but must be {wanted}",
             context={"file": self._file.path, "key": key},
             hint="put the key again, or delete it",
             retryable=False,

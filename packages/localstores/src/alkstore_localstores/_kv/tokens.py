@@ -1,4 +1,4 @@
-"""Version tokens and cursors: what callers of a key-value store carry along, opaque to them.
+"""Encode and decode opaque version tokens and cursors.
 
 Both are compact JSON in unpadded base64url, so that other implementations of the format read
 them. Reading is as strict as theirs: what was changed on the way is refused, not guessed at.
@@ -47,13 +47,13 @@ def read_version(token: Any, key: str) -> Version:
     fields = _decode(token, "version token", "format", "key", "backendVersion", "expiresAtMillis")
     backend, expires_at = fields.get("backendVersion"), fields.get("expiresAtMillis")
     if not _is_integer(fields.get("format"), TOKEN_FORMAT, TOKEN_FORMAT):
-        _refuse("version token", "is not of format 1")
+        _refuse("version token", "has an unsupported format (expected 1)")
     if not isinstance(fields.get("key"), str) or not isinstance(backend, str):
         _refuse("version token", "lacks a key or a version")
     if expires_at is not None and not _is_integer(expires_at, I64_MIN, I64_MAX):
-        _refuse("version token", "has an expiry that is no integer")
+        _refuse("version token", "has an expiry that is not an integer")
     if fields["key"] != key:
-        _refuse("version token", f"belongs to another key than {key!r}")
+        _refuse("version token", f"does not belong to the key {key!r}")
     return Version(backend, expires_at)
 
 
@@ -72,11 +72,11 @@ def read_cursor(given: Any, prefix: str) -> str:
     fields = _decode(given, "cursor", "version", "prefix", "last_key")
     last_key = fields.get("last_key")
     if not _is_integer(fields.get("version"), CURSOR_VERSION, CURSOR_VERSION):
-        _refuse("cursor", "is not of version 1")
+        _refuse("cursor", "has an unsupported version (expected 1)")
     if not isinstance(fields.get("prefix"), str) or not isinstance(last_key, str):
         _refuse("cursor", "lacks a prefix or a key")
     if fields["prefix"] != prefix:
-        _refuse("cursor", f"belongs to another prefix than {prefix!r}")
+        _refuse("cursor", f"does not belong to the prefix {prefix!r}")
     if not last_key.startswith(prefix):
         _refuse("cursor", f"points to a key outside the prefix {prefix!r}")
     return last_key
@@ -89,7 +89,7 @@ def _encode(fields: dict[str, Any]) -> str:
 
 def _decode(given: Any, what: str, *known: str) -> dict[str, Any]:
     if not isinstance(given, str):
-        _refuse(what, f"is of type {type(given).__name__}")
+        _refuse(what, f"must be a string, not {type(given).__name__}")
 
     def fields(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         names = [name for name, _ in pairs if name in known]
@@ -108,9 +108,9 @@ def _decode(given: Any, what: str, *known: str) -> dict[str, Any]:
             # Half a surrogate pair is no character, and no database takes it.
             json.dumps(found, ensure_ascii=False).encode()
     except (ValueError, RecursionError):
-        _refuse(what, "is not what a call returned")
+        _refuse(what, "is malformed")
     if not canonical or not isinstance(found, dict):
-        _refuse(what, "is not what a call returned")
+        _refuse(what, "is malformed")
     return found
 
 
@@ -126,5 +126,5 @@ def _refuse(what: str, problem: str) -> NoReturn:
     raise LocalStoreError(
         INVALID_INPUT,
         f"the {what} {problem}",
-        hint=f"pass a {what} on as it was returned, to the same key or prefix",
+        hint=f"pass the {what} unchanged, with the key or prefix that it was returned for",
     )

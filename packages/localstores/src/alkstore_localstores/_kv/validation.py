@@ -1,4 +1,4 @@
-"""What keys, values, limits and lifetimes may be."""
+"""Validate keys, values, limits and TTLs."""
 
 from __future__ import annotations
 
@@ -30,12 +30,12 @@ def check_key(key: Any, what: str = "key") -> None:
 
     """
     if not isinstance(key, str):
-        raise invalid(f"the {what} is of type {type(key).__name__}, and has to be a string")
+        raise invalid(f"the {what} must be a string, not {type(key).__name__}")
     if _KEY.fullmatch(key) is None:
         start = key if len(key) <= 80 else f"{key[:80]}…"  # noqa: PLR2004 - enough to find it by
         raise invalid(
-            f"the {what} {start!r} is out of its rules: 1 to {KEY_LIMIT} of the characters "
-            "A-Z a-z 0-9 - _ : ."
+            f"the {what} {start!r} is invalid: use 1 to {KEY_LIMIT} of the characters A-Z a-z 0-9 "
+            "- _ : ."
         )
 
 
@@ -47,9 +47,9 @@ def check_value(value: Any) -> None:
 
     """
     if not isinstance(value, bytes):
-        raise invalid(f"the value is of type {type(value).__name__}, and has to be bytes")
+        raise invalid(f"the value must be bytes, not {type(value).__name__}")
     if len(value) > VALUE_LIMIT:
-        raise invalid(f"the value has {len(value)} bytes; {VALUE_LIMIT} are allowed")
+        raise invalid(f"the value is {len(value)} bytes and the limit is {VALUE_LIMIT}")
 
 
 def check_limit(limit: Any) -> None:
@@ -60,7 +60,7 @@ def check_limit(limit: Any) -> None:
 
     """
     if not isinstance(limit, int) or isinstance(limit, bool) or limit < 0:
-        raise invalid(f"limit is {shown(limit)}, and has to be an integer of at least 0")
+        raise invalid(f"limit must be an integer of at least 0, not {shown(limit)}")
 
 
 def milliseconds(ttl: Any) -> int:
@@ -76,9 +76,9 @@ def milliseconds(ttl: Any) -> int:
         # Rounded first: 0.29 s are 290 ms, though the product is a little less.
         whole = I64_MAX if ttl > I64_MAX else math.floor(round(max(ttl, -1) * 1000, 6))
     else:
-        raise invalid(f"ttl is {shown(ttl)}, and has to be seconds or a timedelta")
+        raise invalid(f"ttl must be a number of seconds or a timedelta, not {shown(ttl)}")
     if whole < 0:
-        raise invalid(f"ttl is {shown(ttl)}, and has to be at least 0")
+        raise invalid(f"ttl must be at least 0, not {shown(ttl)}")
     return whole
 
 

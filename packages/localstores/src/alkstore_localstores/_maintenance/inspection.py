@@ -1,4 +1,4 @@
-"""What is in a stopped store's file."""
+"""Inspect a stopped store's file."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _FRAME_HEADER = 24
 
 @attrs.frozen
 class Inspection:
-    """A stopped store: its format, its rows by state, and how its file stands."""
+    """A stopped store's format, row counts and file status."""
 
     file: str
     format: str
@@ -64,19 +64,19 @@ class Inspection:
 
 
 def inspect_file(path: str | os.PathLike[str]) -> Inspection:
-    """Look into a stopped store's file, its log included; every byte stays as it is. Blocking.
+    """Inspect a stopped store's file and write-ahead log without changing them. Blocking.
 
     Raises:
-        LocalStoreError: `BINDING_SETUP_FAILED`; a process has it open, or it is no local store.
+        LocalStoreError: `BINDING_SETUP_FAILED` if the file is in use or is not a local store.
 
     """
     file = real_name(os.path.abspath(os.fsdecode(path)))  # noqa: PTH100
     if not os.path.isfile(file):  # noqa: PTH113
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
-            f"{file} is not there, or no file",
+            f"{file} does not exist or is not a file",
             context={"file": file},
-            hint=f"name the file itself: {KV.file} or {QUEUE.file} in the store's directory",
+            hint=f"pass the path of {KV.file} or {QUEUE.file} in the store's directory",
         )
     refuse_live(file)
     sidecars = {name: os.stat(name).st_size for name in siblings(file)}  # noqa: PTH116
@@ -123,9 +123,9 @@ def _format_of(file: str, connection: sqlite3.Connection) -> Format:
     for format_ in (KV, QUEUE):
         if marker == (format_.marker,):
             return format_
-    found = "no format" if marker is None else f"the format {marker[0]!r}"
+    found = "no format marker" if marker is None else f"the format {marker[0]!r}"
     raise LocalStoreError(
         BINDING_SETUP_FAILED,
-        f"{file} has {found}; supported are {KV.marker!r} and {QUEUE.marker!r}",
+        f"{file} has {found}; the supported formats are {KV.marker!r} and {QUEUE.marker!r}",
         context={"file": file},
     )

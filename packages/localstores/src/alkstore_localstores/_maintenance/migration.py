@@ -1,4 +1,4 @@
-"""Moving a queue of an older release to where its owner keeps it, with everything stopped."""
+"""Move a stopped queue from an older release to the current directory layout."""
 
 from __future__ import annotations
 
@@ -42,17 +42,17 @@ class Migration:
 
 
 def migrate_legacy(state_dir: str | os.PathLike[str], resource: str) -> Migration:
-    """Move `queue/<resource>` to `queue-owned/<resource>`, after a backup of it. Blocking.
+    """Back up `queue/<resource>` and move it to `queue-owned/<resource>`. Blocking.
 
-    No row is read for writing and no byte of the directory changes. An owner cannot start
-    meanwhile, and no client can open the queue. Stop the clients all the same, and whatever would
-    start them again: what a container does with its own view of the disk cannot all be seen.
+    The files' contents are unchanged. During the move, no server can start and no client can open
+    the queue. Stop all clients and their supervisors first anyway, because clients in containers
+    cannot always be detected.
 
     Raises:
-        LocalStoreError: `INVALID_INPUT` for a resource id out of its rules;
-            `BINDING_SETUP_FAILED` when there is no such queue, it has another format, something
-            holds its files or the destination exists; `LOCAL_FILESYSTEM_ERROR` when the system
-            refuses. The queue is where it was, unless the message says that it was moved.
+        LocalStoreError: `INVALID_INPUT` if the resource id is invalid; `BINDING_SETUP_FAILED` if
+            the queue is missing, has another format or is in use, or the destination exists;
+            `LOCAL_FILESYSTEM_ERROR` if a file operation fails. The queue has not moved unless the
+            message says so.
 
     """
     state = StateDirectory(state_dir)
@@ -71,28 +71,28 @@ def migrate_legacy(state_dir: str | os.PathLike[str], resource: str) -> Migratio
 
 def _check(state: StateDirectory, source: Path, destination: Path) -> None:
     if source.is_symlink() or not source.is_dir():
-        raise _refused(f"there is no queue to move: {source} is no directory", source)
+        raise _refused(f"there is no queue to move: {source} is not a directory", source)
     if not (source / QUEUE.file).is_file():
-        raise _refused(f"there is no queue to move: {source} holds no {QUEUE.file}", source)
+        raise _refused(f"there is no queue to move: {source} does not contain {QUEUE.file}", source)
     if os.path.lexists(destination):
         raise _refused(
-            f"{destination} exists already; nothing was moved",
+            f"{destination} already exists; nothing was moved",
             destination,
-            "find out which of the two is the queue, and move the other one away",
+            "check which directory contains the current queue, and move the other one away",
         )
     refuse_live(str(source / QUEUE.file))
     odd = [p for p in source.rglob("*") if not stat.S_ISREG(p.lstat().st_mode) and not p.is_dir()]
     if odd:
         raise _refused(f"{odd[0]} is neither a file nor a directory", source)
     if source.stat().st_dev != state.path.stat().st_dev:
-        raise _refused(f"{source} is on another file system than {state.path}", source)
+        raise _refused(f"{source} and {state.path} are on different file systems", source)
 
 
 def _move(state: StateDirectory, source: Path, destination: Path) -> Migration:
     backup = _back_up(source, state.path / BACKUPS)
     make_directory(str(destination.parent))
     if os.path.lexists(destination):
-        raise _refused(f"{destination} exists already; nothing was moved", destination)
+        raise _refused(f"{destination} already exists; nothing was moved", destination)
     source.rename(destination)
     try:
         for directory in (destination.parent, source.parent, state.path):
@@ -100,10 +100,10 @@ def _move(state: StateDirectory, source: Path, destination: Path) -> Migration:
     except OSError as error:
         raise LocalStoreError(
             LOCAL_FILESYSTEM_ERROR,
-            f"{source} was moved to {destination}; whether that outlasts a power cut is unknown: "
-            f"{error}",
+            f"{source} was moved to {destination}, but it is unknown whether the move would "
+            f"survive a power failure: {error}",
             context={"path": str(destination), "backup": str(backup)},
-            hint=f"have the disk looked at before an owner starts; a copy is in {backup}",
+            hint=f"check the disk before starting the queue server; a backup is in {backup}",
             retryable=False,
         ) from error
     return Migration(source, destination, backup)
@@ -114,7 +114,7 @@ def _back_up(source: Path, home: Path) -> Path:
     make_directory(str(home), 0o700)
     backup = home / f"{source.name}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}"
     if os.path.lexists(backup):
-        raise _refused(f"the backup {backup} exists already", backup, "try again")
+        raise _refused(f"the backup {backup} already exists", backup, "try again")
     # Under another name first: half a copy must not look like a backup.
     draft = home / f".{backup.name}-{secrets.token_hex(8)}"
     try:
@@ -136,7 +136,7 @@ def _copy(source: Path, draft: Path) -> None:
         finally:
             os.close(descriptor)
     if _digests(source) != _digests(draft):
-        raise OSError(errno.EIO, f"the backup {draft} is not what was copied")
+        raise OSError(errno.EIO, f"the backup {draft} does not match the original")
 
 
 def _digests(directory: Path) -> dict[str, str]:

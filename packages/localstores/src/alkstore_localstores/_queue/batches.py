@@ -1,4 +1,4 @@
-"""Batches: any length, in requests of at most ten, with one outcome for each input."""
+"""Split a batch into requests of at most ten items and collect their outcomes."""
 
 from __future__ import annotations
 
@@ -81,8 +81,8 @@ def _check_length(answer: Sequence[Any], expected: int) -> None:
     if len(answer) != expected:
         raise LocalStoreError(
             QUEUE_BATCH_RESPONSE_INVALID,
-            f"the answer has {len(answer)} outcomes for {expected} items, so nobody can tell "
-            "which is whose",
+            f"the response has {len(answer)} outcomes for {expected} items, so they cannot be "
+            "matched",
         )
 
 

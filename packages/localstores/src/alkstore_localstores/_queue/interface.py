@@ -1,4 +1,4 @@
-"""`Queue`: what the local queue and the one over HTTP have in common."""
+"""`Queue`: the interface shared by the local queue and the HTTP client."""
 
 from __future__ import annotations
 
@@ -28,20 +28,20 @@ if TYPE_CHECKING:
 
 
 class Queue(ABC):
-    """Messages in order, each to one receiver at a time.
+    """An ordered message queue that delivers each message to one receiver at a time.
 
-    A received message is hidden for 30 seconds, its lease; who is done with it acknowledges it,
-    and else it is delivered again. Every method returns after its change is durable, and may be
-    called at the same time from tasks of the loop that opened the queue.
+    A received message is leased (hidden) for 30 seconds, and is delivered again unless it is
+    acknowledged. Changes are durable when a method returns. Tasks on the event loop that opened the
+    queue can call its methods concurrently.
     """
 
     @abstractmethod
     async def open(self) -> None:
-        """Get ready; see the class."""
+        """Open the queue."""
 
     @abstractmethod
     async def close(self) -> None:
-        """End after what has been called has ended. Idempotent."""
+        """Wait for pending operations and close the queue. Idempotent."""
 
     async def __aenter__(self) -> Self:
         await self.open()
@@ -56,18 +56,18 @@ class Queue(ABC):
         await self.close()
 
     async def send(self, value: Any) -> None:
-        """Store a JSON value, to be received at once.
+        """Send a JSON value. It can be received immediately.
 
         Raises:
-            LocalStoreError: INVALID_INPUT: it is no JSON value; BINDING_SETUP_FAILED: its JSON
-                text has more than 65,536 bytes; QUEUE_OPERATION_FAILED: it was not stored, or
-                nobody knows, as the message says.
+            LocalStoreError: `INVALID_INPUT` if the value is not JSON; `BINDING_SETUP_FAILED` if its
+                JSON exceeds 65,536 bytes; `QUEUE_OPERATION_FAILED` if the send failed or its
+                outcome is unknown (the message says which).
 
         """
         await self.send_payload(json_payload(value))
 
     async def send_text(self, text: str) -> None:
-        """Store a text, to be received at once.
+        """Send a text message. It can be received immediately.
 
         Raises:
             LocalStoreError: as `send`.
@@ -76,7 +76,7 @@ class Queue(ABC):
         await self.send_payload(text_payload(text))
 
     async def send_payload(self, payload: Payload) -> None:
-        """Store a message that is encoded already.
+        """Send a message that is already encoded.
 
         Raises:
             LocalStoreError: as `send`.
@@ -86,53 +86,54 @@ class Queue(ABC):
         await self._send(payload)
 
     async def send_batch(self, values: Iterable[Any]) -> list[SendOutcome]:
-        """Store JSON values in their order, ten in one request; one outcome for each.
+        """Send JSON values in order, ten per request, and return one outcome for each.
 
-        What is no JSON value, or not of 1 to 65,536 bytes, is rejected alone. When a request
-        fails its messages are unknown, and later ones are sent all the same.
+        A value that is not JSON, or not 1 to 65,536 bytes long, is rejected without affecting the
+        others. If a request fails, its messages get the outcome `unknown` and the remaining
+        requests are still sent.
         """
         return await send_in_requests(values, json_payload, self._send_many)
 
     async def send_batch_text(self, texts: Iterable[str]) -> list[SendOutcome]:
-        """Store texts; otherwise as `send_batch`."""
+        """Send text messages in the same way as `send_batch`."""
         return await send_in_requests(texts, text_payload, self._send_many)
 
     async def send_payloads(self, payloads: Iterable[Payload]) -> list[SendOutcome]:
-        """Store messages that are encoded already; otherwise as `send_batch`."""
+        """Send already encoded messages in the same way as `send_batch`."""
         return await send_in_requests(payloads, lambda payload: payload, self._send_many)
 
     async def receive(self, max_messages: int = 1) -> list[QueueMessage]:
         """Lease up to `max_messages` (1 to 10) messages for 30 seconds, oldest first.
 
-        A row that cannot be decoded is left as it is, logged once, and stepped over.
+        A message that cannot be decoded is logged once, skipped and left in the file.
 
         Raises:
-            LocalStoreError: BINDING_SETUP_FAILED: another `max_messages`;
-                QUEUE_OPERATION_FAILED: none was received, or nobody knows.
+            LocalStoreError: `BINDING_SETUP_FAILED` if `max_messages` is out of range;
+                `QUEUE_OPERATION_FAILED` if the call failed or its outcome is unknown.
 
         """
         check_count(max_messages)
         return await self._receive(max_messages)
 
     async def ack(self, receipt: str) -> None:
-        """Delete the message of a receipt; nothing to do when it is gone already.
+        """Delete a received message. Do nothing if it is already deleted.
 
-        Also when its lease has ended, as long as nobody has received it since.
+        This also works after the lease expires, until the message is received again.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: it was delivered again, under another
-                receipt; or it failed otherwise.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the message has been delivered again with a
+                new receipt, or the call failed.
 
         """
         check_receipt(receipt)
         await self._ack(receipt)
 
     async def ack_batch(self, receipts: Iterable[str]) -> list[AckOutcome]:
-        """Acknowledge receipts, ten in one request; one outcome for each."""
+        """Acknowledge receipts, ten per request, and return one outcome for each."""
         return await ack_in_requests(receipts, self._ack_many)
 
     async def nack(self, receipt: str) -> None:
-        """Make the message of a receipt due now; nothing to do when it is gone.
+        """Make a received message available again now. Do nothing if it is deleted.
 
         Raises:
             LocalStoreError: as `ack`.
@@ -142,11 +143,12 @@ class Queue(ABC):
         await self._nack(receipt)
 
     async def renew(self, receipt: str, duration_seconds: int | timedelta) -> None:
-        """Let the lease end `duration_seconds` (1 to 600) from now, earlier or later than before.
+        """Set the lease to expire `duration_seconds` (1 to 600) from now, which can shorten it.
 
         Raises:
-            LocalStoreError: INVALID_INPUT: another duration; QUEUE_OPERATION_FAILED: the lease
-                has ended, the receipt is not known, or it failed otherwise.
+            LocalStoreError: `INVALID_INPUT` if the duration is out of range;
+                `QUEUE_OPERATION_FAILED` if the lease has expired, the receipt is unknown or the
+                call failed.
 
         """
         check_receipt(receipt)
@@ -156,19 +158,19 @@ class Queue(ABC):
 
     @abstractmethod
     async def purge(self) -> None:
-        """Delete every message, leased ones as well.
+        """Delete all messages, including leased ones.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: they were not deleted, or nobody knows.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed or its outcome is unknown.
 
         """
 
     @abstractmethod
     async def stats(self) -> QueueStats:
-        """Count the messages.
+        """Return the message counts by state.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: it failed.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed.
 
         """
 

@@ -1,4 +1,4 @@
-"""JSON text as the format wants it stored: compact, keys sorted, non-ASCII as it is.
+"""Encode canonical JSON: compact, with sorted keys and unescaped non-ASCII characters.
 
 The other implementation of the format writes with Rust's serde_json, and a payload must be the
 same bytes whoever sent it. That is what `json.dumps` writes but for small floats and for
@@ -100,7 +100,10 @@ def check_text(text: str) -> None:
         try:
             text.encode()
         except UnicodeEncodeError as error:
-            _refuse(f"its text holds {error.object[error.start]!r}, which is not a character")
+            _refuse(
+                f"its text contains {error.object[error.start]!r}, which is not a valid Unicode "
+                "character"
+            )
 
 
 def _write(value: Any, put: Callable[[str], None], depth: int) -> None:
@@ -124,13 +127,15 @@ def _write(value: Any, put: Callable[[str], None], depth: int) -> None:
         else:
             _write_array(value, put, depth - 1)
     else:
-        _refuse(f"it holds a value of type {type(value).__name__}")
+        _refuse(f"it contains a value of type {type(value).__name__}")
 
 
 def _write_object(value: dict[Any, Any], put: Callable[[str], None], depth: int) -> None:
     for key in value:
         if not isinstance(key, str):
-            _refuse(f"it has a key of type {type(key).__name__}, {shown(key)}; keys are strings")
+            _refuse(
+                f"it has a key of type {type(key).__name__}, {shown(key)}; keys must be strings"
+            )
     start = "{"
     # By code point, which is the order of the keys' UTF-8 bytes.
     for key in sorted(value):
@@ -159,12 +164,12 @@ def _integer(value: int) -> str:
     try:
         return _float(float(value))
     except OverflowError:
-        _refuse("it holds an integer that no 64-bit number comes near to")
+        _refuse("it contains an integer that is too large for a 64-bit float")
 
 
 def _float(value: float) -> str:
     if not math.isfinite(value):
-        _refuse(f"it holds {value!r}, which JSON has no number for")
+        _refuse(f"it contains {value!r}, which JSON cannot represent")
     text = float.__repr__(value)
     mantissa, small, exponent = text.partition("e-")
     if not small:
@@ -190,7 +195,7 @@ def _check_depth(value: Any) -> None:
 
 
 def _refuse(reason: str) -> NoReturn:
-    raise LocalStoreError(INVALID_INPUT, f"this is no JSON value: {reason}")
+    raise LocalStoreError(INVALID_INPUT, f"cannot encode the value as JSON: {reason}")
 
 
 def _finite(text: str) -> float:
@@ -210,7 +215,7 @@ def _whole(text: str) -> int | float:
 
 
 def _constant(text: str) -> NoReturn:
-    message = f"{text} is no JSON"
+    message = f"{text} is not valid JSON"
     raise ValueError(message)
 
 

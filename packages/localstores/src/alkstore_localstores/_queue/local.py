@@ -26,10 +26,10 @@ _log = logging.getLogger(__name__)
 
 
 class LocalQueue(Queue):
-    """A queue in a file under `data_dir`, which `open` makes when it is missing.
+    """A queue stored in a file in `data_dir`. `open` creates the file if it is missing.
 
-    The file is for one process: others go through its owner (`LocalHttpQueue`). Several handles
-    of that process may share it.
+    Only one process may open the file, with any number of handles. Other processes connect to the
+    queue server with `LocalHttpQueue`.
     """
 
     def __init__(
@@ -39,10 +39,10 @@ class LocalQueue(Queue):
         driver: DriverName = "sqlite3",
         clock: Callable[[], int] | None = None,
     ) -> None:
-        """`clock` tells the time in milliseconds since 1970; without it the host's does.
+        """Configure the queue. `clock` returns Unix milliseconds and defaults to the host's clock.
 
         Raises:
-            LocalStoreError: there is no such driver, or `data_dir` is no path.
+            LocalStoreError: the driver is unknown, or `data_dir` is not a path.
 
         """
         self._file = StoreFile(data_dir, QUEUE, driver=driver, clock=clock, merges=queue_ops.MERGES)
@@ -55,34 +55,34 @@ class LocalQueue(Queue):
         return self._file.data_dir
 
     async def open(self) -> None:
-        """Open the file; make it, and its directory, when they are missing.
+        """Open the file, creating it and its directory if they are missing.
 
         Raises:
-            LocalStoreError: BINDING_SETUP_FAILED: the file is of another format, damaged, or used
-                by somebody else; LOCAL_FILESYSTEM_ERROR: the directory cannot be used.
+            LocalStoreError: `BINDING_SETUP_FAILED` if the file has another format, is damaged or is
+                in use; `LOCAL_FILESYSTEM_ERROR` if the directory cannot be used.
 
         """
         await self._file.open()
 
     async def close(self) -> None:
-        """End after what has been called has ended. Idempotent."""
+        """Wait for pending operations and close the file. Idempotent."""
         await self._file.close()
 
     async def purge(self) -> None:
-        """Delete every message, leased ones as well.
+        """Delete all messages, including leased ones.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: they were not deleted, or nobody knows.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed or its outcome is unknown.
 
         """
         await self._file.run(Mode.WRITE, queue_ops.purge)
         self._broken.clear()
 
     async def stats(self) -> QueueStats:
-        """Count the messages.
+        """Return the message counts by state.
 
         Raises:
-            LocalStoreError: QUEUE_OPERATION_FAILED: it failed.
+            LocalStoreError: `QUEUE_OPERATION_FAILED` if the call failed.
 
         """
         total, visible, in_flight = await self._file.run(Mode.READ, queue_ops.stats)
@@ -126,7 +126,8 @@ class LocalQueue(Queue):
         )
         if not renewed:
             raise self._file.failed(
-                f"receipt {receipt!r} has no lease to renew: it has ended, or never began",
+                f"cannot renew receipt {receipt!r}: its lease has expired or the receipt is not "
+                "recognized",
                 context={"receipt": receipt},
                 hint="receive the message again",
             )
@@ -141,9 +142,9 @@ class LocalQueue(Queue):
 
     def _stale(self, receipt: str) -> LocalStoreError:
         return self._file.failed(
-            f"receipt {receipt!r} is stale: its message is there, and not under this receipt",
+            f"receipt {receipt!r} is stale: it does not match the message's current delivery",
             context={"receipt": receipt},
-            hint="whoever has received it since answers for it now",
+            hint="leave the message to the consumer that receives it next or holds it now",
         )
 
     def _report(self, row: Broken) -> None:

@@ -1,4 +1,4 @@
-"""What goes into a queue and what comes out of it, locally and over HTTP."""
+"""Queue messages, results and their validation."""
 
 from __future__ import annotations
 
@@ -34,22 +34,22 @@ PayloadType = Literal["json", "text"]
 
 
 class Payload(NamedTuple):
-    """A message as it is stored: text, and what kind of text."""
+    """An encoded message: its text and its payload type."""
 
     type: str
     data: str
 
     @property
     def size(self) -> int:
-        """Bytes of UTF-8."""
+        """The size in UTF-8 bytes."""
         return len(self.data) if self.data.isascii() else len(self.data.encode())
 
     @property
     def value(self) -> Any:
-        """What was sent.
+        """Decode the value that was sent.
 
         Raises:
-            ValueError: the type is none of ours, or the text is no JSON.
+            ValueError: the payload type is unknown, or the text is not valid JSON.
 
         """
         if self.type == "text":
@@ -64,8 +64,8 @@ class Payload(NamedTuple):
 class QueueMessage:
     """A received message.
 
-    `receipt_handle` names this delivery: it ends with the next one. `attempt` counts the
-    deliveries so far, this one included.
+    `receipt_handle` identifies this delivery and is valid until the next one. `attempt` is the
+    number of deliveries, including this one.
     """
 
     payload_type: PayloadType
@@ -76,10 +76,10 @@ class QueueMessage:
 
 @frozen
 class QueueStats:
-    """How many messages there are.
+    """A queue's message counts by state.
 
-    `visible` ones are there to be received, `in_flight` ones are leased, `delayed` ones were
-    never delivered and are not due yet (nothing here makes such, a foreign writer may).
+    `visible` messages can be received and `in_flight` messages are leased. `delayed` messages have
+    never been delivered and are not due yet; only other programs that write the file create them.
     """
 
     total: int
@@ -90,10 +90,10 @@ class QueueStats:
 
 @frozen
 class SendOutcome:
-    """What became of one message of a batch.
+    """The result of sending one message in a batch.
 
-    `sent`: it is stored. `rejected`: it is surely not stored. `unknown`: it may be stored or
-    not. The latter two have the code and the message of an error.
+    The message is `sent` (stored), `rejected` (not stored) or `unknown` (possibly stored). The last
+    two include an error code and message.
     """
 
     status: Literal["sent", "rejected", "unknown"]
@@ -101,16 +101,16 @@ class SendOutcome:
     message: str | None = None
 
     def as_json(self) -> dict[str, str]:
-        """The outcome as a JSON object."""
+        """Return the outcome as a JSON object."""
         return _outcome(self.status, self.code, self.message)
 
 
 @frozen
 class AckOutcome:
-    """What became of one receipt of a batch.
+    """The result of acknowledging one receipt in a batch.
 
-    `acknowledged`: the message is gone. `failed`: it was not, or nobody knows; with the code
-    and the message of an error.
+    `acknowledged` means that the message is deleted. `failed` means that it may still exist, and
+    includes an error code and message.
     """
 
     status: Literal["acknowledged", "failed"]
@@ -118,7 +118,7 @@ class AckOutcome:
     message: str | None = None
 
     def as_json(self) -> dict[str, str]:
-        """The outcome as a JSON object."""
+        """Return the outcome as a JSON object."""
         return _outcome(self.status, self.code, self.message)
 
 
@@ -150,7 +150,7 @@ def text_payload(text: Any) -> Payload:
     """
     if not isinstance(text, str):
         kind = type(text).__name__
-        raise LocalStoreError(INVALID_INPUT, f"a text message is a str, and this is a {kind}")
+        raise LocalStoreError(INVALID_INPUT, f"a text message must be a str, not {kind}")
     check_text(text)
     return Payload("text", text)
 
@@ -165,9 +165,9 @@ def check_single(payload: Payload) -> None:
     if payload.size > PAYLOAD_LIMIT:
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
-            f"the message has {payload.size} bytes and a queue takes {PAYLOAD_LIMIT}",
+            f"the message is {payload.size} bytes and the limit is {PAYLOAD_LIMIT}",
             context={"size": payload.size, "limit": PAYLOAD_LIMIT},
-            hint="store the data elsewhere and send where it is",
+            hint="store the data elsewhere and send its key",
         )
 
 
@@ -181,7 +181,8 @@ def check_in_batch(payload: Payload) -> None:
     if not 1 <= payload.size <= PAYLOAD_LIMIT:
         raise LocalStoreError(
             QUEUE_MESSAGE_SIZE_INVALID,
-            f"the message has {payload.size} bytes and a batch takes 1 to {PAYLOAD_LIMIT}",
+            f"the message is {payload.size} bytes; in a batch it must be 1 to {PAYLOAD_LIMIT} "
+            "bytes",
         )
 
 
@@ -195,7 +196,7 @@ def check_count(max_messages: int) -> None:
     if type(max_messages) is not int or not 1 <= max_messages <= BATCH_LIMIT:
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
-            f"max_messages is {shown(max_messages)}; one receive takes 1 to {BATCH_LIMIT}",
+            f"max_messages must be an integer from 1 to {BATCH_LIMIT}, not {shown(max_messages)}",
         )
 
 
@@ -208,7 +209,7 @@ def check_receipt(receipt: object) -> None:
     """
     if not isinstance(receipt, str):
         kind = type(receipt).__name__
-        raise LocalStoreError(INVALID_INPUT, f"a receipt is a str, and this is a {kind}")
+        raise LocalStoreError(INVALID_INPUT, f"a receipt must be a str, not {kind}")
 
 
 def check_duration(seconds: int) -> None:
@@ -222,5 +223,6 @@ def check_duration(seconds: int) -> None:
     if type(seconds) is not int or not shortest <= seconds <= longest:
         raise LocalStoreError(
             INVALID_INPUT,
-            f"duration_seconds is {shown(seconds)}; a renewal takes {shortest} to {longest}",
+            f"duration_seconds must be an integer from {shortest} to {longest}, not "
+            f"{shown(seconds)}",
         )

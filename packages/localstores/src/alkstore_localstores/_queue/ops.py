@@ -280,7 +280,7 @@ def _why_not(handle: Handle) -> Op[Receipt]:
 
 def _decode(kind: bytes, data: bytes, attempt: int | None) -> Payload:
     if attempt is None or not 0 <= attempt < _ATTEMPTS_END:
-        raise ValueError("its attempts cannot be counted on")
+        raise ValueError("its attempt count is invalid")
     return Payload(kind.decode(), data.decode())
 
 

@@ -1,4 +1,4 @@
-"""The queue protocol over HTTP: JSON bodies to requests and answers, and back.
+"""Encode and decode the JSON requests and responses of the HTTP queue protocol.
 
 Both sides are here, so that what the client writes is what the owner reads.
 """
@@ -63,15 +63,13 @@ def read_request(body: bytes) -> Request:
     fields = _read(body)
     operation = fields.get("operation")
     if not isinstance(operation, str) or operation not in _READERS:
-        raise _refusal(
-            f"its operation is {_short(operation)}, and not one of {', '.join(_READERS)}"
-        )
+        raise _refusal(f"operation must be one of {', '.join(_READERS)}, not {_short(operation)}")
     readers = _READERS[operation]
     given = set(fields) - {"operation"}
     if given != readers.keys():
         wanted = ", ".join(readers) or "no fields"
         raise _refusal(
-            f"{operation} takes {wanted}, and was given {_short(', '.join(sorted(given)))}"
+            f"{operation} takes {wanted}, but was given {_short(', '.join(sorted(given)))}"
         )
     arguments = tuple(read(fields[name]) for name, read in readers.items())
     return Request(cast("Operation", operation), arguments)
@@ -119,20 +117,22 @@ def _read(body: bytes) -> dict[str, Any]:
     try:
         fields = parse(body.decode())
     except ValueError as error:
-        raise _refusal(f"it is no JSON: {error}") from error
+        raise _refusal(f"it is not valid JSON: {error}") from error
     if not isinstance(fields, dict):
-        raise _refusal(f"it is no object but {_short(fields)}")
+        raise _refusal(f"expected an object, not {_short(fields)}")
     return fields
 
 
 def _payload(given: Any) -> Payload:
     if not isinstance(given, dict) or set(given) != {"type", "data"}:
-        raise _refusal(f"a message is an object of type and data, and not {_short(given)}")
+        raise _refusal(
+            f"a message must be an object with the fields type and data, not {_short(given)}"
+        )
     if given["type"] == "json":
         return Payload("json", rewrite(given["data"]))
     if given["type"] == "text":
         return text_payload(given["data"])
-    raise _refusal(f"a message's type is json or text, and not {_short(given['type'])}")
+    raise _refusal(f"a message's type must be json or text, not {_short(given['type'])}")
 
 
 def _single(given: Any) -> Payload:
@@ -147,7 +147,7 @@ def _payloads(given: Any) -> list[Payload]:
 
 def _receipt(given: Any) -> str:
     if not isinstance(given, str):
-        raise _refusal(f"a receipt is a string, and not {_short(given)}")
+        raise _refusal(f"a receipt must be a string, not {_short(given)}")
     return given
 
 
@@ -157,9 +157,9 @@ def _receipts(given: Any) -> list[str]:
 
 def _items(name: str, given: Any) -> list[Any]:
     if not isinstance(given, list):
-        raise _refusal(f"{name} is an array, and not {_short(given)}")
+        raise _refusal(f"{name} must be an array, not {_short(given)}")
     if len(given) > BATCH_LIMIT:
-        raise _refusal(f"{name} has {len(given)} items; one request takes {BATCH_LIMIT}")
+        raise _refusal(f"{name} has {len(given)} items and the limit per request is {BATCH_LIMIT}")
     return given
 
 
@@ -286,11 +286,11 @@ def _outcome(given: Any, good: str, *bad: str) -> tuple[Any, str | None, str | N
 
 
 def _unexpected(wanted: str, answer: Any) -> ValueError:
-    return ValueError(f"it is not {wanted} but {_short(answer)}")
+    return ValueError(f"expected {wanted}, not {_short(answer)}")
 
 
 def _refusal(reason: str) -> LocalStoreError:
-    return LocalStoreError(INVALID_INPUT, f"the request cannot be read: {reason}")
+    return LocalStoreError(INVALID_INPUT, f"invalid request: {reason}")
 
 
 _SHORT = 80

@@ -28,5 +28,5 @@ def find(name: Any) -> Dbapi:
             ) from error
         return TursoDbapi()
     raise LocalStoreError(
-        INVALID_INPUT, f"there is no driver {shown(name)}", hint="it is 'sqlite3' or 'turso'"
+        INVALID_INPUT, f"unknown driver {shown(name)}", hint="use 'sqlite3' or 'turso'"
     )

@@ -1,4 +1,4 @@
-"""The two engines a store runs on: how to connect, and what their errors mean."""
+"""Connect through a database driver and classify its errors."""
 
 from __future__ import annotations
 

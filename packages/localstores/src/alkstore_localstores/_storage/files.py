@@ -1,4 +1,4 @@
-"""An open store file: ops go in, durable results come out."""
+"""Run durable operations on an open store file."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ class StoreFile:
             self.data_dir = os.path.abspath(os.fsdecode(data_dir))  # noqa: PTH100
         except TypeError as error:
             raise LocalStoreError(
-                INVALID_INPUT, f"data_dir is of type {type(data_dir).__name__}, and no path"
+                INVALID_INPUT, f"data_dir must be a path, not {type(data_dir).__name__}"
             ) from error
         self.path = os.path.join(self.data_dir, format_.file)  # noqa: PTH118
         self.format = format_
@@ -93,7 +93,7 @@ class StoreFile:
 
         """
         if self._is_open:
-            raise LocalStoreError(BINDING_SETUP_FAILED, f"{self.path} is already open here")
+            raise LocalStoreError(BINDING_SETUP_FAILED, f"this store is already open: {self.path}")
         self._is_open = True
         self._loop = asyncio.get_running_loop()
         self._opener.forget()
@@ -181,7 +181,7 @@ class StoreFile:
                 f"{self.path} stayed locked by another process for {BUSY_SECONDS:g} s; nothing "
                 "was done",
                 context=context,
-                hint="find the transaction that is open that long",
+                hint="find and end the long-running transaction",
             )
         return self.failed(str(error), context=context)
 

@@ -1,4 +1,4 @@
-"""The two formats on disk: their tables, their files, their markers. Defined here and nowhere else.
+"""The tables, file names and markers of the two on-disk formats.
 
 `docs/formats/` describes them; a test keeps the two alike.
 """

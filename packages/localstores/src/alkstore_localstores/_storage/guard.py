@@ -58,9 +58,9 @@ class Guard:
             if time.monotonic() > deadline:
                 raise LocalStoreError(
                     BINDING_SETUP_FAILED,
-                    f"the lock on {self._path} was not to be had for {patience:g} s",
+                    f"cannot acquire the lock on {self._path} within {patience:g} s",
                     context={"file": self._path},
-                    hint="find the process that keeps it, for example with lsof",
+                    hint="find the process that holds it, for example with lsof",
                 )
             time.sleep(retry_pause())
 
@@ -173,8 +173,8 @@ def turso_is_live(database: str) -> LocalStoreError:
     """What is said to whoever would mix the two."""
     return LocalStoreError(
         BINDING_SETUP_FAILED,
-        f"{database} is in use by Turso in multi-process mode, which plain SQLite must not join: "
-        "committed rows would be lost",
+        f"{database} is in use by Turso in multi-process mode; opening it with SQLite would lose "
+        "committed rows",
         context={"file": database},
         hint='open it with driver="turso" as well, or stop the processes that use it',
     )
@@ -184,10 +184,10 @@ def others_are_live(database: str) -> LocalStoreError:
     """What is said to a Turso that would join SQLite, or Turso in another mode."""
     return LocalStoreError(
         BINDING_SETUP_FAILED,
-        f"{database} is in use by SQLite, or by Turso in another mode, which must not be mixed "
-        "with Turso here: committed rows would be lost",
+        f"{database} is in use by SQLite, or by Turso in another mode; opening it with Turso in "
+        "this mode would lose committed rows",
         context={"file": database},
-        hint="open it with the driver of the others, or stop the processes that use it",
+        hint="use the same driver and mode as the other processes, or stop them",
     )
 
 

@@ -1,4 +1,4 @@
-"""Who has a stopped store's files open after all."""
+"""Find the processes that have a store's files open."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def refuse_live(database: str) -> None:
         in_use = bool(found) or guard.is_locked(database + guard.SUFFIX)
     except OSError as error:
         raise LocalStoreError(
-            LOCAL_FILESYSTEM_ERROR, f"whether {database} is in use cannot be told: {error}"
+            LOCAL_FILESYSTEM_ERROR, f"cannot check whether {database} is in use: {error}"
         ) from error
     if in_use:
         raise _in_use(database, found)
@@ -94,7 +94,7 @@ def _in_use(database: str, processes: list[int]) -> LocalStoreError:
     by = f" by process {', '.join(map(str, processes))}" if processes else ""
     return LocalStoreError(
         BINDING_SETUP_FAILED,
-        f"{database} is in use{by}; this works on stopped stores only",
+        f"{database} is in use{by}; this operation requires a stopped store",
         context={"file": database, "processes": processes},
         hint="stop everything that uses the store, containers included",
     )
@@ -103,5 +103,5 @@ def _in_use(database: str, processes: list[int]) -> LocalStoreError:
 def _need_linux() -> None:
     if not guard.SUPPORTED:
         raise LocalStoreError(
-            OPERATION_NOT_SUPPORTED, "whether a store is in use can be told on Linux only"
+            OPERATION_NOT_SUPPORTED, "checking whether a store is in use is supported only on Linux"
         )

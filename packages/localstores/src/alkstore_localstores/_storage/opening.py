@@ -1,4 +1,4 @@
-"""Making connections to a store's file: look first, guard, and only then make what is missing."""
+"""Check, lock and connect to a store's file, creating it if it is missing."""
 
 from __future__ import annotations
 
@@ -270,7 +270,7 @@ def _as_setup_errors(path: str) -> Iterator[None]:
             LOCAL_FILESYSTEM_ERROR,
             f"{path} cannot be opened: {error}",
             context={"file": path},
-            hint="the directory has to be on a local disk, writable, with room on it",
+            hint="use a writable directory on a local disk with free space",
         ) from error
     except Exception as error:
         raise LocalStoreError(

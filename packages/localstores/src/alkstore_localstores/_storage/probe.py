@@ -1,4 +1,4 @@
-"""Looking at a database file before anything is done to it.
+"""Validate a database file before changing it.
 
 What is refused here keeps every byte, so SQLite never opens it for writing: without a log it
 reads the file as it stands; with a log that others are using it takes part in their index of it;
@@ -72,7 +72,7 @@ def _probe(path: str, format_: Format) -> None:
     except FileNotFoundError:
         found = None
     if found is not None and not stat.S_ISREG(found.st_mode):
-        kind = "a directory" if stat.S_ISDIR(found.st_mode) else "no regular file"
+        kind = "a directory" if stat.S_ISDIR(found.st_mode) else "not a regular file"
         raise refused(path, f"{path} is {kind}", "move it away, or choose another directory")
     if found is None or not found.st_size:
         log = next((n for n in _logs(path) if _size(n) > WAL_HEADER), None)
@@ -80,7 +80,8 @@ def _probe(path: str, format_: Format) -> None:
             # SQLite would delete it without a word.
             raise refused(
                 path,
-                f"{log} holds transactions of a database, and {path} is missing or empty",
+                f"the write-ahead log {log} contains transactions, but its database {path} is "
+                "missing or empty",
                 "restore the file from the backup that the log belongs to, or move the log away",
             )
         return
@@ -118,13 +119,13 @@ def look(connection: Connection, path: str, format_: Format) -> bool:
     encoding = _scalar(connection, "PRAGMA encoding")
     if encoding != "UTF-8":
         raise refused(
-            path, f"{path} is in the encoding {encoding}, and has to be UTF-8", "restore a backup"
+            path, f"{path} has the encoding {encoding}, but UTF-8 is required", "restore a backup"
         )
     if _scalar(connection, "PRAGMA auto_vacuum"):
         raise refused(
             path,
             f"{path} is in an auto_vacuum mode, which Turso cannot write",
-            "run PRAGMA auto_vacuum=0 and VACUUM on it with all its users stopped",
+            "stop every process that uses the file, then run PRAGMA auto_vacuum=0 and VACUUM on it",
         )
     kinds = dict(connection.execute("SELECT name, type FROM sqlite_master").fetchall())
     if meta.name in kinds:
@@ -133,8 +134,8 @@ def look(connection: Connection, path: str, format_: Format) -> bool:
         if marker is not None and marker != (format_.marker,):
             raise refused(
                 path,
-                f"{path} has the format {marker[0]!r}; supported is {format_.marker!r}",
-                "use the release that knows this format, or choose another directory",
+                f"{path} has the format {marker[0]!r}; the supported format is {format_.marker!r}",
+                "use a release that supports this format, or choose another directory",
             )
     else:
         marker = None
@@ -157,8 +158,8 @@ def _check_shape(connection: Connection, path: str, table: Table, kinds: dict[st
     if kinds[table.name] != "table" or found != wanted:
         raise refused(
             path,
-            f"{kinds[table.name]} {table.name!r} in {path} has the columns {sorted(found)}, and "
-            f"this format's table has {sorted(wanted)}",
+            f"{kinds[table.name]} {table.name!r} in {path} has the columns {sorted(found)}; "
+            f"expected {sorted(wanted)}",
             "the file belongs to another program: choose another directory",
         )
 
@@ -265,7 +266,7 @@ def _unreadable(path: str, error: sqlite3.Error, *, busy: bool) -> LocalStoreErr
         return refused(
             path,
             f"{path} stayed locked by another process for {BUSY_SECONDS:g} s",
-            "stop the process that has it for itself; Turso in single-process mode does",
+            "stop the process that holds the exclusive lock, such as Turso in single-process mode",
         )
     return refused(
         path, f"{path} cannot be read as a database: {error}", "restore a backup, or move it away"

@@ -1,4 +1,4 @@
-"""The database files that this process has open, in whichever store object.
+"""Track the database files that this process has open.
 
 They are not probed again: a process's locks on a file go with the first descriptor of it that is
 closed, whoever opened that. And a child made by a fork must not use what its parent has open.
@@ -50,7 +50,8 @@ def is_open(path: str, marker: str, driver: str) -> bool:
     if key in _inherited:
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
-            f"{path} was open when this process was forked, and its locks do not survive that",
+            f"{path} was open when this process was forked, and its file locks do not survive a "
+            "fork",
             context={"file": path},
             hint="start processes by spawn or exec, or fork before the file is opened",
         )
@@ -60,8 +61,8 @@ def is_open(path: str, marker: str, driver: str) -> bool:
     if (opened.marker, opened.driver) != (marker, driver):
         raise LocalStoreError(
             BINDING_SETUP_FAILED,
-            f"this process has {path} open as {opened.marker} with driver {opened.driver!r}, "
-            f"so not as {marker} with {driver!r} at the same time",
+            f"cannot open {path} as {marker} with driver {driver!r}: this process already has it "
+            f"open as {opened.marker} with driver {opened.driver!r}",
             context={"file": path},
             hint="close that store first, or use its driver",
         )

@@ -1,5 +1,4 @@
-"""The owner of the queues of one state directory: the one process that opens their files.
+"""The queue server, or owner: the only process that opens a state directory's queues.
 
-`QueueOwner` and all below `state` and `tokens` need no extra; what serves HTTP is in `app` and
-`server`, which need `http`.
+Serving HTTP requires the `http` extra. `QueueOwner` itself does not.
 """

@@ -1,4 +1,4 @@
-"""How the command line talks to a running owner: lines of JSON over `owner.sock` (0600).
+"""The queue server's control protocol: JSON lines over `owner.sock` (mode 0600).
 
 A request is `{"command": …, "resource": …}`; the answer is `{"ok": …}` or `{"error": envelope}`.
 Whoever can open the socket may do everything: it is a file, and its mode says who that is.
@@ -66,7 +66,7 @@ async def carry_out(owner: QueueOwner, address: str | None, request: Any) -> Any
             return [{"resource": resource, **attrs.asdict(await owner.stats(resource))}]
         case {"command": "stats"}:
             return [await _stats_or_error(owner, resource) for resource in owner.resources]
-    raise LocalStoreError(INVALID_INPUT, "the owner knows no such command")
+    raise LocalStoreError(INVALID_INPUT, "the queue server does not support this command")
 
 
 async def _stats_or_error(owner: QueueOwner, resource: str) -> dict[str, Any]:
@@ -91,7 +91,7 @@ class AdminServer:
             )
         except OSError as error:
             raise LocalStoreError(
-                LOCAL_FILESYSTEM_ERROR, f"{self._path} cannot be listened on: {error}"
+                LOCAL_FILESYSTEM_ERROR, f"cannot listen on {self._path}: {error}"
             ) from error
         return self
 
@@ -117,7 +117,7 @@ class AdminServer:
         try:
             request = json.loads(await reader.readline())
         except (ValueError, RecursionError):
-            return {"error": LocalStoreError(INVALID_INPUT, "this is no request").envelope()}
+            return {"error": LocalStoreError(INVALID_INPUT, "invalid request").envelope()}
         try:
             return {"ok": await carry_out(self._owner, self._address, request)}
         except LocalStoreError as error:
@@ -126,8 +126,8 @@ class AdminServer:
             _log.exception("a command failed")
             failed = LocalStoreError(
                 QUEUE_OPERATION_FAILED,
-                f"the owner failed: {shown(error)}. Whether it has done what it was asked for is "
-                "unknown; its log says more",
+                f"the queue server failed: {shown(error)}. Whether the command took effect is "
+                "unknown; see the server's log",
                 internal=True,
                 retryable=False,
             )
@@ -158,7 +158,7 @@ def ask(state_dir: str | os.PathLike[str], request: dict[str, Any]) -> Any:
     try:
         answer = json.loads(line)
     except ValueError as error:
-        raise _unanswered(state, "it has ended") from error
+        raise _unanswered(state, "it closed the connection") from error
     if "error" in answer:
         raise LocalStoreError.from_envelope(answer["error"])
     return answer["ok"]
@@ -168,7 +168,7 @@ async def _as_owner(state: StateDirectory, request: dict[str, Any]) -> Any:
     from alkstore_localstores.owner.owner import QueueOwner  # noqa: PLC0415 - slow, often unneeded
 
     if not state.path.is_dir() and request["command"] != "create":
-        raise LocalStoreError(INVALID_INPUT, f"{state.path} is no state directory")
+        raise LocalStoreError(INVALID_INPUT, f"{state.path} is not a state directory")
     async with QueueOwner(state.path) as owner:
         return await carry_out(owner, None, request)
 
@@ -207,6 +207,6 @@ def _reachable(path: str) -> Iterator[str]:
 def _unanswered(state: StateDirectory, reason: str) -> LocalStoreError:
     return LocalStoreError(
         LOCAL_QUEUE_OWNER_NOT_READY,
-        f"the owner of {state.path} does not answer: {reason}. Whether it has done what it was "
-        "asked for is unknown",
+        f"the queue server for {state.path} did not respond: {reason}. Whether the command took "
+        "effect is unknown",
     )

@@ -1,4 +1,4 @@
-"""The queues over HTTP: a Starlette application above a `QueueOwner`. Needs the extra `http`."""
+"""The Starlette application that serves a `QueueOwner`. Requires the `http` extra."""
 
 from __future__ import annotations
 
@@ -188,7 +188,7 @@ _OPERATIONS: dict[
 
 async def _on_http_exception(_: Request, error: HTTPException) -> Response:
     """A path or a method that is not served."""
-    refused = LocalStoreError(INVALID_INPUT, f"this is not served: {error.detail}")
+    refused = LocalStoreError(INVALID_INPUT, f"unsupported request: {error.detail}")
     response = error_response(refused, error.status_code)
     response.headers.update(error.headers or {})
     return response
@@ -199,7 +199,7 @@ async def _on_exception(_: Request, error: Exception) -> Response:
     _log.error("a request failed", exc_info=error)
     failed = LocalStoreError(
         QUEUE_OPERATION_FAILED,
-        "the owner failed; whether anything was done is unknown",
+        "the queue server failed; whether the request took effect is unknown",
         internal=True,
     )
     return error_response(failed, 500)

@@ -1,4 +1,4 @@
-"""The OpenAPI document of the owner: what it takes and what it may answer, and nothing else."""
+"""The queue server's OpenAPI document."""
 
 from __future__ import annotations
 
@@ -19,10 +19,12 @@ def document() -> dict[str, Any]:
         "info": {
             "title": "Local queues",
             "version": version("alkstore-localstores"),
-            "description": "The queues of one state directory, through the process that owns it. "
-            "A request that is cut off, or whose answer is, may have been carried out. Other paths "
-            "are answered with 404, other methods with 405, and what is no HTTP with 400; each "
-            "with an error as below.",
+            "description": (
+                "Access the queues of one state directory through its queue server. If a "
+                "request or its response is interrupted, the operation may still have taken "
+                "effect. Unknown paths return 404, unsupported methods 405 and malformed "
+                "HTTP 400, each with an error object."
+            ),
         },
         "security": [{"token": []}],
         "paths": {
@@ -37,35 +39,39 @@ def document() -> dict[str, Any]:
                 ],
                 "post": {
                     "operationId": "operate",
-                    "summary": "Carry out one operation on a queue",
+                    "summary": "Run one operation on a queue",
                     "requestBody": {
                         "required": True,
                         "description": f"At most {BODY_LIMIT} bytes.",
                         "content": {"application/json": {"schema": _ref("Request")}},
                     },
                     "responses": {
-                        "200": _answer("Done, and durable", "Answer"),
-                        "400": _failure("The request is at fault; nothing was done"),
+                        "200": _answer("The operation succeeded and is durable", "Answer"),
+                        "400": _failure("The request is invalid; nothing was done"),
                         "401": _failure("There is no such queue for this token"),
                         "408": _failure("The request took too long to arrive"),
                         "413": _failure("The body is too large"),
                         "431": _failure("The headers are too large"),
-                        "500": _failure("The owner failed"),
-                        "502": _failure("The queue refused, for example a stale receipt"),
-                        "503": _failure("The queue cannot be opened now, or the owner is stopping"),
+                        "500": _failure("Internal server error"),
+                        "502": _failure(
+                            "The operation failed, for example because the receipt is stale"
+                        ),
+                        "503": _failure(
+                            "The queue cannot be opened now, or the server is stopping"
+                        ),
                     },
                 },
             },
             "/openapi.json": {
                 "get": {
                     "operationId": "describe",
-                    "summary": "This document, for whoever has the token of any queue",
+                    "summary": "Get this document; the token of any queue is accepted",
                     "responses": {
                         "200": {
                             "description": "The document",
                             "content": {"application/json": {"schema": {"type": "object"}}},
                         },
-                        "401": _failure("This is the token of no queue"),
+                        "401": _failure("The token does not belong to any queue"),
                     },
                 }
             },
@@ -112,7 +118,10 @@ def _schemas() -> dict[str, Any]:
         },
         "Answer": {
             "anyOf": [
-                {"type": "null", "description": "To send, ack, nack, renew and purge."},
+                {
+                    "type": "null",
+                    "description": "The response to send, ack, nack, renew and purge.",
+                },
                 _many(_ref("Message")),
                 _many(_ref("Outcome")),
                 _ref("Stats"),

@@ -1,4 +1,4 @@
-"""A state directory: where queues lie, who owns them, and what keeps one from being opened."""
+"""The layout and locking of a state directory."""
 
 from __future__ import annotations
 
@@ -40,7 +40,8 @@ def check_resource(resource: Any) -> str:
     if not isinstance(resource, str) or not _RESOURCE.fullmatch(resource):
         raise LocalStoreError(
             INVALID_INPUT,
-            f"{shown(resource)} is no resource id: 1 to 64 letters, digits, '_' and '-' of ASCII",
+            f"{shown(resource)} is not a valid resource id (queue name): use 1 to 64 ASCII "
+            "letters, digits, '_' and '-'",
         )
     return resource
 
@@ -60,10 +61,12 @@ class StateDirectory:
         except TypeError as error:
             kind = type(path).__name__
             raise LocalStoreError(
-                INVALID_INPUT, f"the state directory is of type {kind}, and no path"
+                INVALID_INPUT, f"the state directory must be a path, not {kind}"
             ) from error
         if "\0" in name:
-            raise LocalStoreError(INVALID_INPUT, f"{name!r} is no path: NUL is in it")
+            raise LocalStoreError(
+                INVALID_INPUT, f"{name!r} is not a valid path: it contains a NUL character"
+            )
         self.path = Path(name).absolute()
 
     @property
@@ -95,8 +98,8 @@ class StateDirectory:
         if os.path.lexists(legacy):
             raise LocalStoreError(
                 BINDING_SETUP_FAILED,
-                f"queue {resource!r} is not opened: {legacy} is there, and clients of older "
-                "releases may be using it",
+                f"cannot open queue {resource!r}: the legacy directory {legacy} exists, and "
+                "clients of older releases may be using it",
                 context={"resource": resource, "directory": str(legacy)},
                 hint="stop them all and move it with: alkstore-localstores migrate-legacy "
                 f"--state-dir {self.path} {resource}",
@@ -197,9 +200,12 @@ class OwnerLock:
             self.release()
             raise LocalStoreError(
                 BINDING_SETUP_FAILED,
-                f"the state directory {state.path} has an owner already, process {holder or '?'}",
+                f"the state directory {state.path} is already owned by process {holder or '?'}",
                 context={"directory": str(state.path)},
-                hint="stop that process; create-queue, delete-queue and stats work beside it",
+                hint=(
+                    "stop that process first; create-queue, delete-queue and stats also work "
+                    "while it runs"
+                ),
             ) from error
         except OSError as error:
             self.release()

@@ -1,4 +1,4 @@
-"""One credential for each queue: made here, kept in a file of 0600, compared by hash."""
+"""Generate queue tokens, store them in files with mode 0600 and compare them by hash."""
 
 from __future__ import annotations
 
@@ -96,7 +96,9 @@ class Tokens:
             message = f"its mode is {mode:o}, so others may have read it; it must be 600"
             raise PermissionError(message)
         if not _TOKEN.fullmatch(text):
-            raise OSError("it holds no token; delete the file, and a new one is made")
+            raise OSError(
+                "it does not contain a valid token; delete the file to generate a new one"
+            )
         return text.strip()
 
     def _write(self, path: Path, token: str) -> None:
@@ -126,5 +128,5 @@ def _digest(token: bytes) -> bytes:
 def _failed(path: Path, error: OSError) -> LocalStoreError:
     return LocalStoreError(
         LOCAL_FILESYSTEM_ERROR,
-        f"the file of the credential, {path}, cannot be used: {error.strerror or error}",
+        f"cannot use the token file {path}: {error.strerror or error}",
     )

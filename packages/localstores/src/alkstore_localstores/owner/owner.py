@@ -40,14 +40,12 @@ class _Served:
 
 
 class QueueOwner:
-    """The one process that has the queues of a state directory open.
+    """The exclusive owner of the queues in a state directory.
 
-    `start` takes the directory's lock and opens every queue that is there; a queue that cannot
-    be opened keeps none of the others from being served, and is tried again when it is asked
-    for. Closing ends what is running first.
+    `start` locks the directory and opens its queues. A queue that fails to open does not affect the
+    others, and is retried when it is next used. Closing waits for running operations.
 
-    Creations, deletions and closings are never left half done: a cancellation goes on when they
-    have ended.
+    `create`, `delete` and `close` always finish before a cancellation takes effect.
     """
 
     def __init__(
@@ -69,11 +67,11 @@ class QueueOwner:
 
     @property
     def resources(self) -> list[str]:
-        """The queues there are, in order."""
+        """The names of the queues, sorted."""
         return sorted(self._served)
 
     async def start(self) -> None:
-        """Own the state directory, which is made when it is missing, and open its queues.
+        """Lock the state directory, creating it if it is missing, and open its queues.
 
         Raises:
             LocalStoreError: BINDING_SETUP_FAILED: another process owns it;
@@ -97,7 +95,7 @@ class QueueOwner:
             raise
 
     async def close(self) -> None:
-        """End what is running, close the queues, and give the state directory up. Idempotent."""
+        """Wait for running operations, close the queues and unlock the directory. Idempotent."""
         self._is_started = False
         await to_the_end(asyncio.create_task(self._close()))
 
@@ -123,12 +121,12 @@ class QueueOwner:
         await self.close()
 
     async def create(self, resource: str) -> str:
-        """Make a queue, or find it there; return its token, the same one each time.
+        """Create a queue if it is missing and return its token, which is the same on every call.
 
         Raises:
-            LocalStoreError: INVALID_INPUT: this is no resource id; BINDING_SETUP_FAILED: a
-                directory of an older release is in the way, or the file there is no queue of
-                ours; LOCAL_FILESYSTEM_ERROR: the disk refused.
+            LocalStoreError: `INVALID_INPUT` if the resource id is invalid; `BINDING_SETUP_FAILED`
+                if a legacy directory exists or the file is not a queue; `LOCAL_FILESYSTEM_ERROR` if
+                a file operation fails.
 
         """
         check_resource(resource)
@@ -153,14 +151,14 @@ class QueueOwner:
             return token
 
     async def delete(self, resource: str) -> None:
-        """Delete a queue with all that is in it.
+        """Delete a queue and all its messages.
 
-        It takes no new operations from now on; those running end first. Its token and every
-        handle of it are revoked, then its directory is removed.
+        New operations are rejected and running ones finish. The token and all handles are then
+        revoked, and the directory is removed.
 
         Raises:
-            LocalStoreError: INVALID_INPUT: there is no such queue; LOCAL_FILESYSTEM_ERROR: the
-                disk refused; what is left is deleted at the owner's next start.
+            LocalStoreError: `INVALID_INPUT` if there is no such queue; `LOCAL_FILESYSTEM_ERROR` if
+                a file operation fails. Remaining files are deleted at the next start.
 
         """
         check_resource(resource)
@@ -191,12 +189,11 @@ class QueueOwner:
             return await queue.stats()
 
     def use(self, resource: str) -> Use:
-        """A block that has the queue, which is not deleted before the block ends.
+        """Return a context manager that provides the queue and delays its deletion until exit.
 
         Entering it raises:
             LocalStoreError: INVALID_INPUT: there is no such queue, or not any more;
                 LOCAL_QUEUE_OWNER_NOT_READY: it cannot be opened, with the reason.
-
         """
         return Use(self, resource)
 
@@ -219,7 +216,7 @@ class QueueOwner:
             try:
                 self.state.delete(doomed)
             except LocalStoreError as error:
-                _log.warning("a deleted queue still takes room: %s", error)
+                _log.warning("cannot remove the files of a deleted queue: %s", error)
 
     def _revoke_deleted(self, resource: str) -> None:
         """Revoke what a deletion that failed half-way left: its queue's token is not another's.
@@ -233,7 +230,7 @@ class QueueOwner:
         if not self._is_started:
             raise LocalStoreError(
                 LOCAL_QUEUE_OWNER_NOT_READY,
-                f"the owner of {self.state.path} is starting, stopping or not started",
+                f"the queue server for {self.state.path} is starting, stopping or not started",
                 hint="try again in a moment",
             )
 
@@ -278,7 +275,7 @@ class QueueOwner:
 
 
 class Use:
-    """What `QueueOwner.use` gives."""
+    """The context manager that `QueueOwner.use` returns."""
 
     __slots__ = ("_owner", "_resource", "_served")
 

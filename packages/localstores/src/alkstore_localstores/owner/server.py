@@ -1,4 +1,4 @@
-"""Serving an owner's application over HTTP, until a signal. Needs the extra `http`."""
+"""Run the HTTP queue server. Requires the `http` extra."""
 
 from __future__ import annotations
 
@@ -50,15 +50,15 @@ async def serve(
     driver: DriverName = "sqlite3",
     started: Callable[[str], None] | None = None,
 ) -> None:
-    """Own a state directory and serve its queues, until SIGTERM or SIGINT.
+    """Lock a state directory and serve its queues until SIGTERM or SIGINT.
 
-    What has begun then ends before this returns. `port` 0 takes any free one. `url` is the
-    address for clients, when that is another than where we listen, as from a container. `started`
-    is called with the address, as `http://host:port`, once it is served.
+    Running requests finish before this returns. `port=0` picks a free port. `url` is the address
+    for clients if it differs from the listen address, as in a container. `started` is called with
+    the address, as `http://host:port`, once the server is ready.
 
     Raises:
-        LocalStoreError: BINDING_SETUP_FAILED: the state directory has an owner already;
-            LOCAL_FILESYSTEM_ERROR: it, or the port, cannot be used.
+        LocalStoreError: `BINDING_SETUP_FAILED` if another process owns the directory;
+            `LOCAL_FILESYSTEM_ERROR` if the directory or port cannot be used.
 
     """
     async with (
@@ -69,7 +69,7 @@ async def serve(
             if started is not None:
                 started(address)
             await ended.wait()
-            _log.info("stopping: what has begun ends first")
+            _log.info("stopping: waiting for running requests to finish")
 
 
 @contextlib.asynccontextmanager
@@ -81,13 +81,13 @@ async def serving(
     url: str | None = None,
     request_seconds: float = REQUEST_SECONDS,
 ) -> AsyncIterator[str]:
-    """Serve an owner that has been started for as long as this block lasts; gives the address.
+    """Serve a started owner for the duration of the block, and yield its address.
 
-    With `url` that is the address. A request that has not arrived after `request_seconds` is
-    answered with 408 and cut off; who takes nothing of an answer for as long is cut off as well.
+    `url` overrides that address. A request that takes more than `request_seconds` to arrive gets a
+    408 response. A client that reads nothing of its response for that long is disconnected.
 
     Raises:
-        LocalStoreError: LOCAL_FILESYSTEM_ERROR: the port, or the owner's socket, cannot be used.
+        LocalStoreError: `LOCAL_FILESYSTEM_ERROR` if the port or the control socket cannot be used.
 
     """
     config = uvicorn.Config(
@@ -155,10 +155,10 @@ class QueueProtocol(HttpToolsProtocol):
         if self._head is not None:
             self._head += len(data)
             if self._head > HEAD_LIMIT:
-                self._refuse(431, f"the request has more than {HEAD_LIMIT} bytes before its body")
+                self._refuse(431, f"the request line and headers exceed {HEAD_LIMIT} bytes")
                 return
         if self._bare > HEAD_LIMIT:
-            self._refuse(431, f"the request has more than {HEAD_LIMIT} bytes around its body")
+            self._refuse(431, f"the request's chunk headers or trailers exceed {HEAD_LIMIT} bytes")
             return
         self._bare += len(data)
         super().data_received(data)
@@ -199,7 +199,7 @@ class QueueProtocol(HttpToolsProtocol):
         cycle = self._current()
         if cycle is not None and not cycle.response_started and not self.pipeline:
             cycle.more_body = True
-        self._refuse(400, "no other protocol is spoken here; send the request without Upgrade")
+        self._refuse(400, "protocol upgrades are not supported; send the request without Upgrade")
 
     def cut_off(self, since: float) -> None:
         """Give up a request that began before then and has not arrived."""
@@ -275,7 +275,7 @@ def _listening(host: str, port: int) -> Iterator[socket.socket]:
             listener.listen(_BACKLOG)
         except (OSError, OverflowError) as error:
             raise LocalStoreError(
-                LOCAL_FILESYSTEM_ERROR, f"{host}:{port} cannot be listened on: {error}"
+                LOCAL_FILESYSTEM_ERROR, f"cannot listen on {host}:{port}: {error}"
             ) from error
         yield listener
 
