@@ -1,0 +1,82 @@
+"""Run one attempt of a `django.tasks` task in a worker's thread."""
+
+from __future__ import annotations
+
+import time
+import traceback
+from typing import TYPE_CHECKING, Any
+
+from django.tasks import TaskContext
+from django.tasks.exceptions import InvalidTask
+from django.tasks.signals import task_finished, task_started
+
+from alkstore_core._policy.error_text import storable_error
+from alkstore_core.django._results import State, as_json, new_state, to_result, update_state
+from alkstore_core.errors import CodecError
+from alkstore_core.worker import Fail, Retry, Snooze, current_job
+from alkstore_core.worker._tasks.executor import DEPLOY_DELAY_S, KEPT_ERRORS, TRACEBACK_CHARS
+from alkstore_core.worker._tasks.stores import call_sync
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+def run_task(call: dict[str, Any]) -> Any:
+    """Call the task that a job names, record the attempt and send Django's signals."""
+    job, first = current_job(), new_state(call)
+    try:
+        task = to_result(job.id, first).task
+    except InvalidTask as error:
+        # During a deploy, a newer worker may know the task.
+        raise Retry(str(error), DEPLOY_DELAY_S) from error
+    backend = task.get_backend()
+
+    def save(change: Callable[[State], State]) -> Any:
+        ttl = backend.keep_result
+        state = call_sync(job.store, lambda r: update_state(r, job.id, first, ttl, change))
+        return to_result(job.id, state, task)
+
+    result = save(_started(job.job.worker_id or ""))
+    if result.is_finished:
+        # An earlier attempt succeeded, and its worker died before the acknowledgement.
+        return result.return_value
+    task_started.send_robust(type(backend), task_result=result)
+    context = (TaskContext(task_result=result),) if task.takes_context else ()
+    try:
+        value = as_json(task.call(*context, *result.args, **result.kwargs))
+    except Snooze:
+        raise
+    except BaseException as error:
+        retried = isinstance(error, Retry) or backend.retries_errors
+        final = isinstance(error, (Fail, CodecError)) or job.attempt >= job.job.max_attempts
+        result = save(_failed(error, final=final or not retried))
+        if result.status == "FAILED":
+            # Inside the `except` block, so that receivers can read `sys.exc_info()`.
+            task_finished.send_robust(type(backend), task_result=result)
+        if retried or isinstance(error, Fail):
+            raise
+        raise Fail(storable_error(error)) from error
+    done = {"status": "SUCCESSFUL", "finished_at": time.time(), "return_value": value}
+    task_finished.send_robust(type(backend), task_result=save(lambda _: done))
+    return value
+
+
+def _started(worker_id: str) -> Callable[[State], State]:
+    now = time.time()
+    return lambda state: {
+        "status": "RUNNING",
+        "started_at": state.get("started_at", now),
+        "last_attempted_at": now,
+        "finished_at": None,
+        "worker_ids": [*state["worker_ids"], worker_id],
+    }
+
+
+def _failed(error: BaseException, *, final: bool) -> Callable[[State], State]:
+    kind = f"{type(error).__module__}.{type(error).__qualname__}"
+    text = "".join(traceback.format_exception(error))[-TRACEBACK_CHARS:]
+    return lambda state: {
+        "status": "FAILED" if final else "READY",
+        "finished_at": time.time() if final else None,
+        "errors": [*state["errors"], (kind, text)][-KEPT_ERRORS:],
+    }
