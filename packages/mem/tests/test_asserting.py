@@ -207,7 +207,7 @@ async def test_a_delay_that_a_retry_has_set_is_told_apart(store, clock, delay):
     await clock.advance(60)
     await (await queue.claim_one("w")).retry("busy", 100)
 
-    doubt = "of 1 it cannot be known: a retry sets delay and run_at anew"
+    doubt = "1 could not be checked: a retry overwrites delay and run_at"
     there = (
         "  payload 'tea', priority 0, delay unknown since it was tried, run_at unknown since it "
         "was tried, max_attempts 3, expires None, headers None"
@@ -249,11 +249,11 @@ async def test_a_failure_on_an_empty_queue_names_those_that_are_not(store):
 
     assert [
         "no job in queue 'mail'",
-        "it is empty; what is not: queue 'mails'",
+        "it is empty; not empty: queue 'mails'",
     ] == await failure(assert_enqueued(store, "mail"))
     assert [
         "no job in outbox 'hook'",
-        "it is empty; what is not: outbox 'hooks'",
+        "it is empty; not empty: outbox 'hooks'",
     ] == await failure(assert_enqueued(store, outbox="hook"))
 
 
@@ -326,7 +326,7 @@ async def test_events_are_found(store):
         "  payload {'placed': 'tea'}, key None, headers {'h': '1'}",
         "  payload {'placed': 'milk'}, key 'k', headers None",
     ] == await failure(assert_published(store, "orders", {"placed": "salt"}, key="k"))
-    assert "it is empty; what is not: stream 'orders'" in await failure(
+    assert "it is empty; not empty: stream 'orders'" in await failure(
         assert_published(store, "order")
     )
 

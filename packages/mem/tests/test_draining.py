@@ -251,7 +251,7 @@ async def test_a_job_that_is_given_back_for_ever_is_an_error(store):
     async def handler(handle: JobHandle) -> None:
         await handle.release()
 
-    with pytest.raises(AssertionError, match="enqueues or gives back as much as it does"):
+    with pytest.raises(AssertionError, match="enqueues or releases itself"):
         await drain(store, "q", handler, limit=5)
 
 

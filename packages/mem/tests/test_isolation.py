@@ -198,7 +198,7 @@ async def test_a_write_never_gets_into_a_transaction(store, database):
     """Whoever writes without waiting for their turn is refused, and the transaction goes on."""
     async with store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
-        with pytest.raises(DatabaseError, match="wait for its end"):
+        with pytest.raises(DatabaseError, match="wait until it ends"):
             database.write(iter(()))
         await tx.commit()
 

@@ -81,7 +81,7 @@ async def test_a_closed_store_stays_closed():
             await call()
     with pytest.raises(sqlite3.ProgrammingError, match="closed"):
         connection.execute("SELECT 1")
-    with pytest.raises(DatabaseError, match="gone with its store"):
+    with pytest.raises(DatabaseError, match="discarded when its store closed"):
         database.connection  # noqa: B018 - asking is enough
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import importlib
+import threading
 import time
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
@@ -44,23 +46,34 @@ class JoinedStore(Store):
         super().__init__(self._tx._runtime.engine)
         self.original: Store = self._tx._store or self
         self._runtime = _JoinedRuntime(self)
+        # Django has a connection for each thread, which async code reaches through asgiref.
+        per_thread = self._tx._owner.is_per_thread
+        self._asgiref: Any = importlib.import_module("asgiref.sync") if per_thread else None
+        self._thread = threading.local()
 
     @property
     def in_reach(self) -> bool:
         """Whether the caller may use the connection directly, without `hop`."""
-        return True
+        return self._asgiref is None or getattr(self._thread, "blocking", False)
 
     async def hop(self, function: Callable[..., T], *args: Any) -> T:
         """Call a plain function in the thread that owns the blocking connection."""
-        return function(*args)
+        if self._asgiref is None:
+            return function(*args)
+        return cast("T", await self._asgiref.sync_to_async(function)(*args))
 
     def run_blocking(self, work: Awaitable[T]) -> T:
         """Run work that awaits nothing but this view of a blocking connection."""
-        value: T = self._joined.call(lambda _: work)
-        return value
+        outer, self._thread.blocking = getattr(self._thread, "blocking", False), True
+        try:
+            return cast("T", self._joined.call(lambda _: work))
+        finally:
+            self._thread.blocking = outer
 
     def run_loop(self, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Run work on a new event loop, from which `hop` leads back to this thread."""
+        if self._asgiref is not None:
+            return cast("T", self._asgiref.async_to_sync(work)())
         with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
             return runner.run(work())
 

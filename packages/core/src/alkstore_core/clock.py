@@ -55,7 +55,7 @@ class ManualClock:
     """Time that moves only by `advance`; stores, loops and threads may share one."""
 
     def __init__(self, start: int = 1_700_000_000) -> None:
-        self._now = start
+        self._now = self._start = start
         self._lock = threading.Lock()
         self._sleepers: set[_Sleeper] = set()
 

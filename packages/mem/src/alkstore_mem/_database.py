@@ -146,7 +146,7 @@ class MemDatabase:
     def connection(self) -> sqlite3.Connection:
         """The one connection."""
         if self._connection is None:
-            raise DatabaseError("this memory database is gone with its store")
+            raise DatabaseError("this memory database was discarded when its store closed")
         return self._connection
 
     def read(self, steps: Generator[Request, Result, T]) -> T:
@@ -160,7 +160,7 @@ class MemDatabase:
         """Run an op in a transaction of its own, while no other is open."""
         connection = self.connection
         if self.transaction is not None:
-            raise DatabaseError("a transaction is open on this memory database: wait for its end")
+            raise DatabaseError("a transaction is open on this memory database: wait until it ends")
         with refusals():
             connection.execute("BEGIN")
             try:

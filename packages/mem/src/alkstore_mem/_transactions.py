@@ -92,7 +92,7 @@ class Transaction(Driver):
             if connection.execute(sql, arguments).fetchall() != rows:
                 self.park()
                 raise DatabaseError(
-                    "a transaction in memory came out differently when it was done again: "
+                    "a transaction in memory behaved differently when it was replayed: "
                     "something else has written to its connection; nothing was committed"
                 )
 

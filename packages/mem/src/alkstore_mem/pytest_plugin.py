@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 @pytest.fixture
 def alk_clock() -> ManualClock:
-    """The time of the test's store, which stands still until `await alk_clock.advance(seconds)`."""
+    """Return the store's clock, which moves only with `await alk_clock.advance(seconds)`."""
     from alkstore_core import ManualClock  # noqa: PLC0415 - see above
 
     return ManualClock()
@@ -28,7 +28,7 @@ def alk_clock() -> ManualClock:
 
 @pytest.fixture
 def alk_store(request: pytest.FixtureRequest, alk_clock: ManualClock) -> Iterator[MemStore]:
-    """A store of this test's own, empty, on the time of `alk_clock`; opened by its first call."""
+    """Provide an empty store on `alk_clock`, which opens on first use."""
     from alkstore_mem.testing._stores import SelfOpeningStore  # noqa: PLC0415
 
     for name in request.fixturenames:
@@ -42,7 +42,7 @@ def alk_store(request: pytest.FixtureRequest, alk_clock: ManualClock) -> Iterato
 
 @pytest.fixture
 def alk_sync_store(alk_store: MemStore) -> Iterator[SyncStore[MemStore]]:
-    """The same store for a test that blocks, open."""
+    """Provide `alk_store` as an open `SyncStore`, for synchronous tests."""
     from alkstore_core.sync import SyncStore  # noqa: PLC0415
 
     with SyncStore(alk_store) as store:

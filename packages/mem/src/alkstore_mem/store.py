@@ -14,26 +14,27 @@ if TYPE_CHECKING:
 
 
 class MemStore(Store):
-    """A store in this process's memory, for tests: all of the contract, and no file.
+    """A store in this process's memory, for tests. It has no `join` and no `tx.connection`.
 
-    Stores of one event loop that are given the same `database` are clients of that database;
-    without one the store has a database of its own, which is gone when the store is closed.
-    With an injected `clock` that clock stamps and judges everything. There is no `join` and no
-    `connection`: nothing but stores can reach this database.
+    Args:
+        clock: The source of all timestamps and deadlines. Default: the system's time.
+        database: A database to share with other stores on the same event loop. Default: a new
+            one, which is discarded when the store closes.
+
     """
 
     def __init__(self, *, clock: Clock | None = None, database: MemDatabase | None = None) -> None:
-        """Prepare; the database is made by `open()` or `async with`."""
+        """Create an unopened store."""
         if database is not None:
             check_class("database", database, MemDatabase)
         super().__init__(MemEngine(database, clock))
 
 
 def engine_from_url(url: str, *, clock: Clock | None = None) -> MemStore:
-    """An unopened store with a database of its own; `url` is `mem:` and nothing else.
+    """Return an unopened store with a new database.
 
     Raises:
-        InvalidArgument: the URL has another shape.
+        InvalidArgument: The URL is not `mem:`.
 
     """
     if url.lower() != "mem:":

@@ -21,5 +21,7 @@ def __getattr__(name: str) -> Any:
     # Loaded on first use: `app` needs the settings, and the backend needs Django 6.
     if name not in __all__:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
-    module = importlib.import_module("._backend" if name == "AlkstoreBackend" else "._app", __name__)
+    module = importlib.import_module(
+        "._backend" if name == "AlkstoreBackend" else "._app", __name__
+    )
     return module.project_app() if name == "app" else getattr(module, name)

@@ -15,7 +15,6 @@ from django.utils.module_loading import autodiscover_modules, import_string
 from alkstore_core.django._settings import setting
 from alkstore_core.django._stores import DjangoSource
 from alkstore_core.worker import App
-from alkstore_core.worker._tasks.context import current_delivery
 from alkstore_core.worker._threads import AROUND_CALL
 
 if TYPE_CHECKING:
@@ -72,7 +71,9 @@ class DjangoApp(App):
         # Imported late, because a middleware's module may import this App.
         self._middlewares = (self._async_job, *map(import_string, setting("MIDDLEWARES")))
         if django.VERSION >= (6,):
-            unknown = [name for name in queues if ("queue", name) not in super(DjangoApp, self).handled]
+            unknown = [
+                name for name in queues if ("queue", name) not in super(DjangoApp, self).handled
+            ]
             for backend in import_string("django.tasks.task_backends").all():
                 if getattr(backend, "app", None) is self:
                     backend.declare_queues(unknown)
@@ -111,10 +112,6 @@ class DjangoApp(App):
         """Treat the thread's connections as Django does around a request."""
         reset_queries()
         close_old_connections()
-        delivery = current_delivery.get(None)
-        if delivery is not None and connections[setting("DATABASE")].vendor == "sqlite":
-            # Inside `atomic`, progress on another connection would wait for the job's own lock.
-            delivery.store = self._source.open_sync()
         try:
             yield
         finally:

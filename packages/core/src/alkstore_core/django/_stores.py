@@ -6,48 +6,27 @@ import asyncio
 import importlib
 import os
 import weakref
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any
 
-from asgiref.sync import async_to_sync, sync_to_async
+from asgiref.sync import sync_to_async
 from django.db import connections
 from django.utils.connection import ConnectionProxy
 
-from alkstore_core._joined_store import JoinedStore, loop_is_running
+from alkstore_core._joined_store import JoinedStore
 from alkstore_core.django._settings import IN_MEMORY, database_url, setting
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker._tasks.stores import StoreSource
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine
-
     from alkstore_core.clock import Clock
     from alkstore_core.store import Store
-
-T = TypeVar("T")
 
 
 def in_memory_engine() -> Any:
     """Import the SQLite engine's support for in-memory databases. Core depends on no engine."""
     open_store("sqlite:///unopened")  # Explains how to install the engine if it is missing.
     return importlib.import_module("alkstore_sqlite.in_memory")
-
-
-class DjangoStore(JoinedStore):
-    """A view of a store on Django's connection, which async code reaches as the ORM does."""
-
-    def __init__(self, store: Any) -> None:
-        super().__init__(store.join(ConnectionProxy(connections, setting("DATABASE"))))
-
-    @property
-    def in_reach(self) -> bool:
-        return not loop_is_running()
-
-    async def hop(self, function: Callable[..., T], *args: Any) -> T:
-        return await sync_to_async(function)(*args)
-
-    def run_loop(self, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
-        return async_to_sync(work)()
 
 
 class DjangoSource(StoreSource):
@@ -58,7 +37,7 @@ class DjangoSource(StoreSource):
         self.clock: Clock | None = None
         self.worker_stores: weakref.WeakSet[Store] = weakref.WeakSet()
         self._stores: dict[tuple[int, str, Clock | None], SyncStore[Any]] = {}
-        self._view: DjangoStore | None = None
+        self._view: JoinedStore | None = None
 
     @property
     def configured(self) -> str | Store:
@@ -83,15 +62,16 @@ class DjangoSource(StoreSource):
 
     def open_sync(self) -> Store:
         if not self._overrides:
-            return self.view(self.sync_store().wrapped)
+            return self._joined(self.sync_store().wrapped)
         store = self._overrides[-1]
-        return self.view(store) if store in self.worker_stores else store
+        return self._joined(store) if store in self.worker_stores else store
 
-    def view(self, store: Store) -> DjangoStore:
+    def _joined(self, store: Any) -> JoinedStore:
         """Return the view of a store on Django's connection."""
         view = self._view
         if view is None or view.original is not store:
-            view = self._view = DjangoStore(store)
+            connection = ConnectionProxy(connections, setting("DATABASE"))
+            view = self._view = JoinedStore(store.join(connection))
         return view
 
     async def close(self) -> None:

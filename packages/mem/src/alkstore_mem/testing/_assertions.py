@@ -1,4 +1,4 @@
-"""Say what has to be in a store, and see what is there instead."""
+"""Assert which jobs and events a store holds."""
 
 from __future__ import annotations
 
@@ -9,10 +9,11 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, final, overload
 from alkstore_core import Job, JobState, Store, StreamEvent, decode_payload
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.durations import unix_time, whole_seconds
+from alkstore_core.support.testing import call, call_sync, loop_is_running
 from alkstore_core.sync import SyncStore
-from alkstore_mem.testing._blocking import at_once
-from alkstore_mem.testing._joined import store_of
+from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import ANYTHING, Anything, alike, pattern
+from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, store_of
 from alkstore_mem.testing._validation import check_number
 
 if TYPE_CHECKING:
@@ -42,7 +43,7 @@ UNKNOWN: Final = _Unknown()
 @overload
 def assert_enqueued(
     store: Store | JoinedTx,
-    queue: str | None = None,
+    queue: str | Task[..., Any, Any] | None = None,
     payload: Any = ANYTHING,
     *,
     outbox: str | None = None,
@@ -57,7 +58,7 @@ def assert_enqueued(
 @overload
 def assert_enqueued(
     store: SyncStore[Any] | JoinedSyncTx,
-    queue: str | None = None,
+    queue: str | Task[..., Any, Any] | None = None,
     payload: Any = ANYTHING,
     *,
     outbox: str | None = None,
@@ -69,37 +70,53 @@ def assert_enqueued(
     expires: int | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> list[Job]: ...
+@overload
 def assert_enqueued(
-    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
-    queue: str | None = None,
+    task: Task[..., Any, Any] | DjangoTask,
+    arguments: dict[str, Any] = ANYTHING,
+    /,
+    *,
+    count: int | None = None,
+    **opts: Any,
+) -> Any: ...
+def assert_enqueued(
+    store: Any,
+    queue: Any = None,
     payload: Any = ANYTHING,
     *,
     outbox: str | None = None,
     count: int | None = None,
     **opts: Any,
 ) -> Coroutine[Any, Any, list[Job]] | list[Job]:
-    """The queue, or the outbox, holds a live job like this; returns all that are like it, by id.
+    """Assert that a matching job is pending or running, and return the matches in order.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
-    inside an uncommitted transaction; the call then blocks if the connection does.
+    `assert_enqueued(task, {"parameter": value})` reads the App's current store. Await it in async
+    code; elsewhere it blocks. With a store as the first argument, it blocks if the store does.
 
-    With `count` there are exactly so many,
-    also 0. `payload` is compared as JSON has it, dataclasses and attrs included: the order of
-    keys means nothing, and `True`, `1` and `1.0` are three values. The options are those that it
-    was enqueued with: `priority`, `delay`, `run_at`, `max_attempts`, `expires`, `headers`. A
-    retry sets another `run_at`, so after the first attempt `delay` and `run_at` are not known;
-    a job of which nothing else differs is then neither like this nor unlike.
+    Args:
+        store: A task, a store, or `store.join(connection)` to look inside its transaction.
+        queue: After a store: a task or the name of a queue.
+        payload: The payload, or a task's arguments by name. It is compared as JSON, so `True`,
+            `1` and `1.0` differ.
+        outbox: The name of an outbox, instead of `queue`.
+        count: The exact number of matches. Default: at least one.
+        **opts: `priority`, `delay`, `run_at`, `max_attempts`, `expires` or `headers`. A retry
+            overwrites `delay` and `run_at`, so they cannot be checked after the first attempt.
 
     Raises:
-        AssertionError: there is none, or another number, or it cannot be known; the message lists
-            what is there.
-        CodecError: the payload or an option is nothing that JSON can carry.
-        TypeError: neither a queue nor an outbox is named, or both, or an option is unknown, or
-            `count` is no int.
-        ValueError: `count` is below 0.
+        AssertionError: The jobs do not match. The message lists them.
+        CodecError: An expected value cannot be stored.
+        TypeError: The arguments fit none of the forms, or an option or parameter is unknown.
+        ValueError: `count` is negative.
 
     """
     __tracebackhide__ = True
+    if is_task(store):
+        store, queue, payload = TaskCalls(store).carrier, store, payload if queue is None else queue
+    calls = TaskCalls(queue) if is_task(queue) else None
+    if calls is not None:
+        queue = calls.carrier.name
+        payload = payload if payload is ANYTHING else calls.expected(payload)
     unknown = opts.keys() - _OPTIONS.keys()
     if unknown or (queue is None) == (outbox is None):
         raise TypeError(
@@ -115,6 +132,7 @@ def assert_enqueued(
         opts["run_at"] = unix_time("run_at", opts["run_at"], round_up=True)
     wanted = _asked({"payload": payload, **opts})
     where = f"queue {queue!r}" if queue is not None else f"outbox {outbox!r}"
+    where = f"task {calls.name!r}" if calls else where
 
     async def look(inner: Store) -> tuple[list[Job], list[str]]:
         if queue is not None:
@@ -123,9 +141,10 @@ def assert_enqueued(
         else:
             source = inner.outbox(str(outbox)).backing
             others = [f"outbox {name!r}" for name in await inner.outboxes()]
-        return await _jobs(source), others
+        jobs = await _jobs(source)
+        return [job for job in jobs if not calls or calls.owns(decode_payload(job.payload))], others
 
-    return _judged(store, look, partial(_judge, "job", where, wanted, _job, count))
+    return _judged(store, look, partial(_judge, "job", where, wanted, partial(_job, calls), count))
 
 
 @overload
@@ -157,20 +176,9 @@ def assert_published(
     headers: dict[str, str] | None = ANYTHING,
     count: int | None = None,
 ) -> Coroutine[Any, Any, list[StreamEvent]] | list[StreamEvent]:
-    """The stream holds an event like this; returns all that are like it, in order.
+    """Assert that a stream has a matching event, and return the matches in order.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
-    inside an uncommitted transaction; the call then blocks if the connection does.
-
-    With `count` there are exactly so many,
-    also 0. What is asked for is compared as by `assert_enqueued`.
-
-    Raises:
-        AssertionError: there is none, or another number; the message lists what is there.
-        CodecError: what is asked for is nothing that JSON can carry.
-        TypeError: `count` is no int.
-        ValueError: `count` is below 0.
-
+    `store`, `payload`, `count` and the errors are those of `assert_enqueued`.
     """
     __tracebackhide__ = True
     if count is not None:
@@ -187,7 +195,7 @@ def assert_published(
 
 
 def _judged(
-    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx | Task[..., Any, Any],
     look: Callable[[Store], Coroutine[Any, Any, tuple[list[T], list[str]]]],
     judge: Callable[[list[T], list[str]], list[T]],
 ) -> Coroutine[Any, Any, list[T]] | list[T]:
@@ -195,14 +203,19 @@ def _judged(
     __tracebackhide__ = True
     if isinstance(store, SyncStore):
         return judge(*store.call(look, store.wrapped))
-    if isinstance(store, JoinedSyncTx):
-        return judge(*at_once(look(store_of(store))))
+    source = store._source if isinstance(store, Task) else None  # noqa: SLF001
+    if isinstance(store, JoinedSyncTx) or (source and not loop_is_running()):
+        inner = source.open_sync() if source else store_of(store)
+        return judge(*call_sync(inner, lambda records: look(records.store)))
+    given: Any = None if source else store_of(store)
 
-    async def judged(inner: Store) -> list[T]:
+    async def judged() -> list[T]:
         __tracebackhide__ = True
-        return judge(*await look(inner))
+        if source is None:
+            return judge(*await look(given))
+        return judge(*await call(await source.open(), lambda records: look(records.store)))
 
-    return judged(store_of(store))
+    return judged()
 
 
 async def _jobs(source: JobSource) -> list[Job]:
@@ -248,11 +261,13 @@ _OPTIONS: Final[dict[str, Callable[[Job], Any]]] = {
 }
 
 
-def _job(job: Job) -> dict[str, Any]:
-    return {
-        "payload": decode_payload(job.payload),
-        **{name: read(job) for name, read in _OPTIONS.items()},
-    }
+def _job(calls: TaskCalls | None, job: Job) -> dict[str, Any]:
+    values = {"payload": decode_payload(job.payload)}
+    values |= {name: read(job) for name, read in _OPTIONS.items()}
+    if calls is not None:
+        own = {k: v for k, v in (job.headers or {}).items() if not k.startswith("alkstore-")}
+        values |= {"payload": calls.arguments(values["payload"]), "headers": own or None}
+    return values
 
 
 def _event(event: StreamEvent) -> dict[str, Any]:
@@ -291,14 +306,14 @@ def _judge(
     if count is not None:
         lines[0] += f", expected {count}"
     if doubtful:
-        lines.append(f"of {doubtful} it cannot be known: a retry sets delay and run_at anew")
+        lines.append(f"{doubtful} could not be checked: a retry overwrites delay and run_at")
     if shown:
         lines.append(f"there {'is' if len(shown) == 1 else 'are'}:")
         lines += [f"  {_said(values)}" for values in shown[:SHOWN]]
         if len(shown) > SHOWN:
             lines.append(f"  and {len(shown) - SHOWN} more")
     else:
-        lines.append(f"it is empty; what is not: {', '.join(others) or 'nothing'}")
+        lines.append(f"it is empty; not empty: {', '.join(others) or 'nothing'}")
     raise AssertionError("\n".join(lines))
 
 

@@ -1,58 +1,66 @@
-"""Run what is ready, through a handler, as a worker would."""
+"""Run the jobs that are ready, as a worker would."""
 
 from __future__ import annotations
 
 import asyncio
 import operator
-from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
+from typing import TYPE_CHECKING, Any, TypeVar, overload
 
-from attrs import evolve, frozen
-
-from alkstore_core import CodecError, Job, JobHandle, ManualClock, Store
+from alkstore_core import Job, JobHandle, Store
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
-from alkstore_core.support.testing import Callee, Run, Threads
+from alkstore_core.support.durations import whole_seconds
+from alkstore_core.support.testing import Callee, JoinedStore, Threads, call_sync, loop_is_running
 from alkstore_core.sync import SyncStore
-from alkstore_core.worker import Fail, Outcome, Retry
+from alkstore_core.worker import App, Task
 from alkstore_mem.testing._blocking import at_once
-from alkstore_mem.testing._joined import JoinedStore, store_of
+from alkstore_mem.testing._drain_app import AppDrain
+from alkstore_mem.testing._draining import Draining, Handled, Options, Target, raised
+from alkstore_mem.testing._subjects import store_of
 from alkstore_mem.testing._validation import check_number
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
+    from datetime import timedelta
 
     from alkstore_core import JobSource
     from alkstore_core.worker import Handler
 
 T = TypeVar("T")
 
-WORKER: Final = "drain"
-"""The worker id that `drain` claims under."""
 
-PAGE: Final = 1000
-
-
-@frozen(kw_only=True)
-class Handled:
-    """One call of the handler.
-
-    `outcome` is what a worker makes of it, and `LOST` when nothing could be made of it any
-    more: the claim had lapsed, or the job was cancelled. `error` is what the handler raised
-    beside `Retry` and `Fail`.
-    """
-
-    job: Job
-    outcome: Outcome
-    result: object = None
-    error: BaseException | None = None
-
-
+@overload
+def drain(
+    store: App | Task[..., Any, Any],
+    *,
+    advance: bool | int | timedelta = False,
+    collect_errors: bool = False,
+    limit: int = 1000,
+) -> Any: ...
+@overload
+def drain(
+    store: Store | JoinedTx,
+    queue: App | Task[..., Any, Any],
+    *,
+    advance: bool | int | timedelta = False,
+    collect_errors: bool = False,
+    limit: int = 1000,
+) -> Coroutine[Any, Any, list[Handled]]: ...
+@overload
+def drain(
+    store: SyncStore[Any] | JoinedSyncTx,
+    queue: App | Task[..., Any, Any],
+    *,
+    advance: bool | int | timedelta = False,
+    collect_errors: bool = False,
+    limit: int = 1000,
+) -> list[Handled]: ...
 @overload
 def drain(
     store: Store | JoinedTx,
     queue: str,
     handler: Handler,
     *,
-    advance: bool = False,
+    advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
@@ -62,7 +70,7 @@ def drain(
     *,
     outbox: str,
     handler: Handler,
-    advance: bool = False,
+    advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
@@ -72,7 +80,7 @@ def drain(
     queue: str,
     handler: Handler,
     *,
-    advance: bool = False,
+    advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
 ) -> list[Handled]: ...
@@ -82,49 +90,63 @@ def drain(
     *,
     outbox: str,
     handler: Handler,
-    advance: bool = False,
+    advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
 ) -> list[Handled]: ...
 def drain(
-    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx,
-    queue: str | None = None,
+    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx | App | Task[..., Any, Any],
+    queue: str | App | Task[..., Any, Any] | None = None,
     handler: Handler | None = None,
     *,
     outbox: str | None = None,
-    advance: bool = False,
+    advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
 ) -> Coroutine[Any, Any, list[Handled]] | list[Handled]:
-    """Every job of a queue, or message of an outbox, that is ready has gone through `handler`.
+    """Run jobs one at a time until none is ready, and return the attempts.
 
-    Awaited for a `Store`, blocking for a `SyncStore`. Pass `store.join(connection)` to work
-    inside an uncommitted transaction; the call then blocks if the connection does.
+    `drain(app)` and `drain(task)` use the App's current store. Await them in async code;
+    elsewhere they block. With a store as the first argument, the call blocks if the store does.
+    A call that blocks runs plain functions in the calling thread.
 
-    The handler is what a `Worker` on the same
-    store takes, and what it does decides as there: typed payloads by annotation, a return
-    acknowledges, an exception retries, `Retry` and `Fail` say. Plain handlers run in a thread
-    of their own where this is awaited, and in the calling thread where it blocks. No heartbeat
-    keeps a claim whose handler moves the clock.
+    Jobs are settled as by a worker, but without heartbeats, timeouts or rate limits. Periodic
+    tasks are enqueued only on a `ManualClock`.
 
-    Ends when nothing is ready, also of what the handler enqueued meanwhile. With `advance` the
-    store's `ManualClock` is then moved to the next delayed job, until there is none.
-
-    What a handler raises, beside `Retry` and `Fail`, is raised here once its job was settled;
-    with `collect_errors` it is in the result, and the rest is handled too.
+    Args:
+        store: An App, a task, a store, or `store.join(connection)` to work in its transaction.
+        queue: After a store: an App, a task, or the name of a queue.
+        handler: The function for a named queue or outbox.
+        outbox: The name of an outbox, instead of `queue`.
+        advance: `True` moves the store's `ManualClock` until no delayed job is left. A duration
+            moves it by that much. Each job on the way runs at its own time.
+        collect_errors: Return exceptions in `Handled.error` instead of raising the first one.
+        limit: The most attempts to run.
 
     Raises:
-        AssertionError: the handler was called `limit` times, and there is still work.
-        DatabaseError: the database refused, as one with a single writer does while the caller
-            has a transaction open.
-        TypeError: neither a queue nor an outbox is named, or both, or the handler's signature
-            cannot be served, or `limit` is no int.
-        ValueError: `advance`, and the store's time is no `ManualClock`; or `limit` is below 0.
+        AssertionError: Jobs are still ready after `limit` attempts.
+        DatabaseError: The caller holds the write lock of a SQLite or memory database.
+        TypeError: The arguments fit none of the forms, or a handler's signature is unsupported.
+        ValueError: `advance` is used without a `ManualClock`, or a number is negative.
 
     """
-    if handler is None or (queue is None) == (outbox is None):
-        raise TypeError("drain takes the name of a queue, or outbox=..., and a handler")
     check_number("limit", limit)
+    span = advance if isinstance(advance, bool) else whole_seconds(advance or 0)
+    check_number("advance", 0 if isinstance(span, bool) else span)
+    options = Options(span, collect_errors, limit)
+    blocks = isinstance(store, (SyncStore, JoinedSyncTx))
+    if handler is None and outbox is None:
+        if isinstance(store, (App, Task)) and queue is None:
+            work = AppDrain(store, options)
+            return work.awaited(None) if loop_is_running() else work.blocking(None)
+        if isinstance(queue, (App, Task)):
+            work = AppDrain(queue, options)
+            return work.blocking(store_of(store)) if blocks else work.awaited(store_of(store))
+    if handler is None or isinstance(queue, (App, Task)) or (queue is None) == (outbox is None):
+        raise TypeError(
+            "drain takes an App or one of its tasks; or a store, the name of a queue, or "
+            "outbox=..., and a handler"
+        )
     inner = store_of(store)
     if queue is not None:
         source: JobSource = inner.queue(queue)
@@ -138,180 +160,49 @@ def drain(
         {JobHandle: lambda handle: handle, Job: operator.attrgetter("job")},
         operator.attrgetter("job"),
     )
-    draining = _Draining(
-        store=inner,
-        source=source,
-        where=where,
-        callee=callee,
-        clock=_clock(inner) if advance else None,
-        collect_errors=collect_errors,
-        limit=limit,
-    )
-    if isinstance(store, JoinedSyncTx) and isinstance(inner, JoinedStore):
-        return _drain_blocking(draining, inner)
-    if not isinstance(store, SyncStore):
-        return _drained(draining)
+    options.clock(inner)
+    threads: Any = _InThisThread() if blocks else Threads("alkstore-drain")
+    draining = Draining(inner, [Target(source, where, callee.call(threads))], options)
+    if isinstance(store, SyncStore):
+        return _drain_sync_store(draining, store, callee)
+    if isinstance(inner, JoinedStore) and blocks:
+        return _drain_connection(draining, inner, callee)
+    return _drain_async(draining, threads)
+
+
+def _drain_sync_store(draining: Draining, store: SyncStore[Any], callee: Callee) -> list[Handled]:
     if callee.is_async:
-        return _judged(*store.call(draining.run, _on_this_loop, _InThisThread()))
+        return raised(store.call(draining.run))
 
     async def on_its_loop(call: Callable[..., Awaitable[T]], *args: Any) -> T:
         return store.call(call, *args)
 
-    return _judged(*at_once(draining.run(on_its_loop, _InThisThread())))
+    draining.on_store = on_its_loop
+    return raised(at_once(draining.run()))
 
 
-def _drain_blocking(draining: _Draining, store: JoinedStore) -> list[Handled]:
+def _drain_connection(draining: Draining, store: JoinedStore, callee: Callee) -> list[Handled]:
     """Drain a blocking connection, which must stay in the calling thread."""
-    callee = draining.callee
     if callee.is_async and JobHandle in callee.asked:
         raise TypeError("an async handler cannot use a JobHandle on a blocking joined connection")
-    if (callee.is_async or draining.clock is not None) and store.is_on_loop():
+    on_home = loop_is_running() and asyncio.get_running_loop() is store._runtime._home  # noqa: SLF001
+    if on_home and (callee.is_async or draining.options.advance):
         raise TypeError("drain would block the store's event loop; join an async connection")
 
-    async def wait(work: Awaitable[T]) -> T:
-        return store.on_loop(work)
+    async def on_its_loop(work: Awaitable[T]) -> T:
+        return call_sync(store.original, lambda _: work)
 
-    return _judged(*at_once(evolve(draining, wait=wait).run(_on_this_loop, _InThisThread())))
+    draining.on_clock = on_its_loop
+    if callee.is_async:
+        draining.attempt = on_its_loop
+    return raised(store.run_blocking(draining.run()))
 
 
-async def _drained(draining: _Draining) -> list[Handled]:
-    threads = Threads("alkstore-drain")
+async def _drain_async(draining: Draining, threads: Threads) -> list[Handled]:
     try:
-        return _judged(*await draining.run(_on_this_loop, threads))
+        return raised(await draining.run())
     finally:
         threads.close()
-
-
-def _judged(handled: list[Handled], error: BaseException | None) -> list[Handled]:
-    """Raise the error, if any, but not where it would end the loop of blocking calls."""
-    if error is not None:
-        raise error
-    return handled
-
-
-def _clock(store: Store) -> ManualClock:
-    clock = store._runtime.engine.clock  # noqa: SLF001 - the distributions are one family
-    if not isinstance(clock, ManualClock):
-        raise ValueError(  # noqa: TRY004 - the store is of the right class, its time is not
-            "drain can advance only a store on a ManualClock: MemStore(clock=...)"
-        )
-    return clock
-
-
-@frozen(kw_only=True)
-class _Draining:
-    store: Store
-    source: JobSource
-    where: str
-    callee: Callee
-    clock: ManualClock | None
-    collect_errors: bool
-    limit: int
-    wait: Callable[[Awaitable[Any]], Awaitable[Any]] = lambda work: work
-    """Runs the work that needs an event loop: async handlers and the clock."""
-
-    async def run(
-        self, make: Callable[..., Awaitable[Any]], threads: Any
-    ) -> tuple[list[Handled], BaseException | None]:
-        """What was handled, and the error that the test is to hear of.
-
-        `make` makes the store's calls; `threads` those of a plain handler.
-        """
-        call = self.callee.call(threads)
-        handled: list[Handled] = []
-        handle: JobHandle | None
-        while (handle := await make(self._next)) is not None:
-            if len(handled) == self.limit:
-                await make(handle.release)
-                raise AssertionError(
-                    f"the handler was called {self.limit} times and {self.where} still has work: "
-                    "it enqueues or gives back as much as it does, or a higher limit is needed"
-                )
-            ended = _ended(call, handle)
-            result, error = await (self.wait(ended) if self.callee.is_async else ended)
-            outcome: Outcome = await make(self._settle, handle, error)
-            told = None if isinstance(error, (Retry, Fail)) else error
-            job = handle.job
-            handled.append(Handled(job=job, outcome=outcome, result=result, error=told))
-            if told is not None and not self.collect_errors:
-                told.add_note(
-                    f"raised by the handler of job {job.id} of {self.where}, attempt "
-                    f"{job.attempts} of {job.max_attempts}; the job is {outcome}"
-                )
-                return handled, told
-        return handled, None
-
-    async def _next(self) -> JobHandle | None:
-        while True:
-            if isinstance(self.store, JoinedStore):
-                handle = await self.store.claim(self.source.name, WORKER)
-            else:
-                handle = await self.source.claim_one(WORKER)
-            if handle is not None or self.clock is None or not await self._advance(self.clock):
-                return handle
-
-    async def _advance(self, clock: ManualClock) -> bool:
-        """Move time to when the next delayed job is due; whether there is one."""
-        now = clock.now()
-        due: list[int] = []
-        after = 0
-        while page := await self.source.jobs("pending", PAGE, after):
-            due += [job.run_at for job in page if job.run_at > now]
-            after = page[-1].id
-        if due:
-            await self.wait(clock.advance(min(due) - now))
-        return bool(due)
-
-    async def _settle(self, handle: JobHandle, error: BaseException | None) -> Outcome:
-        """Tell what a worker would tell."""
-        outcome = Run(handle, self.store.mark(), None).ending(error).outcome
-        if outcome is Outcome.SETTLED:
-            return outcome
-        if error is None:
-            told = await handle.ack()
-        elif isinstance(error, Retry):
-            told = await handle.retry(error.reason, error.delay)
-        elif isinstance(error, Fail):
-            told = await handle.fail(error.reason)
-        elif isinstance(error, CodecError):
-            told = await handle.fail(error)
-        elif isinstance(error, asyncio.CancelledError):
-            told = await handle.retry("the handler was cancelled, not by its worker")
-        else:
-            told = await handle.retry(error)
-        return outcome if told else Outcome.LOST
-
-
-async def _ended(
-    call: Callable[[JobHandle], Awaitable[object]], handle: JobHandle
-) -> tuple[object, BaseException | None]:
-    """What a handler returned or raised, by the same measure as a worker's."""
-    try:
-        return await call(handle), None
-    except (KeyboardInterrupt, GeneratorExit):
-        raise
-    except asyncio.CancelledError as error:
-        if _is_cancelled():
-            raise
-        return None, error
-    except BaseException as error:  # noqa: BLE001 - as with a worker, also `sys.exit`
-        return None, error
-
-
-def _is_cancelled() -> bool:
-    """Whether it is the test that is cancelled, as by a time-out."""
-    try:
-        task = asyncio.current_task()
-    except RuntimeError:
-        return False
-    return task is not None and task.cancelling() > 0
-
-
-# -- where it is done ---------------------------------------------------------------------
-
-
-async def _on_this_loop(call: Callable[..., Awaitable[T]], *args: Any) -> T:
-    return await call(*args)
 
 
 class _InThisThread:

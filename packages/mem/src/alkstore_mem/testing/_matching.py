@@ -27,7 +27,7 @@ class Anything:
 
 
 ANYTHING: Final[Any] = Anything()
-"""Equals whatever is there, also inside of a payload."""
+"""Matches any value, including one nested in a payload."""
 
 
 # No payload has this text, which stands for ANYTHING while the rest is encoded.
@@ -48,6 +48,11 @@ def pattern(value: Any) -> Any:
         closed = value
     plain = decode_payload(encode_payload(closed))
     return plain if closed is value else _reopened(plain)
+
+
+def is_open(value: Any) -> bool:
+    """Return whether a value is or contains `ANYTHING`."""
+    return _closed(value) is not value
 
 
 def _closed(value: Any) -> Any:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, final
 
-from alkstore_core.support.testing import Runtime
+from alkstore_core.support.testing import Runtime, loop_is_running
 from alkstore_mem._database import MemDatabase
 from alkstore_mem.store import MemStore
 from alkstore_mem.testing._blocking import at_once
@@ -26,6 +26,12 @@ class _SelfOpening(Runtime):
     def home(self) -> asyncio.AbstractEventLoop | None:
         """The loop on which it is open."""
         return self._home if self.is_open else None
+
+    def check_open(self) -> None:
+        """Open the store for a task's first call too."""
+        if self._state == "new" and loop_is_running():
+            self.session()
+        super().check_open()
 
     def session(self) -> Session:
         """The auto-commit session."""

@@ -1,0 +1,82 @@
+"""Interpret the stores and tasks that tests pass to the helpers."""
+
+# ruff: noqa: SLF001 - the distributions are released together
+from __future__ import annotations
+
+import inspect
+from typing import TYPE_CHECKING, Any, Protocol
+
+from alkstore_core import Store
+from alkstore_core.payload import to_json
+from alkstore_core.support.testing import JoinedStore, is_joined
+from alkstore_core.sync import SyncStore
+from alkstore_core.worker import Task
+from alkstore_mem.testing._matching import is_open
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+
+class DjangoTask(Protocol):
+    """A task of `django.tasks`."""
+
+    def get_backend(self) -> Any:
+        """Return the task's backend."""
+
+
+def store_of(subject: object) -> Store:
+    """Return the async store through which a helper reads and writes."""
+    if isinstance(subject, SyncStore):
+        subject = subject.wrapped
+    if is_joined(subject):
+        return JoinedStore(subject)
+    if isinstance(subject, Store):
+        return subject
+    raise TypeError(
+        "the test helpers take a Store, a SyncStore or the result of store.join(), not "
+        f"{type(subject).__name__}"
+    )
+
+
+def is_task(subject: object) -> bool:
+    """Return whether an object is a task of an App or of `django.tasks`."""
+    return isinstance(subject, Task) or hasattr(subject, "get_backend")
+
+
+class TaskCalls:
+    """Reads the jobs of a task as arguments by parameter name."""
+
+    def __init__(self, task: Any) -> None:
+        self._django = None if isinstance(task, Task) else task
+        if self._django is not None:
+            if not hasattr(task.get_backend(), "queue_task"):
+                raise TypeError(f"task {task.module_path!r} does not use AlkstoreBackend")
+            task = task.get_backend().queue_task(task.queue_name)
+        self.carrier: Task[..., Any, Any] = task
+        self.name: str = self._django.module_path if self._django else task.name
+        signature = inspect.signature(self._django.func if self._django else task._task.function)
+        skipped = int(bool(self._django and self._django.takes_context))
+        self._signature = signature.replace(parameters=[*signature.parameters.values()][skipped:])
+
+    def expected(self, arguments: Mapping[str, Any]) -> dict[str, Any]:
+        """Convert the arguments that a test expects as `enqueue` would."""
+        if not isinstance(arguments, dict):
+            raise TypeError(f"pass a task's arguments as a dict by name, not as {arguments!r}")
+        if unknown := arguments.keys() - self._signature.parameters.keys():
+            raise TypeError(f"task {self.name!r} has no parameter {min(unknown)!r}")
+        if self._django:
+            return arguments
+        convert = self.carrier._task.signature._convert
+        return {k: v if is_open(v) else convert(to_json, k, v) for k, v in arguments.items()}
+
+    def owns(self, payload: Any) -> bool:
+        """Return whether a job of the queue is this task's. Django's tasks share a queue."""
+        return not self._django or payload["call"]["task"] == self.name
+
+    def arguments(self, payload: Any) -> Any:
+        """Return the arguments in a job's payload."""
+        if not self._django:
+            return payload
+        call = payload["call"]
+        bound = self._signature.bind(*call["args"], **call["kwargs"]).arguments
+        return {k: list(v) if isinstance(v, tuple) else v for k, v in bound.items()}
