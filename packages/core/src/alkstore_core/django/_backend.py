@@ -120,7 +120,7 @@ class AlkstoreBackend(BaseTaskBackend):
         return []
 
     def declare_queues(self, more: Iterable[str] = ()) -> None:
-        """Register `QUEUES` with the App. If any name is allowed, also the store's queues `more`."""
+        """Register `QUEUES` with the App, or `more` if the backend accepts any name."""
         own = [name.removeprefix(self._prefix) for name in more if name.startswith(self._prefix)]
         for name in self.queues or ("default", *own):
             self.queue_task(name)

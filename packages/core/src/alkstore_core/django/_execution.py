@@ -45,6 +45,7 @@ def run_task(call: dict[str, Any]) -> Any:
     try:
         value = as_json(task.call(*context, *result.args, **result.kwargs))
     except Snooze:
+        save(lambda state: {"status": "READY", "worker_ids": state["worker_ids"][:-1]})
         raise
     except BaseException as error:
         retried = isinstance(error, Retry) or backend.retries_errors

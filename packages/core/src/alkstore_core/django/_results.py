@@ -72,7 +72,9 @@ async def update_state(
         if state["status"] == "SUCCESSFUL":
             return state
         state = {**state, **change(state)}
-        if await records.replace(stored, record(key, state, ttl, ref)):
+        # With an owner, the record is kept as long as the job, live or dead.
+        owner = None if state["status"] == "SUCCESSFUL" else ref
+        if await records.replace(stored, record(key, state, ttl, owner)):
             return state
 
 

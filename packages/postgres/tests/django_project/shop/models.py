@@ -8,6 +8,9 @@ class Note(models.Model):
 
     text = models.TextField()
 
+    def __str__(self):
+        return self.text
+
 
 def notes():
     """Return the texts in the order they were written."""
