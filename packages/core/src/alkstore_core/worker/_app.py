@@ -1,4 +1,4 @@
-"""Handlers by decorator: which queue, outbox or stream is whose."""
+"""Register an application's tasks and handlers, and run them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,9 @@ from typing import TYPE_CHECKING, Any, Literal, ParamSpec, TypeVar, Unpack, over
 
 from alkstore_core._records import Records
 from alkstore_core.registry import open_store
+from alkstore_core.stop import StopToken
 from alkstore_core.support.durations import optional_seconds, to_seconds
+from alkstore_core.support.os_signals import on_signals
 from alkstore_core.worker._jobs.worker import OutboxWorker, Worker
 from alkstore_core.worker._logs import event
 from alkstore_core.worker._service import run
@@ -17,7 +19,7 @@ from alkstore_core.worker._streams.consumer import Consumer
 from alkstore_core.worker._tasks.coordinator import Coordinator
 from alkstore_core.worker._tasks.definition import Definition, TaskOptions
 from alkstore_core.worker._tasks.pool import SlotPool
-from alkstore_core.worker._tasks.stores import StoreSource, WrapsStore
+from alkstore_core.worker._tasks.stores import StoreSource, WrapsStore, call, is_local
 from alkstore_core.worker._tasks.task import Task, TaskDecorator
 from alkstore_core.worker._tasks.worker import Shared, TaskWorker
 from alkstore_core.worker._threads import Threads
@@ -29,7 +31,6 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
     from alkstore_core.values import StreamEvent
     from alkstore_core.worker._handlers import Handler, Middleware
@@ -57,7 +58,7 @@ class App:
             the first job and exits it after the last.
 
     Raises:
-        TypeError: an option is of another type; the text says what to pass instead.
+        TypeError: An option has the wrong type.
 
     """
 
@@ -72,7 +73,7 @@ class App:
         lifespan: Callable[[Store], AbstractAsyncContextManager[object]] | None = None,
     ) -> None:
         if lifespan is not None and not callable(lifespan):
-            raise TypeError(f"lifespan is a function of the store, not {lifespan!r}")
+            raise TypeError(f"lifespan must be a function that takes the store, not {lifespan!r}")
         self._lifespan = lifespan
         self._concurrency = concurrency
         self._timeout = timeout
@@ -118,6 +119,14 @@ class App:
         """
         return self._source.override(store)
 
+    async def open(self) -> None:
+        """Open the store now instead of on first use, which creates or upgrades its tables."""
+        await self._source.open()
+
+    def open_sync(self) -> None:
+        """Call `open` from synchronous code."""
+        self._source.open_sync()
+
     async def close(self) -> None:
         """Close the store if the App opened it. A URL is opened again on the next use."""
         await self._source.close()
@@ -134,11 +143,11 @@ class App:
         timeout: float | timedelta | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
-        """The function decorated handles the jobs of a queue; see `Worker`.
+        """Register the decorated function as the handler of a queue; see `Worker`.
 
         Raises:
-            TypeError: no queue is named.
-            ValueError: the queue has a handler.
+            TypeError: The queue name is missing.
+            ValueError: The queue already has a handler.
 
         """
         _check_names('handler("queue")', queue)
@@ -153,11 +162,11 @@ class App:
         timeout: float | timedelta | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
-        """The function decorated delivers the messages of an outbox; see `OutboxWorker`.
+        """Register the decorated function as the handler of an outbox; see `OutboxWorker`.
 
         Raises:
-            TypeError: no outbox is named.
-            ValueError: the outbox has a handler.
+            TypeError: The outbox name is missing.
+            ValueError: The outbox already has a handler.
 
         """
         _check_names('outbox("name")', name)
@@ -174,11 +183,11 @@ class App:
         lease: int | timedelta = 30,
         middlewares: Iterable[Middleware[StreamEvent]] = (),
     ) -> Callable[[H], H]:
-        """The function decorated handles a stream's events under this name; see `Consumer`.
+        """Register the decorated function as a named consumer of a stream; see `Consumer`.
 
         Raises:
-            TypeError: no stream or no consumer is named.
-            ValueError: the consumer has a handler.
+            TypeError: The stream or consumer name is missing.
+            ValueError: The consumer already has a handler.
 
         """
         _check_names('consumer("stream", "name")', stream, name)
@@ -201,9 +210,9 @@ class App:
 
     @property
     def handled(self) -> list[tuple[str, str]]:
-        """What has a handler, as kind and name: `("queue", "mail")`, or an outbox or consumer.
+        """The kind and name of each task and handler, such as `("queue", "mail")`.
 
-        A consumer's name stands here once, on however many streams.
+        A consumer of several streams is listed once.
         """
         handlers = dict.fromkeys((kind, name) for kind, name, *_ in self._makers)
         return [*handlers, *(("queue", name) for name in self._tasks)]
@@ -218,16 +227,17 @@ class App:
         concurrency: int | None = None,
         schedules: bool = True,
     ) -> list[Runner]:
-        """A worker or consumer for each handler, not begun yet.
+        """Create the runners for the tasks and handlers, without starting them.
 
-        With `queues`, `outboxes` or `consumers` it is only for the handlers of those, whatever the
-        consumer's stream; for none, if they are empty. `concurrency` takes the place of what the
-        `App` was given: a decorator's own stands. `schedules=False` enqueues no periodic task.
+        If any of `queues`, `outboxes` and `consumers` is given, only what they name is included.
+        `concurrency` overrides the App's, but not a decorator's. `schedules=False` enqueues no
+        periodic task.
 
         Raises:
-            TypeError: a handler's signature cannot be served.
-            ValueError: an option is out of range, or what is named has no handler.
-            InvalidName: a name is not legal; `ReservedName` likewise.
+            TypeError: A handler's signature is not supported.
+            ValueError: An option is out of range, or a name has no handler.
+            InvalidName: A name is invalid.
+            ReservedName: A name is reserved.
 
         """
         default = self._concurrency if concurrency is None else concurrency
@@ -267,10 +277,8 @@ class App:
         `store` is an open store, by default the App's own. The last four arguments are those of
         `runners`.
         """
-        async with contextlib.AsyncExitStack() as stack:
-            if store is None and isinstance(url := self._source.configured, str):
-                store = await stack.enter_async_context(open_store(url))
-            store = store or await self._source.open()
+
+        async def serve(store: Store, stop: StopToken | None) -> None:
             runners = self.runners(
                 store,
                 queues=queues,
@@ -281,21 +289,35 @@ class App:
             )
             if not runners and schedules:
                 told = event("app.no_handler")
-                _log.warning("the App runs no handler here, only schedules are fired", extra=told)
-            await stack.enter_async_context(self.lifespan(store))
-            await run(*runners, schedules=store if schedules else None, stop=stop, signals=signals)
+                _log.warning("the App has no handlers to run; running schedules only", extra=told)
+            async with self.lifespan(store):
+                firing = store if schedules else None
+                await run(*runners, schedules=firing, stop=stop, signals=signals)
+
+        if store is not None:
+            await serve(store, stop)
+        elif isinstance(url := self._source.configured, str):
+            async with open_store(url) as own:
+                await serve(own, stop)
+        elif is_local(own := await self._source.open()):
+            await serve(own, stop)
+        else:
+            # The store was opened on another thread's loop, which receives no signals.
+            token = stop or StopToken()
+            with on_signals(lambda _: token.stop()) if signals else contextlib.nullcontext():
+                await call(own, lambda _: serve(own, token))
 
     def lifespan(self, store: Store) -> AbstractAsyncContextManager[object]:
-        """What has to be open while `runners(store)` run; nothing, if none was given.
+        """Return the context manager to enter while `runners(store)` run.
 
         Raises:
-            TypeError: what was given as `lifespan` does not return a context manager.
+            TypeError: The `lifespan` function does not return a context manager.
 
         """
         found = contextlib.nullcontext() if self._lifespan is None else self._lifespan(store)
         if not hasattr(found, "__aenter__"):
             raise TypeError(
-                f"lifespan returned {type(found).__name__}, and no asynchronous context manager: "
+                f"lifespan returned {type(found).__name__}, not an async context manager: "
                 "decorate it with contextlib.asynccontextmanager"
             )
         return self._serving(store, found) if self._tasks else found
@@ -315,7 +337,7 @@ class App:
         chosen = {(kind, name) for kind, some in asked.items() for name in some}
         if unknown := chosen.difference(self.handled):
             has = _told(self.handled) or "nothing"
-            raise ValueError(f"there is no handler for {_told(unknown)}, but for {has}")
+            raise ValueError(f"there is no handler for {_told(unknown)}; the App handles {has}")
         return chosen
 
     def _worker(
@@ -346,7 +368,7 @@ class App:
     ) -> Callable[[H], H]:
         def register(function: H) -> H:
             if key in self._makers or (key[0] == "queue" and key[1] in self._tasks):
-                raise ValueError(f"{' '.join(key)} has a handler already; give it one function")
+                raise ValueError(f"{' '.join(key)} already has a handler")
             self._makers[key] = lambda store, default: make(store, function, default)
             return function
 
@@ -355,11 +377,11 @@ class App:
 
 def _listed(kind: str, names: Iterable[str]) -> list[str]:
     if isinstance(names, (str, bytes)) or not isinstance(names, Iterable):
-        raise TypeError(f"the names of {kind} handlers come as a list, not as {names!r}")
+        raise TypeError(f"{kind} names must be a list, not {names!r}")
     found = list(names)
     for name in found:
         if not isinstance(name, str):
-            raise TypeError(f"{name!r} is no name of a {kind}")
+            raise TypeError(f"{kind} names must be strings, not {name!r}")
     return found
 
 
@@ -371,4 +393,4 @@ def _check_names(usage: str, *names: object) -> None:
     """Without its parentheses a decorator would take the handler for a name, and never run it."""
     for name in names:
         if not isinstance(name, str):
-            raise TypeError(f"write @app.{usage}: {name!r} is no name")
+            raise TypeError(f"write @app.{usage}: the name must be a string, not {name!r}")

@@ -7,11 +7,14 @@ import logging
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._records import ref_of
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import DatabaseError, NotSupported
+from alkstore_core.headers import is_ref
 from alkstore_core.worker._jobs.execution import Run
 from alkstore_core.worker._jobs.intake import Intake
+from alkstore_core.worker._tasks import keys
 from alkstore_core.worker._tasks.exclusion import acquire_or_park, lock_of
 from alkstore_core.worker._tasks.limits import Limiter
+from alkstore_core.worker._tasks.producer import free_key, take_key
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
@@ -33,14 +36,20 @@ class TaskIntake(Intake):
     def __init__(self, records: Records, task: Definition, pool: SlotPool, *parts: Any) -> None:
         super().__init__(*parts)
         self._records = records
+        self._task = task
         self._pool = pool
         self._limiter = Limiter(records, task) if task.rate or task.global_concurrency else None
         self._reserved = 0
+        self.has_locks = False
         self._timer: asyncio.Task[None] | None = None
 
     def used(self) -> int:
         """Return the slots that this task occupies or is claiming jobs for."""
         return self._slots.running - len(self._slots.hung) + self._reserved
+
+    def held_bytes(self) -> int:
+        """Return the size of the running jobs' payloads."""
+        return self._slots._bytes  # noqa: SLF001
 
     def wake(self) -> None:
         """Make the worker call `wanted` again."""
@@ -66,6 +75,8 @@ class TaskIntake(Intake):
         try:
             handles = await super().claim(mark)
             admitted = await self._admit(handles)
+        except NotSupported:
+            raise
         except DatabaseError as error:
             extra = self._event("claim.refused")
             _log.warning("%s: cannot check limits: %s", self._settling.label, error, extra=extra)
@@ -97,19 +108,48 @@ class TaskIntake(Intake):
         return await super()._fetch(count)
 
     async def _admit(self, handles: list[JobHandle]) -> list[JobHandle]:
-        locks: dict[str, list[JobHandle]] = {}
-        for handle in handles:
-            if (lock := lock_of(handle.job)) is not None:
-                locks.setdefault(lock, []).append(handle)
-        if locks:
-            await run_all([acquire_or_park(self._records, *each) for each in locks.items()])
+        # Most jobs have no header but their ref.
+        if special := [handle for handle in handles if len(handle.job.headers or ()) > 1]:
+            await self._check_keys(special)
+            await self._take_locks(special)
             handles = [handle for handle in handles if not handle.settled]
+            if self._task.rate:
+                # Between the limit and the start, a slow commit would bunch the starts together.
+                await run_all([free_key(self._records, handle.job) for handle in handles])
         if self._limiter is None or not handles:
             return handles
         # A job without a ref does not start: the executor replaces it with one that has a ref.
         starting = [handle for handle in handles if ref_of(handle.job)]
         count = await self._limiter.admit([ref_of(handle.job) for handle in starting])
-        return [handle for handle in handles if handle not in starting[count:]]
+        rejected = set(starting[count:])
+        return [handle for handle in handles if handle not in rejected]
+
+    async def _check_keys(self, handles: list[JobHandle]) -> None:
+        """Give redriven jobs their unique keys back, or dead-letter them again as duplicates."""
+        prefix = keys.unique(self._task.name, "")
+        unique = {
+            handle: prefix + digest
+            for handle in handles
+            if is_ref(digest := (handle.job.headers or {}).get(keys.KEY_HEADER, ""))
+        }
+        if not unique:
+            return
+        stored = await self._records.reader().get_records(list(set(unique.values())))
+        holders = {each.version for each in stored}
+        for handle, key in unique.items():
+            if (ref := ref_of(handle.job)) and ref not in holders:
+                async with self._records.transaction() as session:
+                    holder = await take_key(session, key, ref)
+                if holder != ref:
+                    await handle.fail(f"not run: job {holder} holds the same unique key")
+
+    async def _take_locks(self, handles: list[JobHandle]) -> None:
+        locks: dict[str, list[JobHandle]] = {}
+        for handle in handles:
+            if (lock := lock_of(handle.job)) is not None and not handle.settled:
+                self.has_locks = True
+                locks.setdefault(lock, []).append(handle)
+        await run_all([acquire_or_park(self._records, *each) for each in locks.items()])
 
     def _wait(self, until: float | None) -> None:
         async def wait() -> None:

@@ -8,6 +8,7 @@ import functools
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._records import ref_of
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.worker._logs import event
@@ -15,6 +16,7 @@ from alkstore_core.worker._runner import Runner, wakes_ended
 from alkstore_core.worker._tasks import keys
 from alkstore_core.worker._tasks.exclusion import promote_waiters
 from alkstore_core.worker._tasks.periodic import enqueue_due
+from alkstore_core.worker._tasks.status import cancel, cancelled_refs
 from alkstore_core.worker._timers import Backoff
 
 if TYPE_CHECKING:
@@ -89,13 +91,26 @@ class Coordinator(Runner):
         records = self._records
         async with records.listen(keys.CANCEL_CHANNEL) as wakes:
             while True:
-                refs = frozenset([flag.owner or "" async for flag in records.scan(keys.CANCELS)])
+                refs = await cancelled_refs(records)
                 for worker in self._workers:
                     worker.executor.cancel(refs)
+                if refs:
+                    await self._finish_cancellations(refs)
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(CHECK_S):
                         if await wakes.wait() is Fired.CLOSED:
                             raise wakes_ended(self._label)
+
+    async def _finish_cancellations(self, refs: frozenset[str]) -> None:
+        """Handle jobs whose attempt ended before their worker saw the cancellation."""
+        records, now = self._records, await self._store.now()
+        ttls = {worker.name: worker.task.status_ttl for worker in self._workers}
+        for job in await records.reader().find_jobs(list(refs)):
+            if job.died_at is not None:
+                # Otherwise a redrive would be cancelled too.
+                await (await records.writer()).delete_record(keys.CANCELS + ref_of(job), None)
+            elif job.queue in ttls and job.standing(now) != "processing":
+                await cancel(records, job, ttls[job.queue])
 
     async def _recover_locks(self) -> None:
         """Pass on the locks of jobs whose worker was killed."""

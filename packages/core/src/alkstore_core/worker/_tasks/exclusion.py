@@ -34,9 +34,12 @@ def lock_of(job: Job) -> str | None:
 async def acquire_or_park(records: Records, lock: str, handles: Sequence[JobHandle]) -> None:
     """Give a lock to the first of these jobs if it is free. Park and settle all the others."""
     queue = handles[0].job.queue
-    refs = [ref_of(handle.job) for handle in handles]
     waiters = f"{keys.WAITERS}{lock}/{keys.digest(queue)}/"
     stored = await records.get(f"lock/{lock}")
+    owner = stored and stored.owner
+    # The owner goes first: if these claims expired during a freeze, another worker is running it.
+    handles = sorted(handles, key=lambda handle: ref_of(handle.job) != owner)
+    refs = [ref_of(handle.job) for handle in handles]
     mine = record(f"lock/{lock}", None, keys.SHORT_TTL, refs[0])
     free = stored is None or stored.owner in refs or not await _is_held(records, stored)
     acquired = free and await records.replace(stored, mine)

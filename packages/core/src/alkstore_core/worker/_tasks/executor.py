@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import time
 import traceback
 from typing import TYPE_CHECKING, Final
@@ -12,15 +13,19 @@ from alkstore_core._records import record, ref_of
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.worker._exceptions import Retry, Snooze
 from alkstore_core.worker._handlers import _answer
+from alkstore_core.worker._logs import event
 from alkstore_core.worker._outcomes import Outcome
 from alkstore_core.worker._tasks import keys
 from alkstore_core.worker._tasks.context import Delivery, current_delivery
-from alkstore_core.worker._tasks.producer import CallOptions, NewJob
+from alkstore_core.worker._tasks.producer import CallOptions, NewJob, free_key
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from alkstore_core._records import Records
     from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import RecordWrite
+    from alkstore_core.values import Job
     from alkstore_core.worker._tasks.definition import Definition
     from alkstore_core.worker._threads import Threads
 
@@ -28,6 +33,10 @@ KEPT_ERRORS: Final = 25
 TRACEBACK_CHARS: Final = 16_384
 DEPLOY_DELAY_S: Final = 60
 """The retry delay for arguments that only a newer worker may understand."""
+DEPLOY_S: Final = 3600
+"""Such a job keeps its last attempt until it is this old."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class Executor:
@@ -41,7 +50,11 @@ class Executor:
         self._deliveries: dict[JobHandle, Delivery] = {}
         self._cancelled: frozenset[str] = frozenset()
         self._outcomes: dict[str, RecordWrite] = {}
-        self._errors: dict[str, RecordWrite] = {}
+        self._details: dict[str, RecordWrite] = {}
+        self._progressed: set[Delivery] = set()
+        self._flushing = asyncio.Lock()
+        self.on_progress: Callable[[], object] = lambda: None
+        """Called from any thread when there is progress to `flush`."""
 
     async def invoke(self, handle: JobHandle) -> object:
         """Run one attempt."""
@@ -49,17 +62,17 @@ class Executor:
         if not (ref := ref_of(job)):
             await self._adopt(handle)
             return None
-        delivery = Delivery(self._records.store, job, ref, task.status_ttl)
+        delivery = Delivery(self._records.store, job, ref, self._note_progress)
         self._deliveries[handle] = delivery
-        if job.attempts > 1 or keys.UNIQUE_HEADER in (job.headers or ()):
-            await self._prepare(delivery)
+        if keys.UNIQUE_HEADER in (job.headers or ()) and not task.rate:
+            await self._free_key(job)
         delivery.cancel_seen = delivery.cancel_requested or ref in self._cancelled
         if delivery.cancel_seen:
             return None
         try:
             args, kwargs = self._signature.decode(job.payload)
         except CodecError as error:
-            raise Retry(str(error), DEPLOY_DELAY_S) from error
+            raise _undecodable(job, error) from error
         current_delivery.set(delivery)
         try:
             if task.is_async:
@@ -90,15 +103,22 @@ class Executor:
                     delivery.cancel_seen = True
                     delivery.interruptible.cancel("the job was cancelled")
 
+    def interrupt(self, handle: JobHandle) -> None:
+        """Tell a plain function that its attempt no longer counts."""
+        if handle in self._deliveries:
+            self._deliveries[handle].overdue = True
+
     def ended(self, handle: JobHandle, outcome: Outcome, error: BaseException | None) -> None:
         """Queue the records that describe how an attempt ended."""
         delivery = self._deliveries.pop(handle, None)
         task, job = self._task, handle.job
+        if self._progressed:
+            self._queue_progress()
         if outcome is Outcome.ACKED:
             # A first attempt that used none of these features costs no write.
             if delivery is not None and (
                 task.keep_result
-                or delivery.has_progress
+                or delivery.progress
                 or delivery.cancel_requested
                 or delivery.cancel_seen
                 or job.attempts > 1
@@ -118,30 +138,46 @@ class Executor:
                 "traceback": text.encode("utf-8", "backslashreplace").decode(),
             }
             key = keys.job(ref, f"error/{job.attempts % KEPT_ERRORS}")
-            self._errors[key] = record(key, failure, task.status_ttl, ref)
+            self._details[key] = record(key, failure, task.status_ttl, ref)
 
     async def flush(self) -> None:
         """Commit the queued records. Those that fail stay queued."""
-        while queued := self._outcomes or self._errors:
-            session = await self._records.writer()
-            writes = list(queued.values())
-            if queued is self._outcomes:
-                # The first outcome stands if the job runs again after a crash.
-                await session.add_records(writes)
-            else:
-                await session.put_records(writes)
-            for write in writes:
-                del queued[write.key]
+        self._queue_progress()
+        while self._outcomes or self._details:
+            async with self._flushing:
+                queued = self._outcomes or self._details
+                writes = dict(queued)
+                if queued is self._outcomes:
+                    await self._add_outcomes(writes)
+                elif writes:
+                    await (await self._records.writer()).put_records(list(writes.values()))
+                for key, write in writes.items():
+                    if queued[key] is write:
+                        del queued[key]
 
-    async def _prepare(self, delivery: Delivery) -> None:
-        """Free a key that is unique until the start, and look for an earlier cancellation."""
-        job = delivery.job
+    async def _add_outcomes(self, writes: dict[str, RecordWrite]) -> None:
+        records = self._records
+        if await (await records.writer()).add_records(list(writes.values())) < len(writes):
+            # A job ran again after a crash. Its first outcome stands, and is kept from now on.
+            first = {s.key: s.value for s in await records.reader().get_records(list(writes))}
+            renewed = [w._replace(value=first.get(key, w.value)) for key, w in writes.items()]
+            await (await records.writer()).put_records(renewed)
+
+    def _note_progress(self, delivery: Delivery) -> None:
+        if delivery not in self._progressed and not delivery.overdue:
+            self._progressed.add(delivery)
+            self.on_progress()
+
+    def _queue_progress(self) -> None:
+        # Handler threads add to the set meanwhile.
+        for delivery in self._progressed.copy():
+            self._progressed.remove(delivery)
+            key = keys.job(delivery.ref, "progress")
+            self._details[key] = record(key, delivery.progress, self._task.status_ttl, delivery.ref)
+
+    async def _free_key(self, job: Job) -> None:
         try:
-            if (key := (job.headers or {}).get(keys.UNIQUE_HEADER)) is not None:
-                session = await self._records.writer()
-                await session.delete_record(keys.unique(job.queue, key), delivery.ref)
-            if job.attempts > 1 and await self._records.get(keys.CANCELS + delivery.ref):
-                delivery.cancel_requested = True
+            await free_key(self._records, job)
         except DatabaseError as error:
             raise Snooze(1) from error
 
@@ -156,3 +192,11 @@ class Executor:
             if await session.ack(job.queue, (handle.claim,)):
                 await NewJob(self._task, job.payload, options).write(session)
         handle.mark_settled()
+
+
+def _undecodable(job: Job, error: CodecError) -> Exception:
+    if job.attempts < job.max_attempts or (job.claimed_at or 0) - job.created_at >= DEPLOY_S:
+        return Retry(str(error), DEPLOY_DELAY_S)
+    extra = event("job.undecodable", queue=job.queue, job_id=job.id)
+    _log.warning("job %d is postponed for a newer worker: %s", job.id, error, extra=extra)
+    return Snooze(DEPLOY_DELAY_S)

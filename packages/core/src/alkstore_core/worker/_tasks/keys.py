@@ -12,7 +12,9 @@ if TYPE_CHECKING:
 
 LOCK_HEADER: Final = "alkstore-lock"
 UNIQUE_HEADER: Final = "alkstore-unique"
-"""The unique key that the worker frees when the job starts."""
+"""The digest of a unique key that the worker frees when the job starts."""
+KEY_HEADER: Final = "alkstore-key"
+"""The digest of a unique key that the job holds until it ends, and takes again after a redrive."""
 SCHEDULED_HEADER: Final = "alkstore-scheduled-at"
 
 CANCELS: Final = "cancel/"
@@ -43,9 +45,9 @@ def once(ref: str, name: str) -> str:
     return f"once/{ref}/{digest(name)}"
 
 
-def unique(task: str, key: str) -> str:
+def unique(task: str, key_digest: str) -> str:
     """Return the key of the record whose owner holds a unique key."""
-    return f"unique/{segment(task)}/{digest(key)}"
+    return f"unique/{segment(task)}/{key_digest}"
 
 
 def finished(task: str) -> Topic:

@@ -62,13 +62,14 @@ class Limiter:
         stored = await self._records.get(self._key)
         state = json.loads(stored.value) if stored else {}
         starts = [_Starts(*entry) for entry in state.get("starts", ())]
-        running = [ref for ref in state.get("running", ()) if ref not in candidates]
+        running = state.get("running", [])
         free, now, wait = sys.maxsize, 0.0, 0.0
         if self._concurrency is not None:
             if stored and running:
                 jobs = await self._records.reader().find_jobs(running)
                 running = [ref_of(j) for j in jobs if j.standing(stored.read_at) == "processing"]
-            free = self._concurrency - len(running)
+            # Candidates stay listed: if their claims expired during a freeze, they run elsewhere.
+            free = self._concurrency - len(set(running).difference(candidates))
         if self._rate is not None:
             engine = self._records.runtime.engine
             now = await engine.precise_now()
@@ -87,7 +88,7 @@ class Limiter:
             if not admitted:
                 return 0
             if self._concurrency is not None:
-                usage.running.extend(admitted)
+                usage.running.extend(set(admitted).difference(usage.running))
             batch = f"{admitted[0]}@{usage.now}"
             if self._rate is not None:
                 usage.starts.append(_Starts(usage.now + UNCONFIRMED_S, len(admitted), batch))

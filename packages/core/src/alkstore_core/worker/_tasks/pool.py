@@ -5,12 +5,17 @@ from __future__ import annotations
 import math
 from typing import Protocol
 
+from alkstore_core.worker._jobs.slots import HELD_BYTES
+
 
 class Member(Protocol):
     """The worker of one task."""
 
     def used(self) -> int:
         """Return the slots that it occupies or is claiming jobs for."""
+
+    def held_bytes(self) -> int:
+        """Return the size of its running jobs' payloads."""
 
     def wake(self) -> None:
         """Make it call `SlotPool.allowance` again."""
@@ -30,11 +35,22 @@ class SlotPool:
             self._waiting[member] = None
         else:
             self._waiting.pop(member, None)
-        self._busy = {each for each in self._busy if each.used()}
-        free = self.size - sum(each.used() for each in self._busy)
-        if free <= 0 or not self._waiting:
+        if not self._waiting:
             return 0
-        first = min(self._waiting, key=lambda each: each.used())
+        free, held = self.size, 0
+        for each in tuple(self._busy):
+            if used := each.used():
+                free -= used
+                held += each.held_bytes()
+            else:
+                self._busy.remove(each)
+        if free <= 0 or held >= HELD_BYTES:
+            return 0
+        for first in self._waiting:
+            if first not in self._busy:
+                break
+        else:
+            first = min(self._waiting, key=lambda each: each.used())
         if first is not member:
             first.wake()
             return 0

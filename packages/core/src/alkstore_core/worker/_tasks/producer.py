@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Literal, TypedDict
 
-from alkstore_core._records import new_id
-from alkstore_core.errors import InvalidArgument
-from alkstore_core.headers import REF_HEADER
+from alkstore_core._records import new_id, ref_of
+from alkstore_core.errors import DatabaseError, InvalidArgument
+from alkstore_core.headers import REF_HEADER, is_ref
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.values import EnqueueOpts
 from alkstore_core.worker._tasks import keys
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._records import Records
     from alkstore_core.spi import Session
+    from alkstore_core.values import Job
     from alkstore_core.worker._tasks.definition import Definition
 
 
@@ -57,13 +58,16 @@ class NewJob:
             raise InvalidArgument(f"unique_until must be 'finished' or 'started', not {until!r}")
         self._until_started = until == "started"
         headers = {**(options.get("headers") or {}), REF_HEADER: self.ref}
+        # Headers that were copied from another job must not bring its key along.
+        headers.pop(keys.KEY_HEADER, None)
+        headers.pop(keys.UNIQUE_HEADER, None)
         if (lock := options.get("lock")) is not None:
             headers[keys.LOCK_HEADER] = str(lock)
         self._unique: str | None = None
         if (key := options.get("unique_key")) is not None:
-            self._unique = keys.unique(task.name, str(key))
-            if self._until_started:
-                headers[keys.UNIQUE_HEADER] = str(key)
+            digest = keys.digest(str(key))
+            self._unique = keys.unique(task.name, digest)
+            headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
         self._spec = task.resolver.resolve(
             EnqueueOpts(
                 delay=options.get("delay"),
@@ -77,38 +81,53 @@ class NewJob:
 
     async def commit(self, records: Records) -> str:
         """Write the job in a transaction of its own."""
-        if self._unique is None:
-            return await self.write(await records.writer())
-        async with records.transaction() as session:
-            return await self.write(session)
+        try:
+            if self._unique is None:
+                return await self.write(await records.writer())
+            async with records.transaction() as session:
+                return await self.write(session)
+        except DatabaseError as error:
+            if records.runtime.engine.single_writer:
+                error.add_note("Inside a transaction, enqueue with task.using(tx=...).")
+            raise
 
     async def write(self, session: Session) -> str:
         """Write the job in the session's transaction."""
-        holder = self.ref if self._unique is None else await self._take(session, self._unique)
+        holder = self.ref
+        if self._unique is not None:
+            holder = await take_key(session, self._unique, self.ref, lock=self._until_started)
         if holder == self.ref:
             wake = (Topic("queue", self._queue),)
             await session.insert_jobs(self._queue, (self._payload,), self._spec, wake=wake)
         return holder
 
-    async def _take(self, session: Session, key: str) -> str:
-        """Take a unique key if it is free, and return the ref that holds it.
 
-        The record names a job, and the key is held only while that job is live. So every way in
-        which a job can end frees the key, without a write.
-        """
-        # Write first: SQLite cannot upgrade a transaction that began by reading.
-        while not await session.add_records((_held_by(key, self.ref),)):
-            for stored in await session.get_records((key,)):
-                jobs = await session.find_jobs((stored.version,))
-                held = any(job.standing(stored.read_at) not in {"dead", "expired"} for job in jobs)
-                holder = stored.version if held else self.ref
-                if held and not self._until_started:
-                    return holder
-                # Rewriting a held key locks it, so its job cannot start before the caller commits
-                # the change that the job is meant to see.
-                if await session.swap_record(_held_by(key, holder), stored.version):
-                    return holder
-        return self.ref
+async def take_key(session: Session, key: str, ref: str, *, lock: bool = False) -> str:
+    """Give a unique key to `ref` if it is free, and return the ref that holds it.
+
+    The record names a job, and the key is held only while that job is live. So every way in
+    which a job can end frees the key, without a write.
+
+    With `lock`, a held key is rewritten, so that its job cannot free it and start before the
+    caller commits the change that the job is meant to see.
+    """
+    # Write first: SQLite cannot upgrade a transaction that began by reading.
+    while not await session.add_records((_held_by(key, ref),)):
+        for stored in await session.get_records((key,)):
+            jobs = await session.find_jobs((stored.version,))
+            held = any(job.standing(stored.read_at) not in {"dead", "expired"} for job in jobs)
+            holder = stored.version if held else ref
+            if held and not lock:
+                return holder
+            if await session.swap_record(_held_by(key, holder), stored.version):
+                return holder
+    return ref
+
+
+async def free_key(records: Records, job: Job) -> None:
+    """Free the key of a job that is unique until it starts."""
+    if is_ref(digest := (job.headers or {}).get(keys.UNIQUE_HEADER, "")):
+        await (await records.writer()).delete_record(keys.unique(job.queue, digest), ref_of(job))
 
 
 def _held_by(key: str, ref: str) -> RecordWrite:

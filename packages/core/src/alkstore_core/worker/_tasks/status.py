@@ -90,15 +90,21 @@ async def read_status(
     return status, outcome
 
 
+async def cancelled_refs(records: Records) -> frozenset[str]:
+    """Return the jobs that were cancelled while they ran."""
+    return frozenset([flag.owner or "" async for flag in records.scan(keys.CANCELS)])
+
+
 async def cancel(records: Records, job: Job, ttl: int = keys.STATUS_TTL) -> bool:
     """Delete a waiting job or ask its worker to stop it; return false if it has finished."""
     ref = ref_of(job)
     async with records.transaction() as session:
         if await session.delete_unclaimed(job.queue, job.id):
             outcome = {"task": job.queue, "state": "cancelled", "attempts": job.attempts}
-            await session.add_records((record(keys.job(ref, "outcome"), outcome, ttl),))
+            added = await session.add_records((record(keys.job(ref, "outcome"), outcome, ttl),))
             await session.signal((keys.finished(job.queue),))
-            return True
+            # An outcome exists if the job finished and its worker crashed just before the ack.
+            return added == 1
         current = await session.get_job(job.queue, job.id)
         if current is None or current.state is JobState.DEAD:
             return False

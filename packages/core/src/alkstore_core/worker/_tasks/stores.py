@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._blocking.calls import Call
+from alkstore_core._blocking.portal import exclusively
 from alkstore_core._joined_store import JoinedStore, is_joined
 from alkstore_core._records import Records
 from alkstore_core._tx_methods import TxOps
-from alkstore_core.errors import Closed, InvalidArgument
+from alkstore_core.errors import Closed, DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.store import Store
 
@@ -39,7 +40,8 @@ class StoreSource:
     """The store that an App's tasks use.
 
     A URL is opened on the background loop of the sync API, once in each process. It therefore
-    serves every thread and event loop, and is closed at exit.
+    serves every thread and event loop, and is closed at exit. An unopened `Store` is opened on
+    the loop of its first async caller, who may also use it directly.
     """
 
     app: Any = None
@@ -50,7 +52,8 @@ class StoreSource:
         )
         self._given_bridge: Bridge | None = getattr(given, "_bridge", None)
         self._overrides: list[Store] = []
-        self._own: dict[int, tuple[Store, Bridge | None]] = {}
+        self._own: dict[int, tuple[Store, Bridge | asyncio.AbstractEventLoop]] = {}
+        self._memory: dict[str, Store] = {}
 
     @property
     def configured(self) -> str | Store:
@@ -61,7 +64,7 @@ class StoreSource:
             raise InvalidArgument("the App has no store: pass App(store=...) or set ALKSTORE_URL")
         if isinstance(found, str) and found.lower() == "mem:":
             # Each open of this URL would create another database.
-            found = self.given = open_store(found)
+            found = self._memory.get(found) or self._memory.setdefault(found, open_store(found))
         return found
 
     @contextlib.contextmanager
@@ -78,11 +81,13 @@ class StoreSource:
         if (store := self._ready()) is not None:
             return store
         found = self.configured
-        if isinstance(found, str) or self._given_bridge is not None:
-            return await asyncio.to_thread(self.open_sync)
-        await found.open()
-        self._own.setdefault(os.getpid(), (found, None))
-        return found
+        if isinstance(found, Store) and self._given_bridge is None:
+            loop = asyncio.get_running_loop()
+            if self._elect(found, loop)[1] is loop:
+                with self._opening(found):
+                    await _open(found)
+                return found
+        return await asyncio.to_thread(self.open_sync)
 
     def open_sync(self) -> Store:
         """Return the store, opening it on first use."""
@@ -90,29 +95,55 @@ class StoreSource:
             return store
         found = self.configured
         store = open_store(found) if isinstance(found, str) else found
-        # Threads that race here all continue with the first entry.
-        store, bridge = self._own.setdefault(
-            os.getpid(), (store, self._given_bridge or Bridge(store))
-        )
-        if bridge is not None:
-            bridge.open()
+        store, opener = self._elect(store, self._given_bridge or Bridge(store))
+        with self._opening(store):
+            if isinstance(opener, Bridge):
+                if opener is not self._given_bridge:
+                    _leave_parent(store)
+                opener.open()
+            else:
+                _block_on(opener, functools.partial(_open, store))
         return store
 
     async def close(self) -> None:
         """Close the store if this object opened it."""
-        store, bridge = self._own.pop(os.getpid(), (None, None))
-        if bridge is not None:
-            await asyncio.to_thread(bridge.close)
-        elif store is not None:
+        store, opener = self._own.get(os.getpid(), (None, None))
+        if store is not None and opener is asyncio.get_running_loop():
+            del self._own[os.getpid()]
+            self._memory.clear()
             await store.close()
+        elif store is not None:
+            await asyncio.to_thread(self.close_sync)
 
     def close_sync(self) -> None:
         """Close the store if this object opened it."""
-        store, bridge = self._own.pop(os.getpid(), (None, None))
-        if bridge is not None:
-            bridge.close()
-        elif store is not None and store.is_open:
-            call_sync(store, lambda records: records.store.close())
+        store, opener = self._own.pop(os.getpid(), (None, None))
+        self._memory.clear()
+        if isinstance(opener, Bridge):
+            opener.close()
+        elif store is not None and opener is not None and opener.is_running():
+            _block_on(opener, store.close)
+
+    def _elect(
+        self, store: Store, opener: Bridge | asyncio.AbstractEventLoop
+    ) -> tuple[Store, Bridge | asyncio.AbstractEventLoop]:
+        """Choose where the store is opened. Threads that race all get the first answer."""
+        chosen = self._own.setdefault(os.getpid(), (store, opener))
+        if not isinstance(chosen[1], Bridge) and chosen[1].is_closed():
+            chosen = self._own[os.getpid()] = (store, opener)
+        return chosen
+
+    @contextlib.contextmanager
+    def _opening(self, store: Store) -> Generator[None]:
+        try:
+            yield
+        except DatabaseError as error:
+            if store._runtime.engine.single_writer and "locked" in str(error):
+                error.add_note(
+                    "The tables cannot be created while a transaction is open: call app.open() "
+                    "or app.open_sync() at startup."
+                )
+            raise
 
     def _ready(self) -> Store | None:
         found = self.configured
@@ -136,7 +167,15 @@ def call_sync(store: Store, work: Callable[[Records], Awaitable[T]]) -> T:
     """Run work on the store's event loop and block until it ends."""
     if isinstance(store, JoinedStore) and store.blocks:
         return store.run_blocking(work(Records(store)))
-    home = _home(store)
+    return _block_on(_home(store), functools.partial(work, Records(store)))
+
+
+def is_local(store: Store) -> bool:
+    """Return whether an open store belongs to the running event loop."""
+    return _home(store) is asyncio.get_running_loop()
+
+
+def _block_on(home: asyncio.AbstractEventLoop, work: Callable[[], Awaitable[T]]) -> T:
     with contextlib.suppress(RuntimeError):
         if home is asyncio.get_running_loop():
             raise InvalidArgument(
@@ -146,7 +185,7 @@ def call_sync(store: Store, work: Callable[[Records], Awaitable[T]]) -> T:
     def submit(callback: Callable[[], None], context: contextvars.Context) -> None:
         home.call_soon_threadsafe(callback, context=context)
 
-    return Call(functools.partial(work, Records(store))).make(submit)
+    return Call(work).make(submit)
 
 
 def is_handle(tx: object) -> bool:
@@ -180,6 +219,16 @@ def in_tx_sync(handle: Any, work: Callable[[Session], Awaitable[T]]) -> T:
         raise InvalidArgument("this transaction is asynchronous; await the method without _sync")
     value: T = handle.call(functools.partial(in_tx, work=work))
     return value
+
+
+async def _open(store: Store) -> None:
+    _leave_parent(store)
+    await store.open()
+
+
+def _leave_parent(store: Store) -> None:
+    with exclusively():
+        store._runtime.reset_after_fork()
 
 
 def _home(store: Store) -> asyncio.AbstractEventLoop:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import functools
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, overload
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, cast, overload
 
 from alkstore_core.payload import encode_stored
 from alkstore_core.worker._tasks import stores
+from alkstore_core.worker._tasks.context import direct_call
 from alkstore_core.worker._tasks.producer import CallOptions, NewJob
 from alkstore_core.worker._tasks.refs import TaskRef
 
@@ -35,8 +36,9 @@ class Task(Generic[P, R, C]):
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> C:
         """Run the function here and now, without a job."""
-        value: C = self._task.function(*args, **kwargs)
-        return value
+        with direct_call():
+            value = self._task.function(*args, **kwargs)
+        return cast("C", _directly(value) if self._task.is_async else value)
 
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
@@ -85,6 +87,11 @@ class Task(Generic[P, R, C]):
     def _job(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> NewJob:
         payload = encode_stored(self._task.signature.encode(args, kwargs))
         return NewJob(self._task, payload, self._options)
+
+
+async def _directly(call: Coroutine[Any, Any, R]) -> R:
+    with direct_call():
+        return await call
 
 
 class TaskDecorator(Protocol):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
@@ -75,8 +75,20 @@ class Timetable:
         if isinstance(self._when, int):
             yield from itertools.count(moment - moment % self._when + self._when, self._when)
             return
-        for local in CronSim(self._when, datetime.fromtimestamp(moment, self._zone)):
-            # Started inside a repeated hour, cronsim returns times from its first pass.
-            if local.timestamp() > moment:
-                moment = int(local.timestamp())
-                yield moment
+        start = datetime.fromtimestamp(moment, self._zone)
+        # A schedule for every hour follows real time. Any other names times on the wall clock,
+        # which cronsim would skip or repeat if the minute or the hour began with `*`.
+        hourly = self._when.split()[1] in {"*", "*/1"}
+        for local in CronSim(self._when, start if hourly else start.replace(tzinfo=None)):
+            time = int(local.timestamp()) if hourly else self._first_at(local)
+            if time > moment:
+                moment = time
+                yield time
+
+    def _first_at(self, wall: datetime) -> int:
+        """Return the first Unix time at which the wall clock shows this time or a later one."""
+        while True:
+            time = int(wall.replace(tzinfo=self._zone, fold=0).timestamp())
+            if datetime.fromtimestamp(time, self._zone).replace(tzinfo=None) == wall:
+                return time
+            wall += timedelta(minutes=1)

@@ -1,0 +1,117 @@
+"""What a task checks and does without a store."""
+
+import re
+from datetime import datetime
+from uuid import UUID
+from zoneinfo import ZoneInfo
+
+import pytest
+
+from alkstore_core.worker import App, current_job
+from alkstore_core.worker._tasks.timetable import Timetable
+
+
+def _pay(cents: int, order: UUID | None = None, rate: float = 1.0) -> None:
+    pass
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"cron": "61 * * * *"},
+        {"cron": "* * * *"},
+        {"cron": "0 0 31 2 *"},
+        {"timezone": "Europe/Berln", "cron": "@daily"},
+        {"timezone": "Europe/Berlin"},
+        {"rate_limit": "5/fortnight"},
+        {"rate_limit": "0/s"},
+        {"global_concurrency": -3},
+        {"every": -7},
+        {"name": "taken"},
+    ],
+)
+def test_invalid_option(options):
+    """A bad option fails at definition, and the error names its value."""
+    app = App()
+    app.task(_pay, name="taken")
+    with pytest.raises(ValueError, match=re.escape(str(next(iter(options.values()))))):
+        app.task(lambda: None, **options)
+
+
+def test_invalid_definition():
+    """Unknown options, and periodic tasks that need arguments, are rejected."""
+    with pytest.raises(TypeError, match="retries"):
+        App().task(_pay, retries=1)
+    with pytest.raises(TypeError, match="cents"):
+        App().task(_pay, every=5)
+    with pytest.raises(TypeError, match="countdown"):
+        App().task(_pay).using(countdown=1)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "name"),
+    [
+        ({}, "cents"),
+        ({"cents": "1"}, "cents"),
+        ({"cents": 1.5}, "cents"),
+        ({"cents": None}, "cents"),
+        ({"cents": 1, "order": str(UUID(int=1))}, "order"),
+        ({"cents": 1, "rate": "1"}, "rate"),
+        ({"cents": 1, "tip": 1}, "tip"),
+    ],
+)
+def test_wrong_argument(arguments, name):
+    """A wrong argument is named before any store is opened."""
+    with pytest.raises(TypeError, match=name):
+        App().task(_pay).enqueue_sync(**arguments)
+
+
+async def test_direct_call():
+    """A function that uses `current_job` can be called directly, and only then."""
+    app = App()
+
+    @app.task(max_attempts=5)
+    def plain():
+        job = current_job()
+        job.progress_sync(1)
+        return job.attempt, job.cancelled, job.scheduled_at, job.once_sync(object())
+
+    @app.task
+    async def awaited():
+        first = current_job().id
+        await current_job().progress(1)
+        return first == current_job().id, await current_job().once(object())
+
+    assert plain() == (1, False, None, True)
+    assert await awaited() == (True, True)
+    with pytest.raises(RuntimeError, match="inside a task"):
+        current_job()
+
+
+@pytest.mark.parametrize(
+    ("cron", "day", "expected"),
+    [
+        ("30 2 * * *", "03-30", "03:00+02"),
+        ("*/30 2 * * *", "03-30", "03:00+02"),
+        ("0 */2 * * *", "03-30", "03:00+02 04:00+02"),
+        ("30 2 * * *", "10-26", "02:30+02"),
+        ("*/30 2 * * *", "10-26", "02:00+02 02:30+02"),
+        ("0 * * * *", "10-26", "02:00+02 02:00+01 03:00+01"),
+    ],
+)
+def test_daylight_saving(cron, day, expected):
+    """Skipped and repeated times run once, from whichever moment the next run is computed."""
+    zone, timetable = ZoneInfo("Europe/Berlin"), Timetable(cron, "Europe/Berlin", 1)
+    start = int(datetime.fromisoformat(f"2025-{day}T01:10").replace(tzinfo=zone).timestamp())
+    end = start + 3 * 3600
+    times = sorted({timetable.next_after(moment) for moment in range(start, end, 300)})
+    found = [f"{datetime.fromtimestamp(time, zone):%H:%M%z}"[:-2] for time in times if time < end]
+    assert found == expected.split()
+
+
+@pytest.mark.parametrize(("catch_up", "expected"), [(0, []), (1, [9000]), (2, [8000, 9000])])
+def test_catch_up(catch_up, expected):
+    """After downtime only the latest occurrences are due. One that is on time always is."""
+    timetable = Timetable(1000, "UTC", catch_up)
+    assert timetable.due(0, 9500) == expected
+    assert timetable.due(8000, 9001) == [9000]
