@@ -122,14 +122,14 @@ class TaskWorker(Worker):
                 shared.threads.close()
 
     async def _prepare(self) -> None:
-        """Read the cancellations before any claim. This fails if the store has no records."""
+        """Read the cancellations before any claim. Without records nothing is claimed."""
         backoff = Backoff()
         while not self._prepared:
             try:
                 self.executor.cancel(await cancelled_refs(self._shared.records))
                 self._prepared = True
             except NotSupported:
-                raise
+                return  # The coordinator raises it, once for all tasks.
             except DatabaseError as error:
                 self._postponed("read cancellations", error)
                 await asyncio.sleep(backoff.take())
