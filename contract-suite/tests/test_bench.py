@@ -168,7 +168,7 @@ def test_without_a_plain_driver_there_is_no_ratio(written, capsys):
         max(r["engine"] for r in row["rounds"]),
     ]
     said = capsys.readouterr().out
-    assert "–: there is no plain driver to compare with" in said
+    assert "–: the harness has no driver baseline" in said
     assert "×" not in said
 
 
@@ -197,7 +197,11 @@ def test_an_engine_that_loses_jobs_has_no_rate(written, capsys):
         (nothing("append", [1]), "publish", "1 events were published and 0 are there"),
         (result("read", lambda events: events[1:]), "read", "of 100 operations were done"),
         (nothing("append", [1], where="tx"), "transaction", "1 events were published and 0"),
-        (core("payload:encode_payload", lambda real, payload: b"{}"), "enqueue", "payload that"),
+        (
+            core("payload:encode_payload", lambda real, payload: b"{}"),
+            "enqueue",
+            "stored payload differs",
+        ),
     ],
 )
 def test_what_was_not_done_is_not_measured(patch, workload, why):
@@ -222,7 +226,7 @@ def test_a_plain_driver_that_does_less_is_no_baseline():
 def test_a_lost_wake_is_not_measured(monkeypatch):
     """No wake is no latency."""
     monkeypatch.setattr(bench_wakes, "LOST_SECONDS", 0.05)
-    with pytest.raises(UnmeasuredError, match="woke nobody"):
+    with pytest.raises(UnmeasuredError, match="did not arrive"):
         _spoiled(nothing("signal", None), "wake")
 
 
@@ -251,8 +255,8 @@ def test_wrong_usage_is_told(arguments, said, capsys):
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        ([], "which engine"),
-        (["mem", "--json", "/proc/none/x"], "nothing can be written to '/proc/none/x'"),
+        ([], "no engine given"),
+        (["mem", "--json", "/proc/none/x"], "cannot write to '/proc/none/x'"),
         (["nobody"], "no installed engine registers a harness 'nobody'"),
         (["json:dumps"], "not a Harness"),
         (["mem", "--only", "wake-process"], "wake-process: no other process reaches"),

@@ -70,7 +70,7 @@ def test_unknown():
     """A record of a property that the kit does not have makes the run incomplete."""
     verdict = judge(EXPECTED, [*BOTH, outcome("b.three")])
     assert "incomplete" == verdict.status
-    assert ("b.three is no property of this kit",) == verdict.reasons
+    assert ("b.three is not a property of this suite",) == verdict.reasons
 
 
 def test_nothing_expected_of_nothing():

@@ -146,7 +146,7 @@ def test_it_notices(fault, monkeypatch):
     monkeypatch.setattr(histories, "SHORTENING_SECONDS", 0.0)
     kind, patch = FAULTS[fault]
     lines = told(kind, patch)
-    assert lines[0] == "a history that leaves the contract:"
+    assert lines[0] == "this sequence of calls violates the contract:"
     assert len(lines) > 2
 
 

@@ -29,7 +29,7 @@ def test_lines():
     said = shown(*((f"a.p{n}", held(f"a.p{n}")) for n in range(20)))
     # Older releases of rich end with an empty line.
     lines = said.rstrip("\n").split("\n")
-    assert [f"{n} of 20 tried, 0 did not hold" for n in range(2, 22, 2)] == lines
+    assert [f"{n} of 20 run, 0 did not hold" for n in range(2, 22, 2)] == lines
 
 
 def test_bar():

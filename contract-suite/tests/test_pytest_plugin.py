@@ -175,7 +175,7 @@ def test_emptied(place, how):
         {how}
         """,
     )
-    incomplete(place, why="missing: fake.first: what ran is not the kit's own")
+    incomplete(place, why="missing: fake.first: the test is not the suite's own")
 
 
 def test_fewer_cases(place):
@@ -185,7 +185,7 @@ def test_fewer_cases(place):
     object.__setattr__(manifest()["fake.second"], "cases", (1, 3))
     """
     place.write("conftest.py", text)
-    incomplete(place, why="missing: fake.second: what ran is not the kit's own")
+    incomplete(place, why="missing: fake.second: the test is not the suite's own")
 
 
 def test_ended_in_the_middle(place):
@@ -199,7 +199,7 @@ def test_ended_in_the_middle(place):
 def test_optimized(place):
     """Under `-O` the suite cannot even be collected."""
     _, said = place.pytest(options=("-O",), check=2)
-    assert "not judged under `python -O`" in said
+    assert "cannot run under `python -O`" in said
 
 
 def test_delivered_twice(place):
@@ -313,7 +313,7 @@ def test_run_again(place):
     """A property that held only when it was run again does not hold."""
     change = "if report.when == 'call' and 'first' in report.nodeid: report.outcome = 'rerun'"
     place.write("conftest.py", REWRITE.format(change=change))
-    incomplete(place, why="missing: fake.first: pytest calls it rerun")
+    incomplete(place, why="missing: fake.first: pytest reported it as rerun")
 
 
 def test_run_again_unseen(place):
@@ -361,7 +361,7 @@ def test_without_the_plugin(place):
     options = ("pytest", "-q", "-p", "no:alkstore_contract", "-k", "first")
     place.write("test_contract.py", "from alkstore_contract.conformance import *")
     _, said = place.command(*options, check=1)
-    assert "nobody judges" in said
+    assert "plugin is disabled" in said
 
 
 def test_failed_by_pytest(place):

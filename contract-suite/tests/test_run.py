@@ -137,7 +137,7 @@ def test_hangs(place, tmp_path):
     place.engine("from subprocess import Popen\n" + NAMED.format(then=then))
     _, _, report = place.run(check=3)
     assert SECOND_LOST == states(report)
-    assert "said nothing for 2.5 s and was killed" in report["run"]["whys"]["fake.second"]
+    assert "was unresponsive for 2.5 s and was killed" in report["run"]["whys"]["fake.second"]
     assert not alive(int(started.read_text()))
 
 
@@ -174,7 +174,7 @@ def test_cannot_begin(place, code):
     _, _, report = place.run(check=3)
     assert {"missing"} == set(states(report).values())
     assert report["canonical"]["engine"] is None
-    assert "no engine told its facts" in report["canonical"]["reasons"]
+    assert "no harness reported its facts" in report["canonical"]["reasons"]
 
 
 @pytest.mark.parametrize(
@@ -201,7 +201,7 @@ def test_selected(place):
     """A selection that holds is incomplete; one that fails does not conform."""
     _, said, report = place.run("--select", "fake", check=3)
     assert ALL_HELD | {"other.last": "missing"} == states(report)
-    assert "selected were fake only" in said
+    assert "only these were selected: fake" in said
     place.engine(NAMED.format(then="raise ValueError"))
     place.run("--select", "fake.second", check=1)
 
@@ -245,7 +245,7 @@ def test_old_report(place):
 def test_optimized(place):
     """Under `-O` nothing is judged."""
     _, said, report = place.run(options=("-O",), check=2)
-    assert "not judged under `python -O`" in said
+    assert "cannot run under `python -O`" in said
     assert report is None
 
 
@@ -343,7 +343,7 @@ def test_facts_that_change(place):
         """
     )
     _, said, _ = place.run("--jobs", "1", check=3)
-    assert "the harness did not give the same facts all the time" in said
+    assert "the harness changed its facts during the run" in said
     place.engine("Engine.facts = property(lambda self, facts=Engine.facts: facts)")
     _, said, _ = place.run(check=3)
     assert "have to be a Facts(" in said
@@ -388,7 +388,7 @@ def test_code_of_another(place):
     """A harness of elsewhere cannot lend its findings to a distribution."""
     place.write("mine.py", "from fake_engine import Engine")
     place.write("other.py", "import fake_engine\nclass Engine(fake_engine.Engine): pass")
-    for module, why in (("mine", None), ("other", "other, which was tried, is no module of")):
+    for module, why in (("mine", None), ("other", "other was tested but is not a module of")):
         _, said = place.cli("run", f"{module}:Engine", "--report", "report.json", check=0)
         report = json.loads((place.work / "report.json").read_text())
         assert (why is None) == (report["canonical"]["engine"]["digest"] is not None)
@@ -437,7 +437,7 @@ def test_no_place_for_the_report(place, option, where):
     """Before anything is tried it is clear that the report can be written."""
     place.write("conftest.py", "")
     _, said = place.cli("run", "fake_engine:Engine", option, where, check=2)
-    assert f"nothing can be written to {where!r}" in said
+    assert f"cannot write to {where!r}" in said
     assert "Traceback" not in said
 
 
@@ -482,7 +482,7 @@ def test_output_is_lost(place):
 def test_no_name_of_a_harness(place, named):
     """What is not of the form of a harness's name is wrong usage, and shown its form."""
     _, said = place.cli("run", named, check=2)
-    assert f"{named!r} does not name a harness: that is MODULE:HARNESS" in said
+    assert f"{named!r} does not name a harness; use MODULE:HARNESS" in said
 
 
 @pytest.mark.parametrize("jobs", ["0", "-1", "many", "1.5"])
@@ -512,7 +512,7 @@ def test_printing(place):
 def test_progress_in_a_log(place):
     """Without a terminal the progress is lines."""
     _, said, _ = place.run(check=0)
-    assert "4 of 4 tried, 0 did not hold" in said
+    assert "4 of 4 run, 0 did not hold" in said
 
 
 def test_markdown(place):

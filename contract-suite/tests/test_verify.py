@@ -55,7 +55,7 @@ def test_no_proof(place):
 def test_other_code(place, report):
     """Other code of the same version is refused."""
     place.engine("# changed\n")
-    refused(place, "other code than that of the installed fake-engine")
+    refused(place, "a different build than the installed fake-engine")
 
 
 def test_other_code_beside_the_package(place):
@@ -66,7 +66,7 @@ def test_other_code_beside_the_package(place):
     place.run(check=0)
     beside.write_text("x = 2\n")
     place.papers()
-    refused(place, "other code than that of the installed fake-engine")
+    refused(place, "a different build than the installed fake-engine")
 
 
 @pytest.mark.parametrize("how", ["changed", "added", "removed", "bytecode", "link"])
@@ -97,7 +97,7 @@ def test_other_version(place, report):
     (info,) = place.engine_home.glob("*.dist-info")
     shutil.rmtree(info)
     place.papers(version="1.1")
-    refused(place, "fake-engine 1.0; installed is 1.1")
+    refused(place, "fake-engine 1.0, not 1.1")
 
 
 def test_not_installed(place, report):
@@ -120,7 +120,7 @@ def test_made_on_editable(place):
     mark.write_text('{"url": "file:///x", "dir_info": {"editable": true}}')
     place.run(check=0)
     mark.unlink()
-    refused(place, "does not say which code it is about")
+    refused(place, "has no engine digest")
 
 
 def test_no_longer_pinned(place, report):
@@ -145,14 +145,14 @@ def test_other_suite(place, report, tmp_path):
 def test_other_property(place, report, tmp_path):
     """A report is refused by a kit whose property of that id is another one."""
     place.kit = install_kit(tmp_path / "other", SUITE.replace("cases=(1, 2, 3)", "cases=(1, 2)"))
-    assert "says of fake.second does not fit" in place.cli("verify", report, check=1)[1]
+    assert "result of fake.second does not match" in place.cli("verify", report, check=1)[1]
 
 
 def test_missing_property(place, report, tmp_path):
     """A report is refused by a kit that has a property more."""
     more = '\n@prop("fake.new", decided="Names")\nasync def new(case):\n    """It is new."""\n'
     place.kit = install_kit(tmp_path / "other", SUITE + more)
-    assert "It lacks properties of this kit: fake.new." in place.cli("verify", report, check=1)[1]
+    assert "The report lacks properties: fake.new." in place.cli("verify", report, check=1)[1]
 
 
 def test_unknown_property(place, report):
@@ -165,7 +165,7 @@ def test_unknown_property(place, report):
 def test_not_conforming(place):
     """A report that says the engine does not conform certifies nothing."""
     place.run("--select", "fake", check=3)
-    refused(place, "Its verdict is incomplete.")
+    refused(place, "The report's verdict is incomplete.")
 
 
 def test_edited_verdict(place):
@@ -175,7 +175,7 @@ def test_edited_verdict(place):
     edit(report, lambda r: r["canonical"].update(verdict="conforms"))
     _, said = place.cli("verify", report, check=1)
     assert "The report was edited after it was made." in said
-    assert "calls itself conforming, yet these did not hold: other.last" in said
+    assert "verdict is conforms, but these did not hold: other.last" in said
 
 
 def test_edited_outcome(place):
@@ -197,8 +197,8 @@ def test_edited_outcome(place):
         ("", "cannot be read"),
         ("{", "cannot be read"),
         ("[" * 100_000, "cannot be read"),
-        ("[]", "no report"),
-        ('{"canonical": {}}', "no report"),
+        ("[]", "not an alkstore-contract report"),
+        ('{"canonical": {}}', "not an alkstore-contract report"),
         ('{"canonical": {"format": 2}}', "format 2"),
         (
             '{"canonical": {"format": 1}}',

@@ -1,4 +1,4 @@
-"""The conformance kit: what the contract promises, and whether an engine keeps it."""
+"""The conformance suite, which tests an engine against the alkstore contract."""
 
 from importlib.metadata import version as _version
 

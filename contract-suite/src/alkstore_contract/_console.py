@@ -44,7 +44,7 @@ class Console(console.Console):
         try:
             super().print(*objects, **options)
         except OSError as error:
-            complain(f"what is printed is lost from here on: {error}")
+            complain(f"cannot write further output: {error}")
             self.on_broken_pipe()
 
     def on_broken_pipe(self) -> None:
@@ -69,4 +69,4 @@ def clear(path: Path) -> None:
         path.touch()
         path.unlink()
     except OSError as error:
-        raise UsageError(f"nothing can be written to {str(path)!r}: {error}") from error
+        raise UsageError(f"cannot write to {str(path)!r}: {error}") from error

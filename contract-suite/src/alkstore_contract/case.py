@@ -1,4 +1,4 @@
-"""What a property gets to work with: an empty database, time in its hand, stores on demand."""
+"""The environment of one test case: an empty database, a manual clock and stores."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from alkstore_core import Store
 
 START = 1_700_000_000
-"""When every case begins: whole unix seconds."""
+"""The Unix time at which every case starts."""
 
 
 class Case:
@@ -43,31 +43,30 @@ class Case:
 
     @property
     def facts(self) -> Facts:
-        """What the engine declares of itself."""
+        """The facts that the harness declares."""
         return self.harness.facts
 
     async def store(self, *, wall_clock: bool = False) -> Store:
-        """An open store; a second one is another client of the same database.
+        """Open another store on this case's database.
 
-        It lives on the case's clock; with `wall_clock` on the engine's own time, which is what
-        spawned processes have.
+        It uses the case's clock, or with `wall_clock` the engine's own, as spawned processes do.
         """
         return await self._stack.enter_async_context(self.unopened(wall_clock=wall_clock))
 
     def unopened(self, *, wall_clock: bool = False) -> Store:
-        """A store whose opening and closing is the property's own business."""
+        """Return a store that the property must open and close itself."""
         return self.harness.store(self.address, None if wall_clock else self.clock)
 
     async def advance(self, seconds: int) -> None:
-        """Let time pass; whoever slept for it has run when this returns."""
+        """Advance the clock and let the tasks that it wakes run."""
         await self.clock.advance(seconds)
 
     async def spawn(self, function: str, *args: Any) -> Process:
-        """Run `module:function` with a store of its own elsewhere; killed with the case."""
+        """Run `module:function` with its own store in a process that ends with the case."""
         process = await self.harness.spawn(self.address, function, *args)
         self._processes.append(process)
         return process
 
     async def caller(self, kind: JoinKind) -> Caller:
-        """A transaction of the caller's own; rolled back with the case if still open."""
+        """Begin an application transaction that rolls back if the case leaves it open."""
         return await self._stack.enter_async_context(self.harness.caller(self.address, kind))

@@ -1,4 +1,4 @@
-"""`alkstore-contract`: try an engine, read what it must keep, check and compare reports."""
+"""Test an engine against the alkstore contract, and verify or compare reports."""
 
 from __future__ import annotations
 
@@ -39,14 +39,16 @@ _STATUS = {
     "incomplete": INCOMPLETE,
 }
 _EPILOG = """\
-exit status of run: 0 conforms, 1 does not conform, 2 wrong usage, 3 incomplete;
-of verify and diff: 0 as it should be or equal, 1 not so, 2 wrong usage;
-of bench: 0 all was measured, 1 something was not, 2 wrong usage"""
+exit status (2 is always a usage error):
+  run     0 conforms, 1 does not conform, 3 incomplete
+  verify  0 verified, 1 refused
+  diff    0 equal, 1 different
+  bench   0 measured, 1 a workload failed"""
 _REFUSALS = (LookupError, ReportError, UnfitHarnessError, UnknownHarnessError, UsageError)
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command line; gives the exit status."""
+    """Run the command line and return the exit status."""
     if sys.stdout is None:  # Closed by whoever started us: only the exit status is wanted.
         sys.stdout = Path(os.devnull).open("w", encoding="utf-8")  # noqa: SIM115 - as long as we live
     try:
@@ -77,16 +79,16 @@ def _parser() -> argparse.ArgumentParser:
     )
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
 
-    run = commands.add_parser("run", help="try an engine and judge it")
-    run.add_argument("harness", help="MODULE:HARNESS, or the name of an installed one")
+    run = commands.add_parser("run", help="run the conformance suite on an engine")
+    run.add_argument("harness", help="MODULE:HARNESS, or an installed harness such as sqlite")
     run.add_argument("--report", type=Path, metavar="FILE", help="write the report as JSON")
-    run.add_argument("--markdown", type=Path, metavar="FILE", help="write it as a page")
+    run.add_argument("--markdown", type=Path, metavar="FILE", help="write the report as Markdown")
     run.add_argument(
         *("--select", "-s"),
         action="append",
         default=[],
         metavar="MECHANISM",
-        help="only this mechanism or id, may be given several times; "
+        help="run only this mechanism or property id (repeatable); "
         "the verdict is then at best `incomplete`",
     )
     run.add_argument(
@@ -96,8 +98,8 @@ def _parser() -> argparse.ArgumentParser:
 
     listing = commands.add_parser("list", help="list the properties")
     form = listing.add_mutually_exclusive_group()
-    form.add_argument("--markdown", action="store_true", help="as the table of the contract's page")
-    form.add_argument("--json", action="store_true", help="for programs")
+    form.add_argument("--markdown", action="store_true", help="print a Markdown table")
+    form.add_argument("--json", action="store_true", help="print JSON")
     listing.set_defaults(command=_list)
 
     explain = commands.add_parser("explain", help="show one property and its source")
@@ -105,16 +107,16 @@ def _parser() -> argparse.ArgumentParser:
     explain.set_defaults(command=_explain)
 
     verify = commands.add_parser("verify", help="check a report against what is installed")
-    verify.add_argument("subject", help="a report, or the distribution of an engine that has one")
+    verify.add_argument("subject", help="a report file, or an installed distribution")
     verify.set_defaults(command=_verify)
 
-    diff = commands.add_parser("diff", help="compare what two reports found")
+    diff = commands.add_parser("diff", help="compare two reports")
     diff.add_argument("old", help="a report, or a distribution")
     diff.add_argument("new", help="a report, or a distribution")
     diff.set_defaults(command=_diff)
 
     measure = commands.add_parser(
-        "bench", help="measure an engine", description=bench.__doc__, formatter_class=raw
+        "bench", help="benchmark an engine", description=bench.__doc__, formatter_class=raw
     )
     bench.add_options(measure)
     return parser
@@ -122,7 +124,9 @@ def _parser() -> argparse.ArgumentParser:
 
 def _jobs(text: str) -> int:
     if not text.isdecimal() or int(text) < 1:
-        raise argparse.ArgumentTypeError(f"a number of processes is at least 1, not {text!r}")
+        raise argparse.ArgumentTypeError(
+            f"the number of processes must be at least 1, not {text!r}"
+        )
     return int(text)
 
 
@@ -137,7 +141,7 @@ def _run(options: argparse.Namespace) -> int:
     for path in written:
         clear(path)
     if sys.flags.optimize:
-        raise UsageError("the contract is not judged under `python -O`: asserts would be gone")
+        raise UsageError("the suite cannot run under `python -O`, which disables assertions")
     console = Console()
     with Progress(console, len(selected(options.select))) as progress:
         report = conduct(options.harness, options.select, options.jobs, progress.tell)

@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from alkstore_contract.properties import Property
 
 if sys.flags.optimize:
-    raise RuntimeError("the contract is not judged under `python -O`: asserts would be gone")
+    raise RuntimeError("the suite cannot run under `python -O`, which disables assertions")
 
 
 def _test(prop: Property) -> Callable[..., None]:
     def test(alkstore_harness: Harness, request: pytest.FixtureRequest) -> None:
         if not request.config.pluginmanager.has_plugin(WATCH):
-            pytest.fail("without the plugin of alkstore-contract nobody judges", pytrace=False)
+            pytest.fail("the alkstore-contract pytest plugin is disabled", pytrace=False)
         contract = contract_of(alkstore_harness.distribution)
         if prop.id not in required_by(contract):
             pytest.skip(f"needs contract {prop.since}; the engine implements {contract}")

@@ -1,8 +1,4 @@
-"""What a property says about what it saw.
-
-Plain `assert` is not used: under `-O`, or in a module that pytest did not rewrite, it says
-nothing. These raise by themselves, and their message shows both sides.
-"""
+"""Assertions for properties. Unlike `assert`, they work under `-O` and without pytest."""
 
 from __future__ import annotations
 
@@ -23,23 +19,13 @@ class UnmetError(AssertionError):
 
 
 def expect(condition: object, what: str) -> None:
-    """`condition` is true; `what` is the sentence that is broken when it is not.
-
-    Raises:
-        UnmetError: it is false.
-
-    """
+    """Raise `UnmetError` with the message `what` unless `condition` is true."""
     if not condition:
         raise UnmetError(what)
 
 
 def expect_equal(actual: Any, expected: Any, what: str = "") -> None:
-    """Both are equal and of one type: `True` is not 1 and 1.0 is not 1.
-
-    Raises:
-        UnmetError: they differ.
-
-    """
+    """Raise `UnmetError` unless the values are equal and of the same type."""
     if type(actual) is not type(expected) or actual != expected:
         told = f"{what}: " if what else ""
         raise UnmetError(f"{told}expected {_short.repr(expected)}, got {_short.repr(actual)}")
@@ -53,12 +39,7 @@ class Raised:
 
 @contextlib.contextmanager
 def expect_raises(kind: type[BaseException], what: str = "") -> Iterator[Raised]:
-    """The block raises `kind` itself or a subclass; any other error goes through.
-
-    Raises:
-        UnmetError: it did not raise.
-
-    """
+    """Raise `UnmetError` if the block raises nothing. Errors other than `kind` propagate."""
     raised = Raised()
     try:
         yield raised

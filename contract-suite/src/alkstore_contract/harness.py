@@ -1,4 +1,4 @@
-"""What an engine gives the kit: a place to store, stores on it, and the facts."""
+"""The harness, through which the suite creates databases and stores for an engine."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ RawWorkload = Literal[
     "read",
     "transaction",
 ]
-"""The workloads of `bench` that a plain driver can do as well; there are no others."""
+"""The `bench` workloads that can have a driver baseline."""
 
 RawRun = Callable[[int], Awaitable[int]]
-"""Do so many operations; says how many were done."""
+"""Run the given number of operations and return how many were completed."""
 
 BENCH: Final = "bench"
 """The name of the queue and of the stream that `bench` works on."""
@@ -49,65 +49,64 @@ BENCH_PAYLOAD: Final[dict[str, Any]] = {
     "sizes": [64, 128, 256],
     "source": "https://img.example.org/originals/4711.jpeg",
 }
-"""What every job and every event of `bench` carries."""
+"""The payload of every job and event in `bench`."""
 
 BENCH_PAGE: Final = 100
-"""Rows of one call in `enqueue-many` and `read`; counts are multiples of it there."""
+"""Rows per call in `enqueue-many` and `read`. Their counts are multiples of it."""
 
 
 @frozen(kw_only=True)
 class Facts:
-    """What differs between engines, and nothing else may. A fact chooses what is asserted.
+    """The ways in which engines may differ.
 
-    Every fact has to be given; none of them takes a property away.
+    Every fact is required. A fact changes what a property expects, and never removes one.
     """
 
     notify_limit: int | None = field(validator=optional(instance_of(int)))
-    """Largest notify payload in bytes; `None`: any size is carried."""
+    """The largest notify payload in bytes, or `None` for no limit."""
 
     durability: Literal["durable", "volatile"] = field(validator=in_(("durable", "volatile")))
-    """Whether what was committed outlives the process. While a home lasts, it outlives the last
-    store in either case."""
+    """Whether commits outlive the process. They always outlive a store within `Harness.home`."""
 
     reach: Literal["process", "host", "cluster"] = field(
         validator=in_(("process", "host", "cluster"))
     )
-    """From where stores reach one database. Beyond `process`, `Harness.spawn` is used; and to see
-    that what is `durable` outlives a process, while no other one has a store open."""
+    """Where clients of one database can run.
+
+    The suite uses `Harness.spawn` for `host` and `cluster`, and to check a durable engine.
+    """
 
     receiver_closes_on: Literal["close", "loss"] = field(validator=in_(("close", "loss")))
-    """`close`: a receiver ends with its store only. `loss`: also when the engine can no longer
-    tell what is committed (`Harness.sever`)."""
+    """Whether receivers end only with their store (`close`) or also on `Harness.sever` (`loss`)."""
 
     single_writer: bool = field(validator=instance_of(bool))
     """Whether one write transaction at a time is open in a database."""
 
     sql_join: Literal["none", "async", "both"] = field(validator=in_(("none", "async", "both")))
-    """What `Store.join` takes: nothing (there is no `join`), SQLAlchemy's async kinds, or the
-    sync ones too."""
+    """Which SQLAlchemy objects `Store.join` accepts: none, async ones, or async and sync ones."""
 
 
 class Caller(ABC):
-    """A transaction of the caller's own, through the database's own connection."""
+    """An application's transaction on its own connection."""
 
     subject: Any
-    """What `Store.join` takes: a connection or session inside an open transaction."""
+    """The connection or session to pass to `Store.join`, inside an open transaction."""
 
     @abstractmethod
     async def write(self, value: str) -> None:
-        """Write a row of the caller's in this transaction."""
+        """Write an application row in this transaction."""
 
     @abstractmethod
     async def commit(self) -> None:
-        """Commit it, the row and whatever joined."""
+        """Commit the transaction."""
 
     @abstractmethod
     async def rollback(self) -> None:
-        """Roll it back."""
+        """Roll back the transaction."""
 
 
 class Harness(ABC):
-    """How the kit gets at an engine. One instance serves many properties, one after the other."""
+    """The suite's access to an engine. One instance runs many properties in sequence."""
 
     distribution: ClassVar[str]
     """The name under which the engine is installed, such as `alkstore-sqlite`."""
@@ -116,44 +115,42 @@ class Harness(ABC):
 
     @abstractmethod
     def home(self) -> AbstractAsyncContextManager[str]:
-        """An empty database that nobody else uses; gives its address, gone after the block.
+        """Provide the address of an empty, private database for the length of the block.
 
-        Until then it keeps what was committed, also while no store of it is open.
+        It keeps committed data even while no store is open.
         """
 
     @abstractmethod
     def store(self, address: str, clock: Clock | None) -> Store:
-        """An unopened store at an address; a second one of the same address is another client.
+        """Return an unopened store. Stores with the same address share a database.
 
-        With a `clock`, that one stamps and judges everything. In another process an address of
-        an engine with the reach for it means the same database.
+        The store must use `clock` if it is given. The address must also work in other processes, as
+        far as `Facts.reach` declares.
         """
 
     async def sever(self, address: str) -> None:  # noqa: B027 - not every engine has what to cut
-        """Take away from every open store at `address` what its receivers live on.
+        """Interrupt the delivery of wakes to every open store at `address`.
 
-        `receiver_closes_on="loss"`: so that they end (a file: it is deleted). With `close` and
-        a reach beyond the process: whatever an outage is (a server: its connections are cut);
-        the receivers live on and wake with `__alkstore_listener_reconnected__`. An engine of
-        one process has nothing to cut and does nothing.
+        With `receiver_closes_on="loss"`, make receivers end, for example by deleting the file. With
+        `close`, cause an outage, for example by cutting connections; receivers must then wake with
+        `__alkstore_listener_reconnected__`. An in-process engine does nothing.
         """
 
     def caller(self, address: str, kind: JoinKind) -> AbstractAsyncContextManager[Caller]:
-        """A transaction of the caller's own, rolled back at the end of the block if still open.
+        """Provide an application transaction, and roll it back if the block leaves it open.
 
-        Needed unless `sql_join` is `none`.
+        Required unless `sql_join` is `none`.
         """
         raise NotImplementedError(f"{type(self).__name__}.caller({kind!r})")
 
     async def written(self, address: str) -> list[str]:
-        """The values of `Caller.write` that are committed, sorted. Needed with `caller`."""
+        """Return the committed values of `Caller.write`, sorted. Required with `caller`."""
         raise NotImplementedError(f"{type(self).__name__}.written")
 
     async def spawn(self, address: str, function: str, *args: Any) -> Process:
-        """Run `function` (`module:name`, an `async def` taking a store and `args`) elsewhere.
+        """Run the async function `module:name` with its own store in another process.
 
-        The default is another process of this host; an engine that reaches further may do
-        better. Arguments and what is said are JSON.
+        The default uses this host. Arguments and messages are JSON.
         """
         return await Process.start(reference(self), address, function, args)
 
@@ -162,15 +159,12 @@ class Harness(ABC):
         address: str,  # noqa: ARG002 - for those who override it
         workload: RawWorkload,  # noqa: ARG002 - as above
     ) -> AbstractAsyncContextManager[RawRun] | None:
-        """The same row work through the plain driver: what `bench` divides the engine's rate by.
+        """Provide a `bench` baseline that uses the driver directly, or return `None`.
 
-        `None`, the default: there is no such baseline, and no ratio. Otherwise what the block
-        gets is called with a count, does so many operations on the engine's own rows, in the
-        queue and stream `BENCH` and with `BENCH_PAYLOAD` encoded, and returns how many it did.
-        It should be the strictest opponent there is: nothing checked, nothing woken, statements
-        prepared, rows left as the driver gives them, each commit as durable as the engine's,
-        and in as many tasks at once as serve it best. A store of the engine is open at `address`
-        meanwhile; before each call it fills in what has to be there, after it it counts.
+        The block gets a `RawRun`. It works on the engine's own tables, with the queue and stream
+        `BENCH` and the encoded `BENCH_PAYLOAD`. Make it as fast as possible at the same durability:
+        prepare statements, use any concurrency, and skip validation, wakes and row conversion. A
+        store at `address` sets up the rows before each call and checks them after.
 
         * `enqueue`, `enqueue-50`: insert a ready job and commit, one job an operation.
         * `enqueue-many`: insert `BENCH_PAGE` jobs and commit; an operation is one job.
@@ -185,7 +179,7 @@ class Harness(ABC):
 
 
 class UnfitHarnessError(TypeError):
-    """What was named as a harness is none, or lacks something."""
+    """The named object is not a complete harness."""
 
 
 def reference(harness: Harness) -> str:
@@ -195,17 +189,17 @@ def reference(harness: Harness) -> str:
 
 
 def load_harness(name: str) -> Harness:
-    """The harness that `module:attribute` or the name of an installed entry point means.
+    """Load a harness from `module:attribute` or an entry point name.
 
     Raises:
-        LookupError: there is none; the message says which there are.
-        UnfitHarnessError: it is not a whole harness; the message says what is missing.
+        LookupError: It does not exist.
+        UnfitHarnessError: It is not a complete harness.
 
     """
     if ":" in name:
         module, _, attribute = name.partition(":")
         if not module or not attribute or module.startswith("."):
-            raise LookupError(f"{name!r} does not name a harness: that is MODULE:HARNESS")
+            raise LookupError(f"{name!r} does not name a harness; use MODULE:HARNESS")
         try:
             found: Any = importlib.import_module(module)
             for part in attribute.split("."):
@@ -218,20 +212,14 @@ def load_harness(name: str) -> Harness:
             known = sorted({entry.name for entry in entry_points(group=GROUP)})
             raise LookupError(
                 f"no installed engine registers a harness {name!r} under {GROUP}; installed: "
-                f"{', '.join(known) or 'none'}. Another one is named MODULE:HARNESS"
+                f"{', '.join(known) or 'none'}. For any other harness, use MODULE:HARNESS"
             )
         found = installed[0].load()
     return _fit(name, found() if isinstance(found, type) else found)
 
 
 def load_harness_here(name: str) -> Harness:
-    """As `load_harness`; a module may lie in the working directory, behind all that is installed.
-
-    Raises:
-        LookupError: there is none; the message says which there are.
-        UnfitHarnessError: it is not a whole harness; the message says what is missing.
-
-    """
+    """Like `load_harness`, but also search the working directory, last."""
     if ":" in name:
         sys.path.append(str(Path.cwd()))
     return load_harness(name)

@@ -1,4 +1,4 @@
-"""Another process with a store of its own, and a line to it."""
+"""Run a function in a child process and exchange JSON messages with it."""
 
 from __future__ import annotations
 
@@ -21,32 +21,32 @@ GRACE_SECONDS = 30.0
 
 
 class Line:
-    """The child's end: say something to the parent, hear what it says."""
+    """The child's connection to its parent."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: TextIO) -> None:
         self._reader = reader
         self._writer = writer
 
     def say(self, value: Any) -> None:
-        """Hand a JSON value to the parent."""
+        """Send a JSON value to the parent."""
         self._writer.write(json.dumps(value) + "\n")
         self._writer.flush()
 
     async def hear(self) -> Any:
-        """Wait for the parent's next value; `None` when the parent has gone."""
+        """Return the parent's next value, or `None` if the parent has exited."""
         line = await self._reader.readline()
         return json.loads(line) if line else None
 
 
 class Process:
-    """A spawned function, from the outside."""
+    """The parent's handle to a spawned function."""
 
     def __init__(self, process: asyncio.subprocess.Process) -> None:
         self._process = process
 
     @classmethod
     async def start(cls, harness: str, address: str, function: str, args: Sequence[Any]) -> Process:
-        """Start `function` of `harness`'s store at `address`."""
+        """Start `function` with a store that `harness` opens at `address`."""
         process = await asyncio.create_subprocess_exec(
             # Without -P the working directory would come before what is installed. The package
             # imports this module itself: runpy warns of that, and nobody can do anything about it.
@@ -64,10 +64,10 @@ class Process:
         return cls(process)
 
     async def hear(self) -> Any:
-        """The next value that the function said.
+        """Return the child's next value.
 
         Raises:
-            UnmetError: it ended without saying one; what it printed is on standard error.
+            UnmetError: The child exited first. Its output is on standard error.
 
         """
         assert self._process.stdout is not None  # noqa: S101 - piped above
@@ -78,22 +78,22 @@ class Process:
         return json.loads(line)
 
     async def say(self, value: Any) -> None:
-        """Hand the function a value."""
+        """Send a JSON value to the child."""
         assert self._process.stdin is not None  # noqa: S101 - piped above
         self._process.stdin.write(json.dumps(value).encode() + b"\n")
         await self._process.stdin.drain()
 
     async def kill(self) -> None:
-        """SIGKILL: it gets no chance to tidy up."""
+        """Kill the child with SIGKILL."""
         with contextlib.suppress(ProcessLookupError):
             self._process.send_signal(signal.SIGKILL)
         await self._process.wait()
 
     async def end(self) -> None:
-        """Wait until it has ended by itself.
+        """Wait for the child to exit.
 
         Raises:
-            UnmetError: it failed, or did not end within half a minute (and was killed).
+            UnmetError: It failed, or was killed after 30 seconds.
 
         """
         try:

@@ -1,4 +1,4 @@
-"""The unit of account: a property has a permanent id, a sentence, and a function that shows it."""
+"""The registry of properties. Each has a permanent id, a description and a test function."""
 
 from __future__ import annotations
 
@@ -30,17 +30,17 @@ class Property:
     """`mechanism.what`, such as `queues.claim.order`."""
 
     sentence: str
-    """What is promised: the first paragraph of the function's docstring."""
+    """The guarantee: the first paragraph of the function's docstring."""
 
     decided: str
-    """Where it was decided: a section of the core contract, or a decision record."""
+    """The section of the core contract, or the decision record, that specifies it."""
 
     since: str
-    """The contract version it belongs to since."""
+    """The first contract version that requires it."""
 
     group: Group
     cases: tuple[Any, ...]
-    """What the function is called with, one after the other, each on an empty database."""
+    """The values to pass to the function, each on an empty database."""
 
     seconds: float
     """How long one case may take."""
@@ -55,7 +55,7 @@ class Property:
 
     @property
     def digest(self) -> str:
-        """SHA-256 over the source of what would run now, and over its cases."""
+        """A SHA-256 of the function's current source and its cases."""
         # Neither kept nor taken from the function: somebody may have put another code into it,
         # or another function that says by `__wrapped__` that it is this one.
         code = getattr(self.function, "__code__", None)
@@ -67,7 +67,7 @@ class Property:
 
     @property
     def runs(self) -> int:
-        """How many cases there are to hold."""
+        """The number of cases."""
         return len(self.cases) or 1
 
 
@@ -85,7 +85,9 @@ def prop(
     def register(function: Callable[..., Any]) -> Callable[..., Any]:
         sentence = " ".join((inspect.getdoc(function) or "").partition("\n\n")[0].split())
         if not _ID.fullmatch(id):
-            raise ValueError(f"{id!r} is no property id: lower case parts joined by dots")
+            raise ValueError(
+                f"{id!r} is not a valid property id: use lowercase parts joined by dots"
+            )
         if id in _registered:
             raise ValueError(f"there are two properties {id!r}")
         if not sentence.endswith("."):
@@ -109,7 +111,7 @@ def prop(
 
 @functools.cache
 def manifest() -> dict[str, Property]:
-    """Every property of this version of the kit, by id, in a fixed order."""
+    """Return every property of this suite, ordered by id."""
     suite = importlib.import_module("alkstore_contract.suite")
     for module in pkgutil.iter_modules(suite.__path__, f"{suite.__name__}."):
         importlib.import_module(module.name)

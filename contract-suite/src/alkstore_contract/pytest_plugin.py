@@ -1,7 +1,6 @@
-"""The kit under pytest. Installed everywhere pytest runs, so it does nothing until it is asked.
+"""The pytest plugin. It is inactive until a conformance test is collected.
 
-Once a test of the kit was collected, whatever becomes of it later, the session ends with the
-verdict, and with an exit status other than 0 unless that is `conforms`.
+The session then ends with the verdict, and fails unless that is `conforms`.
 """
 
 from __future__ import annotations

@@ -82,5 +82,9 @@ SABOTEURS = {
         },
         stateful=True,
     ),
+    "histories.records": Saboteur(
+        arguments("swap_record", lambda write, version: (write._replace(owner=None), version)),
+        stateful=True,
+    ),
     "histories.all": Saboteur(primitive("insert_jobs", _after_an_event, where="tx"), stateful=True),
 }

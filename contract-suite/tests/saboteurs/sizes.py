@@ -28,6 +28,7 @@ _PATCHES = {
         "insert_jobs",
         lambda queue, payloads, options: (queue, [p[: 2**24] for p in payloads], options),
     ),
+    "sizes.records": arguments("get_records", lambda keys: (keys[:999],)),
     "sizes.topics": arguments("signal", lambda topics: (topics[:1_000],)),
     "sizes.transaction": arguments(
         "append", lambda stream, entries: (stream, entries[:10_000]), where="tx"

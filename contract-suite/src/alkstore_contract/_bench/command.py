@@ -1,7 +1,6 @@
-"""Measure an engine next to the plain driver: the same workloads for every engine.
+"""Benchmark an engine against its database driver.
 
-Rounds are interleaved and each has its ratio, because a machine's disk changes its mind by the
-minute: rates of one run may be compared, rates of two may not.
+The two run in alternating rounds. Compare ratios, not rates from different runs.
 """
 
 from __future__ import annotations
@@ -51,7 +50,9 @@ def run(options: argparse.Namespace) -> int:
             console.print(f"{workload.name:14}{workload.what}", highlight=False)
         return MEASURED
     if options.harness is None:
-        raise UsageError("which engine? Give MODULE:HARNESS or the name of an installed one")
+        raise UsageError(
+            "no engine given; pass MODULE:HARNESS or an installed harness such as sqlite"
+        )
     harness = load_harness_here(options.harness)
     selected, left_out = select(harness, options.only)
     if options.json:
@@ -97,7 +98,7 @@ def measure(
     rows: list[Row] = []
     failed: dict[str, str] = {}
     with _bar(console) as bar:
-        task = bar.add_task("begins", total=len(selected) * pace.rounds)
+        task = bar.add_task("starting", total=len(selected) * pace.rounds)
         for number, workload in enumerate(selected, 1):
             start = time.perf_counter()
             title = f"[{number}/{len(selected)}] {workload.name}"
@@ -145,7 +146,7 @@ def _print(console: Console, harness: Harness, pace: Pace, rows: Sequence[Row]) 
         if row.unit == _bench_backlog.UNIT:
             console.print(f"{row.name}: {bench_report.gist(row)}", highlight=False)
     if any(row.raw is None for row in rows):
-        said = f"{bench_report.ABSENT}: there is no plain driver to compare with"
+        said = f"{bench_report.ABSENT}: the harness has no driver baseline"
         console.print(said, highlight=False)
     described = ", ".join(f"{key} {value}" for key, value in bench_report.where().items())
     console.print(f"medians of {pace.rounds} interleaved rounds; {described}", highlight=False)
@@ -154,9 +155,9 @@ def _print(console: Console, harness: Harness, pace: Pace, rows: Sequence[Row]) 
 def add_options(parser: argparse.ArgumentParser) -> None:
     """What can be said on the command line; `run` does it."""
     parser.add_argument(
-        "harness", nargs="?", help="MODULE:HARNESS, or the name of an installed one"
+        "harness", nargs="?", help="MODULE:HARNESS, or an installed harness such as sqlite"
     )
-    parser.add_argument("--json", type=Path, metavar="FILE", help="also write the result here")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the results as JSON")
     parser.add_argument("--quick", action="store_true", help="fewer and shorter rounds")
     parser.add_argument(
         "--rounds",
@@ -170,7 +171,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         default=[],
         choices=[workload.name for workload in WORKLOADS],
         metavar="WORKLOAD",
-        help="only this workload; may be given several times",
+        help="run only this workload (repeatable)",
     )
     parser.add_argument("--list", action="store_true", help="list the workloads and stop")
     parser.set_defaults(command=run)
@@ -178,7 +179,5 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 def _rounds(text: str) -> int:
     if not text.isdecimal() or int(text) < LEAST_ROUNDS:
-        raise argparse.ArgumentTypeError(
-            f"at least {LEAST_ROUNDS} rounds, not {text!r}: a median of less says nothing"
-        )
+        raise argparse.ArgumentTypeError(f"use at least {LEAST_ROUNDS} rounds, not {text!r}")
     return int(text)

@@ -175,13 +175,13 @@ WORKLOADS: tuple[Workload, ...] = (
     *(_backlog(kind) for kind in _bench_backlog.KINDS),
     Workload(
         name="wake",
-        what="from the call of notify to the wake of another client's receiver",
+        what="wake latency from notify to another client's receiver",
         unit="ms",
         round=_wake_here,
     ),
     Workload(
         name="wake-process",
-        what="the same to a receiver in another process",
+        what="wake latency to a receiver in another process",
         unit="ms",
         round=_wake_elsewhere,
         beyond_process=True,

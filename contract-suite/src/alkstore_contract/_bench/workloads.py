@@ -184,13 +184,13 @@ async def _check_both(store: Store, total: int) -> None:
 
 def _check_payload(found: list[object]) -> None:
     if found != [BENCH_PAYLOAD]:
-        raise UnmeasuredError(f"the payload that went in is not the one that is there: {found}")
+        raise UnmeasuredError(f"the stored payload differs from the one written: {found}")
 
 
 WORK: Final[tuple[Work, ...]] = (
     Work(
         name="enqueue",
-        what="one enqueue awaited after the other",
+        what="sequential enqueues",
         unit="jobs/s",
         run=_enqueue,
         fill=_fill_nothing,
@@ -233,7 +233,7 @@ WORK: Final[tuple[Work, ...]] = (
     ),
     Work(
         name="publish",
-        what="one publish awaited after the other",
+        what="sequential publishes",
         unit="events/s",
         run=_publish,
         fill=_fill_nothing,

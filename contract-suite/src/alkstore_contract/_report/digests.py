@@ -91,7 +91,7 @@ def digest_of_imported(name: str, module: str) -> tuple[str | None, str | None]:
         digest = code_digest(found)
         why = foreign_origin(found)
         if why is None and module.partition(".")[0] not in _import_names(_code(found)):
-            why = f"{module}, which was tried, is no module of {name}"
+            why = f"{module} was tested but is not a module of {name}"
     except UncertifiableError as error:
         return None, str(error)
     return (digest, None) if why is None else (None, why)

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 SAYS = {
     "conforms": "conforms: every property held",
     "does-not-conform": "does not conform",
-    "incomplete": "incomplete: not every property was seen to hold",
+    "incomplete": "incomplete: this run cannot certify the engine",
 }
 
 

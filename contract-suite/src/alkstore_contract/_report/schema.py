@@ -123,9 +123,9 @@ def read(path: Path) -> Report:
     try:
         version = value["canonical"]["format"]
     except (TypeError, KeyError):
-        raise ReportError(f"{path} is no report of alkstore-contract") from None
+        raise ReportError(f"{path} is not an alkstore-contract report") from None
     if version != FORMAT:
-        raise ReportError(f"{path} has the format {version!r}; this kit reads {FORMAT}")
+        raise ReportError(f"{path} has the format {version!r}; this suite reads {FORMAT}")
     # Reports written by release 0.1 have no `core`.
     core = {"core": _CODE} if "core" in value["canonical"] else {}
     _check(value, _SHAPE | {"canonical": _SHAPE["canonical"] | core}, str(path))

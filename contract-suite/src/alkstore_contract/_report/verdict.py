@@ -75,7 +75,7 @@ def judge(
     for outcome in outcomes:
         records.setdefault(outcome.id, []).append(outcome)
     unknown = sorted(records.keys() - expected.keys())
-    reasons = [*reasons, *(f"{id_} is no property of this kit" for id_ in unknown)]
+    reasons = [*reasons, *(f"{id_} is not a property of this suite" for id_ in unknown)]
     lost = lost or {}
     standings = {
         id_: _standing(wanted, records.get(id_, []), lost.get(id_))
@@ -99,7 +99,7 @@ def _standing(expected: Expected, records: list[Outcome], lost: str | None) -> S
     if why is None and not records:
         why = "it did not run"
     if why is None and any(record.digest != expected.digest for record in records):
-        why = "what ran is not the kit's own property: its source differs"
+        why = "the test is not the suite's own property: its source differs"
     if why is None and any(record.cases != expected.cases for record in records):
         why = f"{cases} of its {expected.cases} cases ran"
     return Standing(state="held" if why is None else "missing", cases=cases, why=why)

@@ -76,11 +76,11 @@ def _about_itself(report: Report) -> Iterator[str]:
     if seal(report.canonical) != report.seal:
         yield "The report was edited after it was made."
     if report.verdict != "conforms":
-        yield f"Its verdict is {report.verdict}."
+        yield f"The report's verdict is {report.verdict}."
     elif wanting := [i for i, o in report.canonical["outcomes"].items() if o["state"] != "held"]:
-        yield f"It calls itself conforming, yet these did not hold: {', '.join(wanting)}."
+        yield f"The verdict is conforms, but these did not hold: {', '.join(wanting)}."
     elif report.canonical["reasons"]:
-        yield f"It calls itself conforming, yet says: {'; '.join(report.canonical['reasons'])}."
+        yield f"The verdict is conforms, despite: {'; '.join(report.canonical['reasons'])}."
     if report.canonical["contract"] != _contract(report):
         yield (
             f"The report is for contract {report.canonical['contract']}; "
@@ -91,12 +91,12 @@ def _about_itself(report: Report) -> Iterator[str]:
 def _about_the_engine(report: Report) -> Iterator[str]:
     engine = report.canonical["engine"]
     if engine is None:
-        yield "It is about no engine."
+        yield "The report names no engine."
         return
     if report.canonical["facts"] is None:
-        yield "It gives no facts."
+        yield "The report has no facts."
     if engine["digest"] is None:
-        yield "It does not say which code it is about: the engine was an editable installation."
+        yield "The report has no engine digest: the engine was an editable installation."
     try:
         found = installed(engine["name"])
         digest = code_digest(found)
@@ -104,9 +104,9 @@ def _about_the_engine(report: Report) -> Iterator[str]:
         yield f"The engine cannot be checked: {error}."
         return
     if found.version != engine["version"]:
-        yield (f"It is about {engine['name']} {engine['version']}; installed is {found.version}.")
+        yield (f"The report is for {engine['name']} {engine['version']}, not {found.version}.")
     if engine["digest"] not in (None, digest):
-        yield f"It is about other code than that of the installed {engine['name']}."
+        yield f"The report is for a different build than the installed {engine['name']}."
     doubt = unpinned(found)
     if doubt is not None:
         yield f"The engine does not pin the contract: {doubt}."
@@ -119,7 +119,7 @@ def _about_core(report: Report) -> Iterator[str]:
         return
     try:
         if core["digest"] != code_digest(installed(CORE)):
-            yield f"It was made with a different build of {CORE} {core['version']}."
+            yield f"The report was made with a different build of {CORE} {core['version']}."
     except UncertifiableError as error:
         yield f"Core cannot be checked: {error}."
 
@@ -127,27 +127,27 @@ def _about_core(report: Report) -> Iterator[str]:
 def _about_the_suite(report: Report) -> Iterator[str]:
     suite = report.canonical["suite"]
     if suite["digest"] is None:
-        yield "It does not say which suite it was made with: the kit was an editable installation."
+        yield "The report has no suite digest: the suite was an editable installation."
     expected = expectations(required_by(_contract(report)))
     outcomes = report.canonical["outcomes"]
     if absent := sorted(expected.keys() - outcomes.keys()):
-        yield f"It lacks properties of this kit: {', '.join(absent)}."
+        yield f"The report lacks properties: {', '.join(absent)}."
     if unknown := sorted(outcomes.keys() - expected.keys()):
-        yield f"It has properties that this kit does not know: {', '.join(unknown)}."
+        yield f"The report has properties that this suite does not know: {', '.join(unknown)}."
     if suite["version"] != version(KIT):
         return  # another suite of the same contract: its digests say nothing here
     try:
         digest = code_digest(installed(KIT))
     except UncertifiableError as error:
-        yield f"The kit cannot be checked: {error}."
+        yield f"The suite cannot be checked: {error}."
         return
     if suite["digest"] not in (None, digest):
-        yield f"It was made with another suite than the installed {KIT} {version(KIT)}."
+        yield f"The report was made with another suite than the installed {KIT} {version(KIT)}."
     for id_ in sorted(expected.keys() & outcomes.keys()):
         wanted, outcome = expected[id_], outcomes[id_]
         partly = outcome["state"] == "held" and outcome["cases"] != wanted.cases
         if partly or outcome["source"] != wanted.digest:
-            yield f"What it says of {id_} does not fit the property of this kit."
+            yield f"The result of {id_} does not match this suite's property."
 
 
 def _flat(value: Any, where: str = "") -> Mapping[str, str]:

@@ -81,7 +81,7 @@ def conduct(
         reasons.append(f"only these were selected: {', '.join(parts)}")
     engine = None
     if gathered.distribution is None:
-        reasons.append("no engine told its facts")
+        reasons.append("no harness reported its facts")
     else:
         engine, doubts = _engine_code(gathered.distribution, _one(gathered.engine))
         reasons += doubts

@@ -54,12 +54,12 @@ def main(named: str) -> int:
     for id_ in _heard(orders):
         outcome = run(harness, properties[id_], lambda case: say(case=case))
         if asdict(harness.facts) != facts or harness.distribution != distribution:
-            doubts = ["the harness did not give the same facts all the time"]
+            doubts = ["the harness changed its facts during the run"]
         say(outcome=asdict(outcome))
         count += 1
     if parts := integrity.changed(pristine):
         more = f" and {len(parts) - NAMED} more" if len(parts) > NAMED else ""
-        doubts.append(f"the kit was changed by what was tried: {', '.join(parts[:NAMED])}{more}")
+        doubts.append(f"the engine patched the suite: {', '.join(parts[:NAMED])}{more}")
     engine = digest_of_imported(distribution, type(harness).__module__)
     suite = digest_of_imported(KIT, __package__)
     core = digest_of_imported(CORE, "alkstore_core")

@@ -45,7 +45,7 @@ def run(harness: Harness, prop: Property, began: Callable[[int], None] = lambda 
     `began` is told the number of each case before it runs.
     """
     if sys.flags.optimize:
-        raise RuntimeError("the contract is not judged under `python -O`")
+        raise RuntimeError("the suite cannot run under `python -O`")
     started = time.perf_counter()
     digest = prop.digest
     cases: list[tuple[Any, ...]] = [(value,) for value in prop.cases] or [()]

@@ -36,7 +36,7 @@ class Progress:
             transient=True,
             disable=not console.is_terminal,
         )
-        self._task = self._bar.add_task("begins", total=total)
+        self._task = self._bar.add_task("starting", total=total)
 
     def __enter__(self) -> Self:
         self._bar.start()
@@ -67,6 +67,6 @@ class Progress:
         tenth = self._done * LINES // self._total > (self._done - 1) * LINES // self._total
         if tenth and not self._console.is_terminal:
             self._console.print(
-                f"{self._done} of {self._total} tried, {self._wanting} did not hold",
+                f"{self._done} of {self._total} run, {self._wanting} did not hold",
                 highlight=False,
             )

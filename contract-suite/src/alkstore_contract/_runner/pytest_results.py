@@ -73,7 +73,7 @@ class Accounting:
         elif said == "skipped":
             node.lost = f"it was skipped: {_gist(report)}"
         else:
-            node.lost = f"pytest calls it {said}"
+            node.lost = f"pytest reported it as {said}"
 
     def verdict(self) -> Verdict:
         """Judge the session by what was heard in it."""
@@ -88,14 +88,14 @@ class Accounting:
             elif node.passed != _PHASES and node.failed is None:
                 lost[node.id] = f"only its {', '.join(sorted(node.passed))} passed"
             elif not node.records:
-                lost[node.id] = "it left no record: the test is not the kit's"
+                lost[node.id] = "it left no record: the test is not part of the suite"
         contract = contract_of(min(self._engines, default=None))
         return judge(_pristine(contract), outcomes, lost=lost, reasons=self._reasons())
 
     def _reasons(self) -> list[str]:
         if len(self._engines) != 1:
             named = ", ".join(sorted(self._engines)) or "none"
-            return [f"exactly one engine has to be tried, this was {named}"]
+            return [f"exactly one engine must be tested; found: {named}"]
         try:
             doubt = unpinned(installed(*self._engines))
         except UncertifiableError as error:

@@ -136,7 +136,7 @@ async def _greet(child: _Child, gathered: Gathered) -> bool:
     try:
         hello = await child.hear(START_SECONDS)
     except _SilentError as silent:
-        gathered.reasons[f"before it tried anything, {silent}"] = None
+        gathered.reasons[f"before the first property, {silent}"] = None
         return False
     if "unknown" in hello:
         raise UnknownHarnessError(hello["unknown"])
@@ -172,7 +172,7 @@ async def _part(child: _Child, counted: int, gathered: Gathered) -> None:
         gathered.reasons[f"after its last property, {silent}"] = None
         return
     if final.get("final") != counted:
-        told = f"a process tells of {final.get('final')} properties, its parent of {counted}"
+        told = f"a process reported {final.get('final')} properties instead of {counted}"
         gathered.reasons[told] = None
     gathered.reasons.update(dict.fromkeys(final["doubts"]))
     gathered.engine.add(tuple(final["engine"]))
@@ -226,7 +226,7 @@ class _Child:
         except TimeoutError:
             await self.kill()
             raise _SilentError(
-                f"its process said nothing for {seconds:g} s and was killed{self._last_words()}"
+                f"its process was unresponsive for {seconds:g} s and was killed{self._last_words()}"
             ) from None
         try:
             message = json.loads(line)

@@ -81,5 +81,5 @@ async def settled(answer: asyncio.Future[Answer], what: str) -> Answer:
     """Wait for an answer, not for ever."""
     await asyncio.wait((answer,), timeout=PATIENCE_SECONDS)
     if not answer.done():
-        raise UnmetError(f"{what} has not come back after {PATIENCE_SECONDS:g} seconds")
+        raise UnmetError(f"{what} did not return within {PATIENCE_SECONDS:g} seconds")
     return answer.result()

@@ -43,7 +43,9 @@ def run_histories(machine: type[Machine], harness: Harness, *, histories: int, s
             _play(kind, None if factor else number, steps)
     except FailedHistoryError as failed:
         lines = _shortened(kind, failed)
-        raise UnmetError("\n".join(["a history that leaves the contract:", *lines])) from None
+        raise UnmetError(
+            "\n".join(["this sequence of calls violates the contract:", *lines])
+        ) from None
 
 
 def _play(kind: Any, number: int | None, steps: int) -> None:

@@ -102,12 +102,13 @@ async def delete_unclaimed(case: Case, mode: str) -> None:
 
 @_prop("spi.reschedule_wakes", cases=EXTREME)
 async def reschedule_wakes(case: Case, mode: str) -> None:
-    """`snooze` and `promote` signal the subscribers of another client."""
-    on = await direct(case, mode)
-    signals, topic = (await direct(case)).engine.signals, Topic("queue", on.name)
-    claims = await on.claimed()
-    for method, arguments in {"snooze": (claims, 60), "promote": (claims[0].id,)}.items():
-        with contextlib.closing(await signals.subscribe(topic)) as subscription:
+    """`snooze` signals the caller's own subscribers, and `promote` also those of other clients."""
+    on, other = await direct(case, mode), await direct(case)
+    topic, claims = Topic("queue", on.name), await on.claimed()
+    # Other clients may learn of a delayed job from `next_due` instead of a signal.
+    calls = ((on, "snooze", (claims, 60)), (other, "promote", (claims[0].id,)))
+    for client, method, arguments in calls:
+        with contextlib.closing(await client.engine.signals.subscribe(topic)) as subscription:
             await getattr(on.session, method)(on.name, *arguments, wake=[topic])
             try:
                 await asyncio.wait_for(subscription.wait(), 10)

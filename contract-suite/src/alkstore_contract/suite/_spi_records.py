@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.model.numbers import LAST
 from alkstore_contract.properties import prop
-from alkstore_contract.suite._direct import EXTREME, WIDE, direct, ref, with_ref
+from alkstore_contract.suite._direct import EXTREME, MODES, WIDE, Direct, direct, ref, with_ref
+from alkstore_core import copy_store
 from alkstore_core.spi import RecordWrite, StoredRecord
 
 if TYPE_CHECKING:
@@ -170,6 +171,23 @@ async def race(case: Case) -> None:
     expect_equal(sum(await asyncio.gather(*swaps)), 1, "swaps")
     deletes = (each.delete_record("a", "new") for each in sessions)
     expect_equal(sum(await asyncio.gather(*deletes)), 1, "deletes")
+
+
+@prop("spi.records.copy", decided="Copy", since="0.2")
+async def copy(case: Case) -> None:
+    """A copy keeps records, and the refs that tie them to live and dead jobs."""
+    on = await direct(case)
+    await on.dead(headers=with_ref(0))
+    await on.insert(headers=with_ref(1))
+    owned = [RecordWrite(f"owned/{number}", "0", "old", 5, ref(number)) for number in range(2)]
+    await on.session.put_records([*owned, _write("a", ttl=5), _write("b")])
+    async with case.harness.home() as address, case.harness.store(address, case.clock) as store:
+        await copy_store(on.store, store)
+        target = Direct(store, MODES[0]).session
+        expect_equal(await target.scan_records("", "", 9), await on.session.scan_records("", "", 9))
+        await case.advance(5)
+        await target.prune_records(9)
+        expect_equal(list(await _versions(target)), ["b", "owned/0", "owned/1"], "after pruning")
 
 
 @_prop("sizes.records")

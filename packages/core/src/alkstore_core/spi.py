@@ -1,19 +1,15 @@
-"""The seam: what an engine implements, and `alkstore-contract` tries.
+"""The interface that engines implement and `alkstore-contract` tests.
 
-Everything above this module decides (validates, encodes, resolves options); everything below
-stores. An engine gets only values that are already checked: names are legal, integers are
-within i64, extents are positive, payloads are JSON in UTF-8, headers JSON text, error texts
-storable, durations are seconds; no list is empty, claims and ids repeat nothing. Durations
-cross the seam as durations, because only the engine knows what time it is; it reads the time
-when a primitive runs, not when it was called or when its transaction began.
+Core validates, encodes and resolves options; an engine only stores. Arguments are already checked:
+names are valid, integers fit in 64 bits, limits are positive, payloads are UTF-8 JSON, headers are
+JSON text, error texts are storable, and durations are seconds. Lists are not empty, and claims and
+ids do not repeat. Only the engine reads the clock, at the moment a method runs.
 
-Each primitive of a `Session` is atomic. A database fault is a `DatabaseError`; "nothing to do"
-is a value. No driver exception crosses this line.
+Every `Session` method is atomic. Raise `DatabaseError` for database failures, never a driver's
+exception. When there is nothing to do, return an empty result.
 
-Pieces that engines use: `hub.Hub` is a whole `Signals` for wakes within a process,
-`slot.WriterSlot` a fair queue of writers, `integers.saturating_add` the sum of a time and a
-duration, `headers.encode_headers` and `decode_headers` the way between a value's headers and
-their text.
+Engines can reuse `hub.Hub` (in-process `Signals`), `slot.WriterSlot` (a fair write lock),
+`integers.saturating_add`, `headers.encode_headers` and `headers.decode_headers`.
 """
 
 from __future__ import annotations
@@ -55,9 +51,9 @@ Scalar = str | int | bytes | None
 
 
 APART: Final[ContextVar[bool]] = ContextVar("alkstore_apart", default=False)
-"""True in `run_schedules`, and in what it starts: its lease must not lapse behind other callers.
+"""True inside `run_schedules`, whose lease must not expire while it waits for other callers.
 
-An engine whose callers share a number of connections serves it from one of its own.
+An engine with a connection pool should serve these calls from a dedicated connection.
 """
 
 CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", default=None)
@@ -79,7 +75,7 @@ class Progress(NamedTuple):
 
 
 class Entry(NamedTuple):
-    """An event on its way into a stream. `headers` is encoded JSON text."""
+    """An event to append. `headers` is JSON text."""
 
     payload: bytes
     key: str | None = None
@@ -87,7 +83,7 @@ class Entry(NamedTuple):
 
 
 class ScheduleEntry(NamedTuple):
-    """A schedule on its way into the store. `every` is the interval of `spec` in seconds."""
+    """A schedule to store. `every` is the interval of `spec` in seconds."""
 
     name: str
     spec: str
@@ -101,26 +97,26 @@ class ScheduleEntry(NamedTuple):
 
 
 class Record(NamedTuple):
-    """One stored row on its way between engines: where it stood, and every field by name."""
+    """A row for `dump` and `load`: its position in the source, and its fields by name."""
 
     position: tuple[Scalar, ...]
     fields: dict[str, Scalar]
 
 
 class Session(RecordSession, SearchSession, ABC):
-    """Every primitive of the store. On `Engine.auto` each call is a transaction of its own.
+    """The storage operations. On `Engine.auto`, each call is its own transaction.
 
-    A call that is cancelled has had its whole effect or none, and leaves the session usable;
-    what a cancelled `claim` took, core gives back once it ends. On `Engine.auto` several calls
-    run at once, reads wait for no transaction and see only what is committed, and each call
-    lets other tasks run. A call that finds the engine closed raises `Closed`.
+    A cancelled call has its full effect or none, and leaves the session usable. Core releases the
+    jobs of a cancelled `claim`. On `Engine.auto`, calls run concurrently and each yields to the
+    event loop; reads see committed data and never wait for a transaction. Calls on a closed engine
+    raise `Closed`.
 
-    `wake` names the topics to signal once the call's transaction has committed: never before
-    its effects are visible, never after a rollback. All stores on the database hear of them. A
-    call that changed nothing need not signal.
+    `wake` lists topics to signal to all stores on the database once the commit is visible, and
+    never after a rollback. A call that changed nothing need not signal. Other stores need no signal
+    for a job that is not due yet: they poll `next_due`.
 
-    A pending job has no `worker_id`, `claimed_at` and `claim_expires_at`: whatever ends a claim
-    sets them to `None`. A dead job keeps those of its last claim.
+    A pending job's `worker_id`, `claimed_at` and `claim_expires_at` are `None`. A dead job keeps
+    the values of its last claim.
     """
 
     # -- queues ---------------------------------------------------------------------------
@@ -137,15 +133,14 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
-        """Hand out up to `limit` (> 0) jobs in claim order, each to exactly one caller.
+        """Claim up to `limit` jobs exclusively, ordered by priority (descending), `run_at`, id.
 
-        Claim order: `priority` descending, `run_at`, id. Claimable: pending and due, or
-        processing with a lapsed claim; never past its expiry. A claimable job whose attempts
-        are used up is buried with `"max attempts exceeded"`, and does not count. The claim lasts
-        `visibility_timeout_s` from now (saturating) and adds one to `attempts`. It is live while
-        now <= `claim_expires_at`.
+        A job is claimable if it has not expired, and is pending and due or its claim has lapsed. If
+        it has no attempts left, dead-letter it with `"max attempts exceeded"` and do not count it.
+        A claim adds one to `attempts` and lasts `visibility_timeout_s` (saturating). It is live
+        while now <= `claim_expires_at`.
 
-        The cost must not grow with the number of jobs that wait. See also `CLAIM_BYTES`.
+        The cost must not grow with the backlog. See also `CLAIM_BYTES`.
         """
 
     @abstractmethod
@@ -173,13 +168,13 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def bury(self, queue: str, claim: Claim, error: str) -> bool:
-        """Move a live claim's job to the dead ones, with `last_error`; it died now."""
+        """Dead-letter the job of a live claim, setting `last_error` and `died_at`."""
 
     @abstractmethod
     async def extend(self, queue: str, claims: Sequence[Claim], seconds: int) -> list[int]:
-        """Let each live claim end `seconds` from now; return the ids that were extended.
+        """Set each live claim's deadline to `seconds` from now; return the extended job ids.
 
-        Like `release` and `renew` it should not wait behind other writes: it has a deadline.
+        Like `release` and `renew`, this should not queue behind other writes.
         """
 
     @abstractmethod
@@ -191,10 +186,10 @@ class Session(RecordSession, SearchSession, ABC):
         unseen: bool = False,
         wake: Sequence[Topic] = (),
     ) -> int:
-        """Give jobs back as if never claimed: pending, attempt restored; return how many.
+        """Make the jobs of live claims pending and restore their attempt; return how many.
 
-        Live claims only, except `unseen` ones, which no caller got to see: those also after
-        they lapsed, unless a later `claim` on the queue has requeued or claimed the job.
+        `unseen` means that no caller received the claims. Then release lapsed ones too, unless a
+        later `claim` has requeued or claimed the job.
         """
 
     @abstractmethod
@@ -203,11 +198,11 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def get_job(self, queue: str, job_id: int) -> Job | None:
-        """The job of this queue, live or dead."""
+        """Return a live or dead job of this queue."""
 
     @abstractmethod
     async def sweep(self, queue: str, limit: int) -> int:
-        """Bury up to `limit` jobs past their expiry, whatever their state, with `"expired"`."""
+        """Dead-letter up to `limit` expired jobs, claimed or not, with the error `"expired"`."""
 
     @abstractmethod
     async def purge_retired(self, queue: str, limit: int) -> int:
@@ -215,21 +210,20 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def stats(self, queue: str) -> QueueStats:
-        """Count the jobs of a queue; the counts are disjoint and taken at one moment.
+        """Count each job of a queue once, from one snapshot.
 
-        A job under a live claim is processing, also past its expiry. Of the others those past
-        their expiry are expired, whatever else they are.
+        A job past its expiry counts as expired, or as processing if it is under a live claim.
         """
 
     @abstractmethod
     async def list_jobs(
         self, queue: str, state: JobState | None, limit: int, after_id: int
     ) -> list[Job]:
-        """Live jobs with an id above `after_id`, by id; `state` is never `DEAD`."""
+        """Return live jobs above `after_id`, ordered by id. `state` is never `DEAD`."""
 
     @abstractmethod
     async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]:
-        """Dead jobs with an id above `after_id`, by id."""
+        """Return dead jobs above `after_id`, ordered by id."""
 
     @abstractmethod
     async def redrive(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> int | None:
@@ -241,12 +235,11 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def next_due(self, queues: Sequence[str]) -> dict[str, int]:
-        """For each queue that has one: seconds until a delayed job or a lapse comes due.
+        """Return, for each queue, the seconds until a delayed job is due or a claim lapses.
 
-        Zero or less: something is due now. A claim lapses in the second after its
-        `claim_expires_at`. Jobs that were due before the last claim, and those past their expiry,
-        need not count. Queues with nothing to wait for are left out. Asked at every wake and
-        once a second while somebody waits, so it has to be cheap.
+        Zero or less means now. A claim lapses one second after `claim_expires_at`. Expired jobs,
+        and jobs that were due before the last claim, may be ignored. Omit queues with nothing to
+        wait for. Keep this cheap: it runs on every wake, and once a second while a receiver waits.
         """
 
     # -- streams --------------------------------------------------------------------------
@@ -259,14 +252,14 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events with an offset above `after`, ascending.
+        """Return up to `limit` events above the offset `after`, in order.
 
-        Never an offset while a lower one of this stream can still commit.
+        Never return an offset while a lower one in this stream can still commit.
         """
 
     @abstractmethod
     async def read_from(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
-        """`read` from the consumer's saved offset; an unknown consumer stands at 0."""
+        """Read from the consumer's saved offset, locking the consumer as `get_offset` does."""
 
     @abstractmethod
     async def save_offset(self, stream: str, consumer: str, offset: int) -> None:
@@ -274,7 +267,10 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def get_offset(self, stream: str, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """Return the consumer's saved offset, or 0.
+
+        In a transaction, make other transactions that read it wait for this one (contract 0.2).
+        """
 
     @abstractmethod
     async def trim(self, stream: str, horizon: int, limit: int) -> int:
@@ -282,11 +278,11 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def list_consumers(self, stream: str) -> list[ConsumerPosition]:
-        """Every consumer that saved an offset, by name."""
+        """Return every consumer that has saved an offset, ordered by name."""
 
     @abstractmethod
     async def bounds(self, stream: str) -> StreamBounds:
-        """First and last stored offset and the count; zeros for an empty stream."""
+        """Return the first offset, last offset and event count; zeros for an empty stream."""
 
     async def read_page(
         self,
@@ -328,7 +324,7 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def renew(self, name: str, token: int, ttl: int) -> bool:
-        """Let a live lease end `ttl` seconds from now."""
+        """Set a live lease's deadline to `ttl` seconds from now."""
 
     @abstractmethod
     async def release_lock(self, name: str, token: int, *, wake: Sequence[Topic] = ()) -> bool:
@@ -336,11 +332,11 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def holds(self, name: str, token: int) -> bool:
-        """Whether this very lease is live. In a transaction nobody takes it until its end."""
+        """Check that the lease is live. In a transaction, prevent a takeover until it ends."""
 
     @abstractmethod
     async def list_locks(self) -> list[LockInfo]:
-        """Every live lease, by name."""
+        """Return every live lease, ordered by name."""
 
     async def renew_as(self, name: str, owner: str, token: int, ttl: int) -> bool:  # noqa: ARG002
         """Like `renew`. An engine that can reissue a token after a failover also checks `owner`."""
@@ -366,7 +362,7 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def list_schedules(self) -> list[Schedule]:
-        """Every schedule, by name."""
+        """Return every schedule, ordered by name."""
 
     @abstractmethod
     async def advance(self, name: str, expected_fire_at: int, next_fire_at: int) -> bool:
@@ -376,45 +372,44 @@ class Session(RecordSession, SearchSession, ABC):
 
     @abstractmethod
     async def names(self, kind: NameKind) -> list[str]:
-        """The queues (backing queues of outboxes included) or streams that hold a row.
+        """Return the names of the queues or streams that have any row.
 
-        Also a queue that has only dead jobs, a stream that has only consumers' offsets.
+        Include outbox queues, queues with only dead jobs, and streams with only saved offsets.
         """
 
     @abstractmethod
     async def signal(self, topics: Sequence[Topic]) -> None:
-        """Wake the receivers of `topics` after commit; forgotten on rollback."""
+        """Wake the receivers of `topics` if and when the transaction commits."""
 
     @abstractmethod
     async def dump(
         self, kind: RecordKind, after: tuple[Scalar, ...] | None, limit: int
     ) -> list[Record]:
-        """Stored rows as they are, in storage order, after a position.
+        """Return a page of rows after a position. An empty page marks the end.
 
-        Positions are `(id,)`, `(offset,)`, `(stream, consumer)` or `(name,)`. Fields bear the
-        names of those of `Job`, `StreamEvent`, `ConsumerPosition` and `Schedule`, but without
-        `id` and `offset` of a job and an event, `died_at` of a live job and `state` of a dead
-        one. `headers` is JSON text, `state` `"pending"` or `"processing"`. Jobs and events
-        ascend by number; texts may be in the database's own order. No rows: there are no more.
+        Positions are `(id,)`, `(offset,)`, `(stream, consumer)` or `(name,)`. Numbers ascend; texts
+        may use the database's collation.
+
+        Fields are those of `Job`, `StreamEvent`, `ConsumerPosition` and `Schedule`, except a job's
+        `id`, an event's `offset`, a live job's `died_at` and a dead job's `state`. `headers` is
+        JSON text, and `state` is `"pending"` or `"processing"`.
         """
 
     @abstractmethod
     async def load(self, kind: RecordKind, records: Sequence[Record]) -> list[int]:
-        """Store dumped rows, fields kept; new ids or offsets ascend in input order.
+        """Store dumped rows unchanged, without signalling.
 
-        Returns the new ids or offsets; empty for kinds that have a natural key, where a row that
-        is there already is replaced. Wakes nobody.
+        Return new ids or offsets, ascending in input order. For consumers and schedules, replace
+        existing rows and return an empty list.
         """
 
 
 class TxSession(Session):
-    """A transaction: nothing is visible outside before `commit`; reads see its own writes.
+    """A transaction. Its writes are visible only to its own reads until `commit`.
 
-    Core sees to it that it is not used by two tasks at once, that nothing is called on it after
-    its end but `rollback`, and that a `commit` or `rollback` that has begun is not cancelled.
-    Another call may be; core rolls back then. All primitives work in it, although core calls
-    only those with a `*_tx` method, and for schedules and copies `holds`, `list_schedules`,
-    `advance`, `delete_schedule`, `dump` and `load`.
+    Every `Session` method must work in it. Core uses it from one task at a time, calls only
+    `rollback` after it ends, and never cancels a running `commit` or `rollback`. If another call is
+    cancelled, core rolls back.
     """
 
     @abstractmethod
@@ -423,18 +418,15 @@ class TxSession(Session):
 
     @abstractmethod
     async def rollback(self) -> None:
-        """Undo everything; the writer slot and the connection are free. Idempotent.
+        """Undo all writes, and free the write lock and the connection even if this raises.
 
-        Core calls it after a `commit` that raised as well: whatever the commit came to, the
-        transaction holds nothing any more when this returns or raises.
+        Core may call it repeatedly, and also calls it after a failed `commit`.
         """
 
     def on_loss(self, callback: Callable[[], None]) -> None:
-        """Call `callback` on the loop should the transaction be lost without being ended.
+        """Register a callback to run on the event loop if the transaction is lost.
 
-        Nothing of it can be committed then, so core ends it at once instead of letting other
-        writers wait for a handle that may be lost too. An engine whose transactions never get
-        lost does nothing.
+        Core then ends the transaction at once, so that other writers do not wait for it.
         """
 
 
@@ -447,13 +439,13 @@ class Fired(enum.Enum):
 
 
 class Subscription(ABC):
-    """One receiver's interest in one topic. A level, not a list: constant memory."""
+    """A subscription to one topic. It keeps a flag, not a list, so it uses constant memory."""
 
     @abstractmethod
     async def wait(self) -> Fired:
-        """Wait for a signal since attachment or since the last `wait`; `CLOSED` is final.
+        """Wait for a signal sent since subscribing or since the last `wait`.
 
-        A wait that is cancelled loses no signal. Several signals may make one.
+        Signals may be merged, but a cancelled wait loses none. `CLOSED` is final.
         """
 
     @abstractmethod
@@ -462,7 +454,7 @@ class Subscription(ABC):
 
 
 class Signals(ABC):
-    """Where wakes come from."""
+    """The source of an engine's wakes."""
 
     @abstractmethod
     async def subscribe(self, topic: Topic) -> Subscription:
@@ -474,17 +466,16 @@ class Signals(ABC):
 
 
 class Engine(ABC):
-    """A database and the way into it. Constructed without I/O; used from one event loop."""
+    """A store's access to its database. Constructed without I/O and used from one event loop."""
 
     single_writer: bool
-    """At most one write transaction at a time (sqlite, mem), so that core queues writers fairly.
+    """Whether only one write transaction can be open. If so, core queues each store's writers.
 
-    Core does so for each store. Writers of several stores on one database meet in the engine,
-    where each of them waits for `busy_timeout` at most.
+    The engine must limit waits between different stores to `busy_timeout`.
     """
 
     busy_timeout: float
-    """Seconds a write waits for its turn before it is a `DatabaseError`."""
+    """Seconds that a write waits for the write lock before raising `DatabaseError`."""
 
     notify_limit: int | None
     """Largest notify payload in bytes, `None` when there is no limit."""
@@ -493,42 +484,42 @@ class Engine(ABC):
     """An injected clock, or `None` for the engine's own time."""
 
     path: str = ""
-    """The one file that is the database, which may have other names; of others empty."""
+    """A path to the database file, or an empty string if the database is not a file."""
 
     auto: Session
-    """The session of all calls outside of transactions. Used between `open` and `close`."""
+    """The auto-commit session. Used between `open` and `close`."""
 
     signals: Signals
-    """Where its receivers attach. Used between `open` and `close`."""
+    """The source of wakes. Used between `open` and `close`."""
 
     @abstractmethod
     async def open(self) -> None:
-        """Connect, check or create the schema. On failure nothing is left behind.
+        """Connect, and check or create the schema. On failure, leave nothing open.
 
-        Called on the loop that will use it; again after a failure, never after `close`.
+        Core calls this on the store's event loop. It may retry a failure, but not after `close`.
         """
 
     @abstractmethod
     async def close(self) -> None:
-        """Finish accepted work, end subscriptions, give everything back. Idempotent.
+        """Finish accepted work, end subscriptions and free all resources. Idempotent.
 
-        Core has ended the transactions and the claims that were on their way.
+        Core has already ended open transactions and claims in flight.
         """
 
     @abstractmethod
     async def begin(self) -> TxSession:
-        """Begin a transaction; on a single-writer engine this store's writer slot is ours.
+        """Begin a transaction. On a single-writer engine, core holds this store's write lock.
 
-        Not cancelled once it has begun; a caller who is gone has it rolled back.
+        Core never cancels this call; it rolls back if the caller was cancelled.
 
         Raises:
-            DatabaseError: it was not our turn within `busy_timeout`; nothing is held.
+            DatabaseError: The database stayed locked for `busy_timeout`. Nothing is held.
 
         """
 
     @abstractmethod
     async def now(self) -> int:
-        """The time that stamps and judges everything, in whole unix seconds."""
+        """Return the time used for all timestamps and deadlines, in whole Unix seconds."""
 
     async def precise_now(self) -> float:
         """Return `now` with its fraction of a second. Rate limits are only as exact as this."""
@@ -550,5 +541,5 @@ class Engine(ABC):
         return False
 
     async def diagnose(self) -> Iterable[Finding]:
-        """What an operator should know about this database; nothing when all is well."""
+        """Return the problems that an operator should know about, if any."""
         return ()

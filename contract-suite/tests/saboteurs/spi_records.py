@@ -39,13 +39,13 @@ async def _snooze_uses_an_attempt(real, queue, claims, delay, **wake):
 
 
 _PATCHES = {
-    "sizes.records": arguments("get_records", lambda keys: (keys[:999],)),
     "spi.delete_unclaimed": primitive("delete_unclaimed", lambda real, *job: real.delete_job(*job)),
     "spi.find_jobs": result("find_jobs", lambda jobs: [job for job in jobs if not job.died_at]),
     "spi.precise_now": engine("precise_now", lambda real: time.time()),
     "spi.promote": statement("ops.job_control:PROMOTE", lambda real: real.values(run_at=0)),
     "spi.records.add_waits": primitive("add_records", _check_then_add),
     "spi.records.conditions": arguments("delete_record", lambda key, version: (key, None)),
+    "spi.records.copy": arguments("add_records", lambda writes: (writes[1:],), where="tx"),
     "spi.records.expiry": _writes(lambda write: write._replace(ttl=write.ttl and write.ttl + 1)),
     "spi.records.fields": _writes(
         lambda write: write._replace(value=json.dumps(json.loads(write.value)))
@@ -64,9 +64,4 @@ _PATCHES = {
     "spi.snooze": primitive("snooze", _snooze_uses_an_attempt),
 }
 
-SABOTEURS = {id_: Saboteur(patch) for id_, patch in _PATCHES.items()} | {
-    "histories.records": Saboteur(
-        arguments("swap_record", lambda write, version: (write._replace(owner=None), version)),
-        stateful=True,
-    )
-}
+SABOTEURS = {id_: Saboteur(patch) for id_, patch in _PATCHES.items()}
