@@ -17,7 +17,7 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core.spi import Session
+from alkstore_core.spi import RecordSession, Session
 
 pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -38,11 +38,12 @@ UNDETECTABLE = (
     r"read(_from)?\.result\.offset: (32 bits|double)",
     r".*\.(id|ids|job_id|token|after|after_id|horizon): double",
     # These would need billions of rows.
-    r"(ack|ack_ids|purge_\w+|release|sweep|trim)\.result: (32 bits|double)",
+    r"(ack|ack_ids|purge_\w+|release|\w+_records|snooze|sweep|trim)\.result: (32 bits|double)",
     r"\w+\.result\.(count|dead|delayed|expired|lapsed|processing|ready): (32 bits|double)",
     r"\w+\.limit: double",
     # These texts are always short.
-    r".*\.(kind|spec|state): 254 characters",
+    r".*\.(kind|refs|spec|state|version): 254 characters",
+    r"\w+_records?\.\w+\.owner: 254 characters",
     # `load` ignores positions, and `dump` may return a short page.
     r"load\.records\.position: .*",
     r"dump\.result: 999 items",
@@ -51,7 +52,7 @@ UNDETECTABLE = (
 METHODS = {
     name: inspect.signature(method)
     for name, method in inspect.getmembers(Session, inspect.iscoroutinefunction)
-    if name in Session.__abstractmethods__
+    if name in Session.__abstractmethods__ | vars(RecordSession).keys()
 }
 
 

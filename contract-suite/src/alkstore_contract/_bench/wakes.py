@@ -78,7 +78,7 @@ async def _ask(store: Store, ready: Callable[[], Awaitable[object]], count: int)
                 await asyncio.wait_for(_woken(answers[number]), LOST_SECONDS)
             except TimeoutError:
                 raise UnmeasuredError(
-                    f"notify {number} of {count}, or its answer, did not arrive in {LOST_SECONDS:g} s"
+                    f"notify {number} of {count} or its reply did not arrive in {LOST_SECONDS:g} s"
                 ) from None
             ways.append((time.perf_counter() - start) / 2)
         # The first one was the warm-up.

@@ -29,9 +29,11 @@ async def find_jobs(case: Case, mode: str) -> None:
     """A ref finds its job in any queue and state, also after a redrive, until it is deleted."""
     on = await direct(case, mode)
     session, name = on.session, on.name
-    (dead,) = await on.dead(headers=with_ref(0))
+    on.payload = b'"' + b"x" * 2**20 + b'"'
+    (dead,) = await on.dead(headers=with_ref(0), expires=WIDE)
+    on.payload = b"0"
     (running,) = await on.claimed(headers=with_ref(1))
-    headers = {"a": "b", "alkstore-ref": ref(2)}
+    headers = {"a": on.worker, "alkstore-ref": ref(2)}
     waiting = await on.store.queue(on.other).enqueue(0, EnqueueOpts(delay=5, headers=headers))
     for unrelated in (None, with_ref(9), with_ref(0).replace("-ref", "-rex")):
         await on.insert(headers=unrelated)

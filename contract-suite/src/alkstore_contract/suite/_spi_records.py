@@ -51,6 +51,9 @@ async def fields(case: Case, mode: str) -> None:
         await session.swap_record(write, previous.version)
         await check(write, expires_at, "swap_record")
         previous = write
+    expect_equal(await session.scan_records("", key, 9), [], "scan after the last key")
+    expect_equal(await session.scan_records(on.text("l", 1024), "", 9), [], "another prefix")
+    expect_equal(await session.delete_record(key, full.version), True, "delete_record")
 
 
 @_prop("spi.records.scan")
@@ -118,7 +121,7 @@ async def prune(case: Case, mode: str) -> None:
     expect_equal(kept, [(key, "old", case.clock.now() + 3600) for key in keys[:2]], "kept")
     await session.purge_dead(on.name, None, 9)
     await case.advance(3600)
-    await session.prune_records(9)
+    expect_equal(await session.prune_records(WIDE), 2, "pruned an hour later")
     expect_equal(list(await _versions(session)), ["live"], "after the dead job was purged")
 
 

@@ -26,12 +26,12 @@ FAILED = "failed"
 
 @final
 class JobHandle:
-    """One claim of a job. Its calls take effect only while this very claim is live.
+    """A claimed job, with methods to acknowledge, retry, fail or release it.
 
-    Once the claim has lapsed, or somebody claimed the job again, every call gives `False` and
-    changes nothing. `ack`, `retry`, `fail` and `release` settle the handle: the first that got
-    an answer is the last that does anything. One that raised may be tried again, but not
-    `release`: it settles the handle once it is on its way, whatever becomes of it.
+    After the claim expires or the job is claimed again, these methods return `False` and change
+    nothing. `ack`, `retry`, `fail` and `release` settle the handle: once one of them has returned,
+    later calls have no effect. A call that raised can be repeated, except for `release`, which
+    settles the handle even if it fails.
     """
 
     __slots__ = ("_claim", "_extended", "_job", "_runtime", "_settled", "_settled_as")
@@ -47,7 +47,7 @@ class JobHandle:
 
     @property
     def job(self) -> Job:
-        """The job as it was claimed."""
+        """A snapshot of the job at the time it was claimed."""
         return self._job
 
     @property
@@ -57,14 +57,14 @@ class JobHandle:
 
     @property
     def settled(self) -> bool:
-        """Whether a settling call was answered, with whatever answer, or a release was begun."""
+        """Whether `ack`, `retry` or `fail` has returned, or `release` has started."""
         return self._settled
 
     async def ack(self) -> bool:
-        """The job is done: it is deleted.
+        """Acknowledge the job as done and delete it.
 
         Raises:
-            DatabaseError: the database refused; the claim stands as it did.
+            DatabaseError: the database operation failed. The call can be repeated.
             Closed: the store is not open.
 
         """
@@ -79,14 +79,14 @@ class JobHandle:
     async def retry(
         self, err: str | BaseException | None = None, delay: int | timedelta | None = None
     ) -> bool:
-        """Try the job again later; when its attempts are used up it is dead.
+        """Schedule another attempt, or dead-letter the job if it is out of attempts.
 
-        `delay` is seconds; without it the job's backoff decides, 0 or less means at once. The
-        error becomes `last_error`: any text, cut at 8 KiB. A dead job without one gets
-        `"max attempts exceeded"`.
+        `delay` is in seconds and defaults to the job's backoff; 0 or less retries immediately. The
+        error is stored as `last_error`, truncated to 8 KiB. A job that is dead-lettered without an
+        error gets `"max attempts exceeded"`.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
             Closed: the store is not open.
 
@@ -114,10 +114,10 @@ class JobHandle:
         return moved
 
     async def fail(self, err: str | BaseException | None = None) -> bool:
-        """The job is dead at once, with `err` or `"failed"` as its `last_error`.
+        """Dead-letter the job now, storing `err` (or `"failed"`) as its `last_error`.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             Closed: the store is not open.
 
         """
@@ -132,10 +132,10 @@ class JobHandle:
         return moved
 
     async def heartbeat(self, extend: int | timedelta) -> bool:
-        """The claim now ends `extend` seconds from now, whatever was left of it. Repeatable.
+        """Set the claim to expire `extend` seconds from now. Can be called repeatedly.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             InvalidArgument: `extend` is not a positive duration.
             Closed: the store is not open.
 
@@ -153,15 +153,16 @@ class JobHandle:
         return kept
 
     async def release(self, delay: int | timedelta = 0) -> bool:
-        """Give the job back as if it had never been claimed, attempt included.
+        """Return the job to the queue without counting this attempt.
 
-        The job is due again in `delay` seconds. A lapsed claim is not given back: it has
-        used its attempt. After an error or a cancellation the handle does nothing any more: should
-        the job have been given back all the same, the next claim has the attempt of this one. If
-        it was not, it comes back when the claim has lapsed.
+        The job becomes ready after `delay` seconds. An expired claim cannot be released, and its
+        attempt counts.
+
+        If this call fails or is cancelled, the handle is still settled, so that it cannot affect
+        the job's next claim. A job that was not released becomes available when the claim expires.
 
         Raises:
-            DatabaseError: the database refused.
+            DatabaseError: the database operation failed.
             Closed: the store is not open.
             NotSupported: `delay` is positive and the engine implements only contract 0.1.
 
@@ -185,16 +186,16 @@ class JobHandle:
         return await session.release(queue, (self._claim,), wake=wake) > 0
 
     def may_settle(self, runtime: Runtime, queue: str) -> bool:
-        """Whether a batch call on that queue of that store may settle this handle."""
+        """Return whether a batch call on the given store and queue may settle this handle."""
         return not self._settled and runtime is self._runtime and queue == self._job.queue
 
     def on_heartbeat(self, told: Callable[[JobHandle, float, int], None]) -> None:
-        """Tell of each `heartbeat` that landed, with a mark taken before it and its seconds.
+        """Register a callback for successful heartbeats, so that a worker can track the deadline.
 
-        For who keeps the claim beside its handler.
+        The callback receives a time mark taken before the heartbeat and the extension in seconds.
         """
         self._extended = told
 
     def mark_settled(self) -> None:
-        """A batch call was answered, or is a release."""
+        """Mark the handle as settled by a batch call."""
         self._settled = True
