@@ -66,6 +66,11 @@ async def snooze(case: Case, mode: str) -> None:
     expect_rows(await session.list_jobs(name, None, 2, 0), after, "snoozed jobs")
     await case.advance(1)
     expect_equal(await session.snooze(name, [third], 1), 0, "an expired claim")
+    worn = {"queue": on.other, "run_at": 0, "attempts": WIDE - 1, "headers": with_ref(0)}
+    (job_id,) = await on.clone("jobs", [worn])
+    await session.claim(on.other, on.worker, 1)
+    expect_rows(await session.find_jobs([ref(0)]), [{"attempts": WIDE}], "find_jobs")
+    expect_equal(await session.snooze(on.other, [Claim(job_id, WIDE)], 1), 1, "a 64-bit attempt")
 
 
 @_prop("spi.promote", cases=EXTREME)
