@@ -42,7 +42,7 @@ async def test_advance_moves_time():
 async def test_time_cannot_go_back():
     """A negative advance is a `ValueError` and time has not moved."""
     clock = ManualClock(start=1000)
-    with pytest.raises(ValueError, match=r"time cannot go back: advance\(-1\)"):
+    with pytest.raises(ValueError, match=r"cannot move the clock backwards: advance\(-1\)"):
         await clock.advance(-1)
     assert clock.now() == 1000
 
@@ -232,7 +232,7 @@ async def test_a_blocked_loop_is_an_error(monkeypatch):
         loop.run_forever()
 
     await asyncio.to_thread(until_asleep)
-    with pytest.raises(TimeoutError, match="1 sleepers did not run"):
+    with pytest.raises(TimeoutError, match="1 sleeping tasks did not wake"):
         await clock.advance(10)
     assert clock.now() == 1010
     loop.close()

@@ -325,7 +325,7 @@ async def test_it_is_refused_inside_of_a_transaction(store):
 
     async with store.transaction() as tx:
         await tx.enqueue_tx("q", 2)
-        with pytest.raises(DatabaseError, match="claim would wait for it for ever"):
+        with pytest.raises(DatabaseError, match="claim would deadlock"):
             await drain(store, "q", print)
 
     assert [1, 2] == [h.result for h in await drain(store, "q", lambda n: n)]
@@ -340,7 +340,7 @@ def test_it_is_refused_inside_of_a_blocking_transaction(clock, handler):
 
     with SyncStore(MemStore(clock=clock)) as store, store.transaction() as tx:
         tx.enqueue_tx("q", 2)
-        with pytest.raises(DatabaseError, match="claim would wait for it for ever"):
+        with pytest.raises(DatabaseError, match="claim would deadlock"):
             drain(store, "q", asynchronous if handler == "async" else handler)
 
 

@@ -1,4 +1,4 @@
-"""Time as the contract has it: whole unix seconds, and a way to wait for one of them."""
+"""Clocks that measure time in whole Unix seconds."""
 
 from __future__ import annotations
 
@@ -24,27 +24,27 @@ _POLL = 0.05
 
 
 class Clock(Protocol):
-    """What a store can be given in place of its engine's own time."""
+    """A time source that replaces the engine's own clock."""
 
     def now(self) -> int:
-        """Whole unix seconds, truncated. Called from any thread."""
+        """Return the time in Unix seconds, rounded down. May be called from any thread."""
 
     async def sleep_until(self, t: int) -> None:
-        """Return once `now() >= t`, never before, and give other tasks a turn in any case."""
+        """Wait until `now() >= t`. Always yield to the event loop, even if `t` has passed."""
 
 
 class SystemClock:
     """The host's wall clock."""
 
     def now(self) -> int:
-        """The host's time."""
+        """Return the host's time in Unix seconds."""
         return int(time.time())
 
     async def sleep_until(self, t: int) -> None:
-        """Wait for wall time `t`, however far.
+        """Wait until the Unix time `t`.
 
-        Timers run on monotonic time, so a clock that is set, or a machine that slept, is
-        noticed at most a second later: the wait goes in slices of a second.
+        The clock is checked every second, so a clock adjustment or a resume from suspend is noticed
+        within a second.
         """
         await asyncio.sleep(0)
         while (remaining := t - time.time()) > 0:  # noqa: ASYNC110 - there is no event to await.
@@ -52,7 +52,7 @@ class SystemClock:
 
 
 class ManualClock:
-    """Time that moves only by `advance`; stores, loops and threads may share one."""
+    """A test clock that moves only on `advance`. Stores, loops and threads can share it."""
 
     def __init__(self, start: int = 1_700_000_000) -> None:
         self._now = self._start = start
@@ -60,11 +60,11 @@ class ManualClock:
         self._sleepers: set[_Sleeper] = set()
 
     def now(self) -> int:
-        """The time so far."""
+        """Return the clock's current time in Unix seconds."""
         return self._now
 
     async def sleep_until(self, t: int) -> None:
-        """Wait until `advance` has reached `t`. A cancelled wait leaves nothing behind."""
+        """Wait until the clock has been advanced to `t`. Safe to cancel."""
         sleeper = _Sleeper(t)
         with self._lock:
             if t > self._now:
@@ -82,18 +82,19 @@ class ManualClock:
             await asyncio.sleep(0)
 
     async def advance(self, seconds: int | timedelta) -> None:
-        """Move time; returns once each sleeper that came due has run up to its next await.
+        """Move the clock forward and wait for each woken task to reach its next `await`.
 
-        Time jumps: everybody sees the new time, earlier deadlines are woken first. Sleepers may
-        live on other loops. At the end of the i64 range time stands still.
+        The time changes in one step. Tasks with earlier deadlines wake first, and may be on other
+        event loops. The time stops at 2**63-1.
 
         Raises:
-            ValueError: `seconds` is negative; time has not moved.
-            TimeoutError: a sleeper's loop did not run for 10 real seconds; time has moved.
+            ValueError: `seconds` is negative. The time is unchanged.
+            TimeoutError: a sleeping task's loop did not run for 10 real seconds. The time has still
+                advanced.
 
         """
         if to_seconds(seconds) < 0:
-            raise ValueError(f"time cannot go back: advance({seconds})")
+            raise ValueError(f"cannot move the clock backwards: advance({seconds})")
         loop = asyncio.get_running_loop()
         with self._lock:
             self._now = saturating_add(self._now, whole_seconds(seconds))
@@ -107,7 +108,9 @@ class ManualClock:
         deadline = loop.time() + _SETTLE_TIMEOUT
         while due := [sleeper for sleeper in due if not sleeper.is_settled()]:
             if loop.time() > deadline:
-                raise TimeoutError(f"{len(due)} sleepers did not run: their loop is blocked")
+                raise TimeoutError(
+                    f"{len(due)} sleeping tasks did not wake, because their event loop is blocked"
+                )
             # A loop that closes meanwhile reports nothing, hence the short wait.
             reports = [report[1] for sleeper in due if (report := sleeper.report)]
             await asyncio.wait(reports, timeout=_POLL)
