@@ -112,6 +112,8 @@ class Executor:
         """Queue the records that describe how an attempt ended."""
         delivery = self._deliveries.pop(handle, None)
         task, job = self._task, handle.job
+        if delivery is not None and delivery.cancel_seen:
+            handle._settled_as = "released"  # noqa: SLF001 - the history must not count a success.
         if self._progressed:
             self._queue_progress()
         if outcome is Outcome.ACKED:
@@ -192,6 +194,7 @@ class Executor:
             if await session.ack(job.queue, (handle.claim,)):
                 await NewJob(self._task, job.payload, options).write(session)
         handle.mark_settled()
+        handle._settled_as = "released"  # noqa: SLF001 - the history must not count a success.
 
 
 def _undecodable(job: Job, error: CodecError) -> Exception:
