@@ -77,7 +77,7 @@ async def test_a_silent_server_is_given_up(run, postgres_url):
         proxy.deaf_to = b"SELECT"
         ended = await asyncio.to_thread(run, "upgrade", "--timeout", "0.5", url=proxy.url)
         assert 2 == ended.returncode
-        assert "no answer in time" in ended.stderr
+        assert "timed out" in ended.stderr
 
 
 async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeypatch):
@@ -112,7 +112,7 @@ async def test_sql_is_the_upgrade(run, postgres_url):
         (["check"], "me:secret://there/db", "a Postgres URL is postgresql://"),
         (["check"], "postgresql://me:secret@127.0.0.1:1/db", "cannot read schema 'alkstore'"),
         (["sql", "--since", "9999"], None, "there is no revision '9999'; there are 0002, 0001"),
-        (["check", "--schema", ""], "postgresql://x/y", "it takes a name of 1 to 63 bytes"),
+        (["check", "--schema", ""], "postgresql://x/y", "must be a name of 1 to 63 bytes"),
     ],
 )
 def test_refusals(run, arguments, url, told):

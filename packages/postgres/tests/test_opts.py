@@ -12,14 +12,14 @@ SECONDS = ("pool_timeout", "connect_timeout", "statement_timeout", "poll_interva
     [
         *((name, value, "seconds above 0") for name in SECONDS for value in (0, -1, True, "1")),
         ("pool_timeout", None, "seconds above 0"),
-        ("pool_size", 0, "a number of 1 or more"),
-        ("pool_size", True, "a number of 1 or more"),
+        ("pool_size", 0, "an integer of 1 or more"),
+        ("pool_size", True, "an integer of 1 or more"),
         ("migrate", 1, "True or False"),
         ("pgbouncer", None, "True or False"),
         ("schema", "ü" * 32, "a name of 1 to 63 bytes"),
         ("schema", "a\0b", "a name of 1 to 63 bytes"),
-        ("schema", "PG_mine", "keeps pg_ for itself"),
-        ("listen_url", 7, "takes a URL, not int"),
+        ("schema", "PG_mine", "reserves names that start with pg_"),
+        ("listen_url", 7, "must be a URL, not int"),
     ],
 )
 def test_refusals(name, value, told):

@@ -925,8 +925,16 @@ def test_a_worker_enters_the_lifespan_of_its_app(do, start, tmp_path):
         ),
         ("tasks6:function", APP, "tasks6:function is of type function"),
         ("tasks7:empty", APP, "nothing to do"),
-        ("tasks12:app --queue mial", APP, "no handler for queue 'mial', but for queue 'mail'"),
-        ("tasks13:app --outbox mail", APP, "no handler for outbox 'mail', but for queue 'mail'"),
+        (
+            "tasks12:app --queue mial",
+            APP,
+            "no handler for queue 'mial'; the App handles queue 'mail'",
+        ),
+        (
+            "tasks13:app --outbox mail",
+            APP,
+            "no handler for outbox 'mail'; the App handles queue 'mail'",
+        ),
         ("tasks8:undecorated", APP, "lifespan failed: TypeError: lifespan returned async_gen"),
         ("tasks9:failing", LIFE, "lifespan failed: OSError: no route to the mail server (/"),
     ],

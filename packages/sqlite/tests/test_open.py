@@ -127,7 +127,7 @@ async def test_other_tables_of_the_file_are_left_alone(path, sql):
 @pytest.mark.parametrize("url", ["sqlite:///app.db", "sqlite:////var/lib/app.db"])
 async def test_a_url_is_no_path(url):
     """Whoever gives one is told what takes it."""
-    with pytest.raises(DatabaseError, match=r"there is no directory .*; for a URL there is open"):
+    with pytest.raises(DatabaseError, match=r"there is no directory .*; to open a URL, use open"):
         await SqliteStore(url).open()
 
 

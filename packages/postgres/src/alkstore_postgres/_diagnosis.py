@@ -1,4 +1,4 @@
-"""What an operator should know about a database: who holds readers, vacuum or wakes up."""
+"""Diagnose sessions that block stream readers, vacuum or notifications."""
 
 from __future__ import annotations
 
@@ -94,8 +94,9 @@ def diagnose(schema: str) -> Op[list[Finding]]:
                 code="postgres.notify.queue",
                 severity="error",
                 message=(
-                    f"the server's queue of notifications is {usage:.0%} full: a session that "
-                    "listens is stuck in a transaction; once it is full, commits that notify fail"
+                    f"the server's notification queue is {usage:.0%} full, because a listening "
+                    "session is stuck in a transaction; end that transaction, or commits that "
+                    "notify will fail once the queue is full"
                 ),
             )
         )
@@ -107,9 +108,10 @@ def _held(stream: str, pid: int, application: str, state: str, seconds: int) -> 
         code="postgres.stream.held",
         severity="warning",
         message=(
-            f"readers of stream {stream!r} wait for backend {pid} ({application or 'unnamed'}, "
-            f"{state}): it published in a transaction that has been open for {seconds} s; end it, "
-            f"or SELECT pg_terminate_backend({pid})"
+            f"readers of stream {stream!r} are blocked by backend {pid} "
+            f"({application or 'unnamed'}, {state}): it published in a transaction that has been "
+            f"open for {seconds} s; end the transaction, or run SELECT "
+            f"pg_terminate_backend({pid})"
         ),
     )
 
@@ -119,9 +121,9 @@ def _old(pid: Any, application: str, state: str, seconds: int) -> Finding:
         code="postgres.snapshot.old",
         severity="warning",
         message=(
-            f"backend {pid} ({application or 'unnamed'}, {state}) keeps a snapshot, in a "
-            f"transaction that has been open for {seconds} s: what workers finish while it does "
-            f"cannot be vacuumed, and claims walk past it; end it, or SELECT "
+            f"backend {pid} ({application or 'unnamed'}, {state}) holds a snapshot in a "
+            f"transaction that has been open for {seconds} s, so finished jobs cannot be vacuumed "
+            "and claims slow down; end the transaction, or run SELECT "
             f"pg_terminate_backend({pid})"
         ),
     )

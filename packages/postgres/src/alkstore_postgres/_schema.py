@@ -140,7 +140,7 @@ def told(what: str) -> Iterator[None]:
     try:
         yield
     except (exc.SQLAlchemyError, asyncpg.PostgresError, OSError, TimeoutError) as error:
-        raise DatabaseError(f"{what}: {reason(error) or 'no answer in time'}") from error
+        raise DatabaseError(f"{what}: {reason(error) or 'timed out'}") from error
 
 
 def is_known(revision: str | None, known: ScriptDirectory) -> bool:

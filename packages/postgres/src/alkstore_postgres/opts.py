@@ -1,4 +1,4 @@
-"""How a `PostgresStore` behaves."""
+"""Options for `PostgresStore`."""
 
 from __future__ import annotations
 
@@ -14,76 +14,95 @@ LONGEST_NAME: Final = 63
 
 def _seconds(_: object, attribute: attrs.Attribute[float], value: object) -> None:
     if isinstance(value, bool) or not isinstance(value, int | float) or not value > 0:
-        message = f"PostgresOpts.{attribute.name} is {value!r}; it takes seconds above 0"
+        message = (
+            f"PostgresOpts.{attribute.name} is {value!r}; it must be a number of seconds above 0"
+        )
         raise ValueError(message)
 
 
 def _connections(_: object, attribute: attrs.Attribute[int], value: object) -> None:
     if isinstance(value, bool) or not isinstance(value, int) or value < 1:
-        message = f"PostgresOpts.{attribute.name} is {value!r}; it takes a number of 1 or more"
+        message = f"PostgresOpts.{attribute.name} is {value!r}; it must be an integer of 1 or more"
         raise ValueError(message)
 
 
 def _flag(_: object, attribute: attrs.Attribute[bool], value: object) -> None:
     if not isinstance(value, bool):
-        message = f"PostgresOpts.{attribute.name} is {value!r}; it takes True or False"
+        message = f"PostgresOpts.{attribute.name} is {value!r}; it must be True or False"
         raise ValueError(message)  # noqa: TRY004 - as for every other option
 
 
 def _identifier(_: object, attribute: attrs.Attribute[str], value: object) -> None:
     # Postgres cuts longer names without an error, and would find another schema then.
     if not isinstance(value, str) or not 0 < len(value.encode()) <= LONGEST_NAME or "\0" in value:
-        message = f"PostgresOpts.{attribute.name} is {value!r}; it takes a name of 1 to 63 bytes"
+        message = f"PostgresOpts.{attribute.name} is {value!r}; it must be a name of 1 to 63 bytes"
         raise ValueError(message)
     if value.lower().startswith("pg_"):
-        message = f"PostgresOpts.{attribute.name} is {value!r}; Postgres keeps pg_ for itself"
+        message = (
+            f"PostgresOpts.{attribute.name} is {value!r}; Postgres reserves names that start "
+            "with pg_"
+        )
         raise ValueError(message)
 
 
 def _url(_: object, attribute: attrs.Attribute[str | None], value: object) -> None:
     if value is not None and not isinstance(value, str):
-        message = f"PostgresOpts.{attribute.name} takes a URL, not {type(value).__name__}"
+        message = f"PostgresOpts.{attribute.name} must be a URL, not {type(value).__name__}"
         raise ValueError(message)
 
 
 @attrs.frozen(kw_only=True)
 class PostgresOpts:
-    """Options of one store. They concern this process only; nothing of them is stored."""
+    """Options for one store object. They are not saved in the database."""
 
     schema: str = attrs.field(default="alkstore", validator=_identifier)
-    """The schema that holds the tables and nothing else. Several stores of one database may use
-    schemas of their own; they share nothing then but the names of notified channels."""
+    """The schema reserved for the store's tables.
+
+    Stores in different schemas of one database share only the names of notification channels.
+    """
 
     migrate: bool = attrs.field(default=True, validator=_flag)
-    """Whether opening makes the schema or brings it up to date. Without, it is only checked, and
-    `alkstore-postgres upgrade` is what changes it."""
+    """Whether opening the store creates or upgrades the schema.
+
+    If false, the schema is only checked; run `alkstore-postgres upgrade` to change it.
+    """
 
     pool_size: int = attrs.field(default=10, validator=_connections)
-    """How many connections calls and transactions share at most. An application's own engine
-    has its own pool instead."""
+    """The maximum number of pooled connections. Ignored if you pass your own engine."""
 
     pool_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
-    """Seconds a call waits for a free connection before it is a `DatabaseError`. An
-    application's own engine has its own time-out instead."""
+    """Seconds to wait for a free connection before raising `DatabaseError`.
+
+    Ignored if you pass your own engine.
+    """
 
     connect_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
-    """Seconds until a connection that does not come about is a `DatabaseError`. Where the URL
-    names several servers each of them gets so long."""
+    """Seconds to wait for a new connection before raising `DatabaseError`.
+
+    If the URL lists several servers, the timeout applies to each.
+    """
 
     statement_timeout: float = attrs.field(default=30.0, converter=to_seconds, validator=_seconds)
-    """Seconds after which the server gives up a statement of ours, which is a `DatabaseError`.
-    It bounds how long a call waits for somebody's lock on its rows."""
+    """Seconds after which the server cancels an alkstore statement, raising `DatabaseError`.
+
+    This also limits how long a call waits for row locks.
+    """
 
     listen_url: str | None = attrs.field(default=None, validator=_url, repr=False)
-    """Where to LISTEN, when the store's own address is a pooler that cannot carry it."""
+    """A URL for the LISTEN connection, if the main URL is a pooler that does not support it."""
 
     pgbouncer: bool = attrs.field(default=False, validator=_flag)
-    """Whether a pooler in transaction mode is in between: no prepared statements with names, no
-    settings of a session. Give `listen_url` as well, or a `poll_interval`."""
+    """Whether the store connects through a pooler in transaction mode.
+
+    Disables named prepared statements and session settings. Also set `listen_url` or
+    `poll_interval`.
+    """
 
     poll_interval: float | None = attrs.field(
         default=None, converter=optional_seconds, validator=optional(_seconds)
     )
-    """Seconds between two looks at the tables instead of LISTEN, for sites without it. Queues,
-    streams and schedules wake that much later; `listen` is refused, because a notify leaves
-    nothing in the tables."""
+    """Poll the tables at this interval, in seconds, instead of using LISTEN.
+
+    Wakes for queues, streams and schedules are delayed by up to one interval. `listen` raises an
+    error, because polling cannot detect notifications.
+    """

@@ -1,4 +1,4 @@
-"""The engine: which connection runs what."""
+"""The SQLite engine, which routes operations to connections."""
 
 from __future__ import annotations
 
@@ -95,7 +95,7 @@ class SqliteEngine(SqlEngine):
         check_version()
         directory = os.path.dirname(self.path)  # noqa: PTH120
         if not os.path.isdir(directory):  # noqa: ASYNC240, PTH112
-            hint = "; for a URL there is open_store" if "/sqlite:" in directory else ""
+            hint = "; to open a URL, use open_store" if "/sqlite:" in directory else ""
             raise DatabaseError(f"cannot open {self.path}: there is no directory {directory}{hint}")
         if os.path.isdir(self.path):  # noqa: ASYNC240, PTH112
             raise DatabaseError(f"cannot open {self.path}: it is a directory")
@@ -111,7 +111,7 @@ class SqliteEngine(SqlEngine):
         except BaseException as error:
             await self._end_runners()
             if isinstance(error, OSError):
-                message = f"the database file {self.path} vanished while it was opened"
+                message = f"the database file {self.path} vanished while it was being opened"
                 raise DatabaseError(message) from error
             raise
 
@@ -162,8 +162,8 @@ class SqliteEngine(SqlEngine):
         check_file(file, self._identity)
         if is_autocommit(connection):
             raise DatabaseError(
-                "the joined connection has the isolation level AUTOCOMMIT, so that nothing on it "
-                "commits together: join one without"
+                "the joined connection has the isolation level AUTOCOMMIT, so its writes cannot "
+                "commit together; join a connection that uses transactions"
             )
 
     def adapt_connection(self, raw: object, managed: Connection | None) -> Adapter | None:

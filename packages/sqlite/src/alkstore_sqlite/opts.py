@@ -1,4 +1,4 @@
-"""How a `SqliteStore` behaves."""
+"""Options for `SqliteStore`."""
 
 from __future__ import annotations
 
@@ -13,18 +13,20 @@ Synchronous = Literal["FULL", "NORMAL"]
 
 def _positive(_: object, attribute: attrs.Attribute[float], value: object) -> None:
     if isinstance(value, bool) or not isinstance(value, int | float) or not value > 0:
-        message = f"SqliteOpts.{attribute.name} is {value!r}; it takes seconds above 0"
+        message = (
+            f"SqliteOpts.{attribute.name} is {value!r}; it must be a number of seconds above 0"
+        )
         raise ValueError(message)
 
 
 def _flag(_: object, attribute: attrs.Attribute[bool], value: object) -> None:
     if not isinstance(value, bool):
-        message = f"SqliteOpts.{attribute.name} is {value!r}; it takes True or False"
+        message = f"SqliteOpts.{attribute.name} is {value!r}; it must be True or False"
         raise ValueError(message)  # noqa: TRY004 - like every other invalid option
 
 
 def check_synchronous(value: object) -> None:
-    """Refuse what would make a commit less than durable against a crashed process.
+    """Check that a `synchronous` setting lets commits survive a process crash.
 
     Raises:
         ValueError: `value` is neither `"FULL"` nor `"NORMAL"`.
@@ -32,29 +34,33 @@ def check_synchronous(value: object) -> None:
     """
     if value not in get_args(Synchronous):
         message = (
-            f"synchronous is {value!r}; it takes 'FULL' (a commit survives a power cut) or "
-            "'NORMAL' (it survives a crash of the process)"
+            f"synchronous is {value!r}; it must be 'FULL' (commits survive a power failure) or "
+            "'NORMAL' (commits survive a process crash)"
         )
         raise ValueError(message)
 
 
 @attrs.frozen(kw_only=True)
 class SqliteOpts:
-    """Options of one store. They concern this process only; nothing of them is stored."""
+    """Options for one store object. They are not saved in the database."""
 
     poll_interval: float = attrs.field(default=0.001, converter=to_seconds, validator=_positive)
-    """Seconds between two looks at the file for other processes' commits, while somebody
-    waits. 1 ms costs about 4 % of a core, 2 ms under 3 %."""
+    """Seconds between checks for other processes' commits while a receiver is waiting.
+
+    A longer interval uses less CPU but delays wakes.
+    """
 
     synchronous: Synchronous = attrs.field(
         default="FULL", validator=lambda _self, _attribute, value: check_synchronous(value)
     )
-    """With `"FULL"` an acknowledged commit survives a power cut. With `"NORMAL"` it survives a
-    crash of the process, but the last ones may be undone by a power cut."""
+    """The durability of commits.
+
+    With `"FULL"`, commits survive a power failure. With `"NORMAL"`, they survive a process crash,
+    but a power failure can undo the most recent ones.
+    """
 
     busy_timeout: float = attrs.field(default=5.0, converter=to_seconds, validator=_positive)
-    """Seconds a write waits for its turn, in this process and behind others, before it is a
-    `DatabaseError`."""
+    """Seconds a write waits for the write lock before raising `DatabaseError`."""
 
     migrate: bool = attrs.field(default=True, validator=_flag)
     """Whether opening the store creates or upgrades its tables."""

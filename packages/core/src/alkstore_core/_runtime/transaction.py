@@ -1,4 +1,4 @@
-"""A transaction itself: who owns its session and the writer's turn, and how it ends."""
+"""A transaction's state, session and write lock."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What differs between the databases: each difference has a name and its one home here."""
+"""SQL constructs that differ between databases."""
 
 from __future__ import annotations
 
