@@ -116,7 +116,7 @@ def test_no_complaints(served, visit):
     served.do(fill(served.store))
     browser = visit()
     browser.get_log("browser")
-    for page in PAGES[:-1]:
+    for page in PAGES[:-2]:  # Search results and error pages do not refresh.
         browser.get(served.url + page)
         wait(browser, lambda b: text(b, "#live-state") == "Live")
     assert [] == browser.get_log("browser")

@@ -141,9 +141,9 @@ def refused(path, monkeypatch):
         (["--token-file", "/does/not/exist"], {}, 2, "/does/not/exist"),
         (["--token-file", os.devnull], {}, 2, "16 ASCII characters"),
         (["--port", "99999"], {}, 2, "99999"),
-        (["--url", "mem:"], {}, 2, "ends with its process"),
+        (["--url", "mem:"], {}, 2, "its process"),
         (["--url", "sqlite:////does/not/exist.db"], {}, 3, "no file /does/not/exist.db"),
-        (["--url", "nothing://x:hunter2@y"], {}, 3, "no engine knows"),
+        (["--url", "nothing://x:hunter2@y"], {}, 3, "no engine supports"),
         (["nothing://x:hunter2@y"], {}, 2, "***"),
     ],
 )

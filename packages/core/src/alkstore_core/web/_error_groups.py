@@ -24,6 +24,7 @@ MAX_VARIANTS: Final = 5
 
 _BATCH: Final = 5_000
 _ZEROS: Final = bytes.maketrans(b"123456789", b"0" * 9)
+_HEX_TAIL: Final = re.compile(rb"0[0a-fA-F-]{7,}")
 _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)")
 
 
@@ -47,10 +48,10 @@ def _digest(text: str) -> str:
 
 
 class _Patterns(dict[bytes, str]):
-    """Masks numbers and ids. Zeroing the digits first lets similar errors share one result."""
+    """Masks numbers and ids. A cheap first pass lets similar errors share one cached result."""
 
     def of(self, line: str) -> str:
-        return self[line.encode().translate(_ZEROS)]
+        return self[_HEX_TAIL.sub(b"0", line.encode().translate(_ZEROS))]
 
     def __missing__(self, zeroed: bytes) -> str:
         pattern = self[zeroed] = _VARIABLE.sub(b"#", zeroed).decode()
