@@ -1,4 +1,4 @@
-"""What is in a store, in one look: what operators' tools show, each in its own way."""
+"""A summary of a store's contents, for monitoring tools."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 @frozen(kw_only=True)
 class QueueOverview:
-    """A queue, or an outbox, and how many jobs of it stand where."""
+    """The job counts of a queue or outbox, and whether it is paused."""
 
     name: str
     kind: Literal["queue", "outbox"]
@@ -30,9 +30,9 @@ class QueueOverview:
 
 @frozen(kw_only=True)
 class ConsumerOverview:
-    """Where a consumer stands; `lag` is how many stored events lie behind its saved offset.
+    """A consumer's saved offset, and as `lag` the number of events after it.
 
-    Where offsets have gaps, the count of a consumer in their midst may be too high.
+    `lag` may be too high if the stream's offsets have gaps.
     """
 
     name: str
@@ -42,7 +42,7 @@ class ConsumerOverview:
 
 @frozen(kw_only=True)
 class StreamOverview:
-    """A stream and those that have saved an offset in it, by name."""
+    """A stream and its consumers, sorted by name."""
 
     name: str
     bounds: StreamBounds
@@ -51,9 +51,9 @@ class StreamOverview:
 
 @frozen(kw_only=True)
 class Overview:
-    """What holds something: queues and outboxes, streams, live locks, schedules; each by name.
+    """The queues, outboxes, streams, held locks and schedules of a store, each sorted by name.
 
-    `at` is the store's time once all of it had been read: nothing in it was stamped later.
+    `at` is the store's time after the last read.
     """
 
     at: int
@@ -64,11 +64,11 @@ class Overview:
 
 
 async def overview(store: Store) -> Overview:
-    """Look at everything in an open store; the parts are read one after another.
+    """Summarize an open store. The parts are read in turn, not from one snapshot.
 
     Raises:
-        DatabaseError: the database refused.
-        Closed: the store is not open.
+        DatabaseError: The database call failed.
+        Closed: The store is not open.
 
     """
     paused: dict[str, int] = {}
@@ -99,12 +99,12 @@ async def overview(store: Store) -> Overview:
 
 
 async def stream_overview(store: Store, name: str) -> StreamOverview:
-    """Look at one stream of an open store, without counting anything else.
+    """Summarize one stream.
 
     Raises:
-        DatabaseError: the database refused.
-        Closed: the store is not open.
-        InvalidName, ReservedName: there can be no stream of that name.
+        DatabaseError: The database call failed.
+        Closed: The store is not open.
+        InvalidName, ReservedName: The stream name is not valid.
 
     """
     stream = store.stream(name)

@@ -1,4 +1,4 @@
-"""Queues: where jobs go in and where workers get them from."""
+"""Enqueue, claim and inspect jobs."""
 
 from __future__ import annotations
 
@@ -30,17 +30,17 @@ if TYPE_CHECKING:
     from alkstore_core.values import EnqueueOpts, Job, QueueStats
 
 CHUNK: Final = 1000
-"""Long work goes in pieces of this many rows, so that heartbeats come in between."""
+"""Long operations use batches of this many rows, so that heartbeats can run in between."""
 
 MAX_CLAIM: Final = 100_000
-"""The most jobs of one `claim_batch`: "all there are" must not mean all of ten million."""
+"""The most jobs that one `claim_batch` returns."""
 
 
 class JobSource:
-    """A queue without `enqueue`: all that workers and operators need. See `Queue`.
+    """The methods of a `Queue` that workers and operators use: everything except enqueueing.
 
-    Calls raise `DatabaseError` when the database refuses or a number is not an i64, and
-    `Closed` when the store is not open.
+    Methods raise `DatabaseError` if the database fails or a number exceeds 64 bits, and `Closed` if
+    the store is not open.
     """
 
     __slots__ = ("_name", "_runtime", "_wake")
@@ -56,25 +56,25 @@ class JobSource:
         return self._name
 
     async def claim_one(self, worker_id: str) -> JobHandle | None:
-        """Take the best ready job, or `None`: highest priority, then ready time, then id.
+        """Claim the next ready job, or return `None`.
 
-        Each claim counts as an attempt and lasts the job's visibility timeout. A cancelled call
-        leaves no job claimed.
+        Jobs are ordered by highest priority, then ready time, then id. A claim counts as an attempt
+        and lasts for the job's visibility timeout. A cancelled call leaves no job claimed.
 
         Raises:
-            InvalidName: the worker id is not legal.
+            InvalidName: The worker id is not valid.
 
         """
         handles = await self.claim_batch(worker_id, 1)
         return handles[0] if handles else None
 
     async def claim_batch(self, worker_id: str, n: int) -> list[JobHandle]:
-        """Take up to `n` ready jobs, best first; none for `n` of 0 or less.
+        """Claim up to `n` ready jobs, in the order of `claim_one`.
 
-        One call takes at most 100,000.
+        One call returns at most 100,000 jobs, and none if `n` is 0 or less.
 
         Raises:
-            InvalidName: the worker id is not legal.
+            InvalidName: The worker id is not valid.
 
         """
         runtime = self._runtime
@@ -89,14 +89,14 @@ class JobSource:
         return [JobHandle(runtime, job) for job in jobs]
 
     async def ack_batch(self, handles_or_ids: Iterable[JobHandle | int], worker_id: str) -> int:
-        """Delete finished jobs; returns how many. Any number, in atomic pieces of 1,000.
+        """Delete finished jobs, in atomic batches of 1,000, and return how many.
 
-        Handles count while their own claim is live. Bare ids are weaker: they count while
-        `worker_id` holds any live claim on the job, also a later one. What is not claimed,
-        settled, repeated or of another queue is ignored.
+        A handle counts only while its own claim is live. An id counts while `worker_id` holds any
+        live claim on the job, even a later one. Duplicates and jobs that are unclaimed, settled or
+        in another queue are ignored.
 
         Raises:
-            InvalidName: the worker id is not legal.
+            InvalidName: The worker id is not valid.
 
         """
         worker = check_label("worker id", worker_id)
@@ -127,9 +127,9 @@ class JobSource:
         return acked
 
     async def release_batch(self, handles: Iterable[JobHandle]) -> int:
-        """Give jobs back as if never claimed, as `JobHandle.release`; returns how many.
+        """Release jobs without using an attempt, and return how many.
 
-        An error in the midst settles the handles that were on their way, not the others.
+        After an error, the handles already sent are settled and the rest remain usable.
         """
         wanted: dict[Claim, JobHandle] = {}
         for item in handles:
@@ -152,9 +152,9 @@ class JobSource:
     async def heartbeat_batch(
         self, handles: Iterable[JobHandle], extend: int | timedelta
     ) -> list[JobHandle]:
-        """As `JobHandle.heartbeat`, for several; returns those whose claim was live, by id.
+        """Extend several claims and return the handles that were still live, in id order.
 
-        One round trip for each 1,000 of them.
+        Takes one round trip per 1,000 handles.
         """
         seconds = check_duration("extend", extend)
         wanted: dict[Claim, JobHandle] = {}
@@ -175,21 +175,24 @@ class JobSource:
         return live
 
     async def cancel(self, job_id: int) -> bool:
-        """Delete a live job of this queue, claimed or not; it does not interrupt its worker."""
+        """Delete a pending or running job and return whether it existed.
+
+        This does not notify its worker. For a task's job, use `TaskRef.cancel` or `Fleet.cancel`.
+        """
         number = check_i64("job_id", job_id)
         if self._runtime.slot.taken:
             await self._runtime.turn("cancel")
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:
-        """The job of this queue, live or dead, or `None`."""
+        """Return a live or dead job of this queue, or `None`."""
         return await self._runtime.session().get_job(self._name, check_i64("job_id", job_id))
 
     async def sweep_expired(self) -> int:
-        """Every job past its expiry is dead, `"expired"`; returns how many.
+        """Mark expired jobs as dead with the error `"expired"`, and return how many.
 
-        Then dead jobs older than their retention are deleted. Nothing sweeps unless you call
-        this, for each queue, as often as it matters. Works in atomic pieces of 1,000.
+        Also deletes dead jobs past their retention. Works in atomic batches of 1,000. Call it
+        regularly: only the queues of tasks are swept automatically.
         """
         moved = await self._sweep()
         while await self._purge_retired() == CHUNK:
@@ -197,9 +200,10 @@ class JobSource:
         return moved
 
     def wakes(self, stop: StopToken | None = None) -> Attaching[WakeReceiver]:
-        """Wakes when a job may be claimable: enqueued, retried, come due, or its claim lapsed.
+        """Subscribe to wakes that signal that a job may be ready to claim.
 
-        `await` it or use `async with`; attached when that returns. `stop` ends the receiver.
+        A wake follows an enqueue, a retry, a due time or an expired claim. The subscription starts
+        when `await` or `async with` returns, and `stop` ends it.
         """
 
         async def attach() -> WakeReceiver:
@@ -210,16 +214,16 @@ class JobSource:
         return Attaching(attach)
 
     async def stats(self) -> QueueStats:
-        """How many jobs stand where, at one moment."""
+        """Count the queue's jobs by state, from one snapshot."""
         return await self._runtime.session().stats(self._name)
 
     async def jobs(
         self, state: JobState | str | None = None, limit: int = 100, after_id: int = 0
     ) -> list[Job]:
-        """Up to `limit` live jobs by id, above `after_id`; `"dead"` as state lists dead ones.
+        """List up to `limit` jobs after `after_id` in id order; live ones by default.
 
         Raises:
-            DatabaseError: `state` is no `JobState`, or as everywhere.
+            InvalidArgument: `state` is not a `JobState`.
 
         """
         wanted = None if state is None else _state(state)
@@ -231,16 +235,16 @@ class JobSource:
         return await session.list_jobs(self._name, wanted, extent, after) if extent > 0 else []
 
     async def dead_jobs(self, limit: int = 100, after_id: int = 0) -> list[Job]:
-        """Up to `limit` dead jobs by id, above `after_id`."""
+        """List up to `limit` dead jobs after `after_id`, in id order."""
         extent = check_i64("limit", limit)
         after = check_i64("after_id", after_id)
         session = self._runtime.session()
         return await session.list_dead(self._name, extent, after) if extent > 0 else []
 
     async def redrive(self, job_id: int) -> int | None:
-        """Replace a dead job by a fresh one, ready now, without expiry; returns its new id.
+        """Enqueue a dead job again and return its new id, or `None` if it is not found.
 
-        `None` when this queue has no such dead job.
+        The new job replaces the dead one, is ready immediately and does not expire.
         """
         number = check_i64("job_id", job_id)
         if self._runtime.slot.taken:
@@ -248,9 +252,9 @@ class JobSource:
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
     async def purge_dead(self, before: int | datetime | None = None) -> int:
-        """Delete dead jobs that died before a time, or all; returns how many.
+        """Delete all dead jobs, or those that died before a time, and return how many.
 
-        Works in atomic pieces of 1,000.
+        Works in atomic batches of 1,000.
         """
         horizon = None
         if before is not None:
@@ -282,9 +286,9 @@ class JobSource:
 
 @final
 class Queue(JobSource):
-    """A queue of one name. Its options are stamped on the jobs that this handle enqueues.
+    """A named queue. The handle's options are copied onto the jobs it enqueues.
 
-    In a transaction, `tx.enqueue_tx(queue, payload)` does the same.
+    To enqueue in a transaction, use `tx.enqueue_tx(queue, payload)`.
     """
 
     __slots__ = ("_resolver", "_spec")
@@ -295,10 +299,10 @@ class Queue(JobSource):
         self._spec = resolver.resolve()
 
     async def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """The job is in the queue, committed; returns its id.
+        """Enqueue a job, commit it and return its id.
 
         Raises:
-            CodecError: the payload is not JSON, or the headers are not storable.
+            CodecError: A payload cannot be encoded as JSON, or the headers are not valid.
 
         """
         data = encode_stored(payload)
@@ -312,10 +316,10 @@ class Queue(JobSource):
     async def enqueue_many(
         self, payloads: Iterable[Any], opts: EnqueueOpts | None = None
     ) -> list[int]:
-        """As `enqueue`, for several payloads: all or none, one round trip, ids in input order.
+        """Enqueue jobs atomically in one round trip, and return their ids in input order.
 
         Raises:
-            CodecError: a payload is not JSON, or the headers are not storable.
+            CodecError: A payload cannot be encoded as JSON, or the headers are not valid.
 
         """
         data = encode_payloads(payloads)
@@ -329,11 +333,12 @@ class Queue(JobSource):
         return await session.insert_jobs(self._name, data, spec, wake=self._wake)
 
     def spec(self, opts: EnqueueOpts | None, runtime: Runtime) -> JobSpec:
-        """What is stored with a job that this handle enqueues, in a store of that runtime.
+        """Combine `opts` with this handle's options into the values stored with a job.
 
         Raises:
-            InvalidArgument: that is another store than the handle's, or an option is not an i64.
-            CodecError: the headers are not storable.
+            InvalidArgument: `runtime` belongs to another store, or an option is not a 64-bit
+                integer.
+            CodecError: The headers are not valid.
 
         """
         self._check_store(runtime)
@@ -342,13 +347,13 @@ class Queue(JobSource):
     def _check_store(self, runtime: Runtime) -> None:
         if runtime is not self._runtime:
             raise InvalidArgument(
-                f"queue {self._name!r} is a handle of another store than the transaction: pass "
-                "its name, or a handle of this one"
+                f"queue {self._name!r} belongs to another store; pass its name or a handle "
+                "from the transaction's store"
             )
 
 
 class Wrapper(Protocol):
-    """A queue's handle for code that blocks."""
+    """A synchronous queue handle."""
 
     @property
     def wrapped(self) -> Queue:
@@ -356,7 +361,7 @@ class Wrapper(Protocol):
 
 
 def unwrapped(queue: str | Queue | Wrapper) -> str | Queue:
-    """The asynchronous handle of a blocking one; what is none stays as it is."""
+    """Return the `Queue` behind a synchronous handle, or any other value unchanged."""
     if isinstance(queue, (str, Queue)):
         return queue
     return cast("str | Queue", getattr(queue, "wrapped", queue))

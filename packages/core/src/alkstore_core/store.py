@@ -1,4 +1,4 @@
-"""The store: what an application opens, and where all else comes from."""
+"""The store, an application's entry point."""
 
 from __future__ import annotations
 
@@ -34,36 +34,37 @@ T = TypeVar("T")
 
 
 class Store:
-    """A database with queues, streams, locks, schedules, outboxes and notify in it.
+    """A database with queues, streams, locks, schedules, outboxes and notifications.
 
-    Constructing opens nothing; `async with store` does, or `open()` and `close()`. One event
-    loop of one process uses a store. Calls raise `Closed` while it is not open, except `queue`,
-    `stream` and `outbox`; `DatabaseError` when the database refuses, a number is not an i64 or
-    this is another loop or a forked child; `InvalidName` and `ReservedName` for names.
+    Open it with `async with store`, or with `open()` and `close()`, and use it from one event loop.
+    Only `queue`, `stream` and `outbox` work before it is open; database calls raise `Closed`.
+
+    Methods raise `DatabaseError` if the database fails, a number exceeds 64 bits, or the caller is
+    on another loop or in a forked child. Bad names raise `InvalidName` or `ReservedName`.
     """
 
     def __init__(self, engine: Engine) -> None:
         self._runtime = Runtime(engine)
 
     async def open(self) -> None:
-        """The store is open; on an open one nothing happens. A failed open can be repeated.
+        """Open the store unless it is already open. A failed call can be retried.
 
         Raises:
-            Closed: it was closed before; construct a new one.
+            Closed: The store has been closed; create a new one.
 
         """
         await self._runtime.open()
 
     async def close(self) -> None:
-        """Receivers have ended, open transactions are rolled back, everything is given back.
+        """End all receivers, roll back open transactions and close the connections.
 
-        Idempotent. Every later call raises `Closed`.
+        Closing twice is safe. Other calls then raise `Closed`.
         """
         await self._runtime.close()
 
     @property
     def is_open(self) -> bool:
-        """Whether it was opened and not closed since; readable from any thread."""
+        """Whether the store is open. Safe to read from any thread."""
         return self._runtime.is_open
 
     async def __aenter__(self) -> Self:
@@ -81,27 +82,28 @@ class Store:
     # -- mechanisms -----------------------------------------------------------------------
 
     def queue(self, name: str, opts: QueueOpts | None = None) -> Queue:
-        """A queue by name; `opts` are stamped on what this handle enqueues.
+        """Return a queue handle that copies `opts` onto the jobs it enqueues.
 
-        Without them: 300 s visibility, 3 attempts, backoff from 5 s, dead jobs kept for ever.
+        The defaults are a 300 s visibility timeout, 3 attempts, backoff from 5 s, and keeping dead
+        jobs forever.
         """
         resolver = PLAIN if opts is None else OptionResolver(opts)
         return Queue(self._runtime, check_name("queue", name), resolver)
 
     def stream(self, name: str) -> StreamHandle:
-        """A stream by name."""
+        """Return the handle of a stream."""
         return StreamHandle(self._runtime, check_name("stream", name))
 
     def outbox(self, name: str) -> Outbox:
-        """An outbox by name."""
+        """Return the handle of an outbox."""
         return Outbox(self._runtime, check_name("outbox", name))
 
     async def notify(self, channel: str, payload: Any = None) -> None:
-        """Receivers of the channel wake; those that attach later never hear of it.
+        """Wake a channel's current listeners. Later listeners do not receive it.
 
         Raises:
-            CodecError: the payload is not JSON.
-            PayloadTooLarge: the engine cannot carry it.
+            CodecError: The payload cannot be encoded as JSON.
+            PayloadTooLarge: The payload exceeds the engine's limit.
 
         """
         topics = requests.notify(channel, payload, self._runtime.engine.notify_limit)
@@ -110,9 +112,9 @@ class Store:
         await self._runtime.session().signal(topics)
 
     def listen(self, channel: str, stop: StopToken | None = None) -> Attaching[WakeReceiver]:
-        """Wakes of a channel from now on.
+        """Subscribe to a channel's notifications.
 
-        `await` it or use `async with`; attached when that returns. `stop` ends the receiver.
+        The subscription starts when `await` or `async with` returns, and `stop` ends it.
         """
         name = check_name("channel", channel)
 
@@ -124,10 +126,10 @@ class Store:
         return Attaching(attach)
 
     async def try_lock(self, name: str, owner: str, ttl: int | timedelta) -> Lock | None:
-        """Take a lock for `ttl` seconds, or `None` when somebody else holds it.
+        """Acquire a lock for `ttl` seconds, or return `None` if another owner holds it.
 
-        The current owner gets a handle on the lease it has, which is not refreshed: `renew` it.
-        A cancelled call may have taken the lock; it lapses, and the same owner can take it.
+        The current owner gets its existing lease; call `renew` to extend it. A cancelled call may
+        have acquired the lock, which then expires unless the same owner acquires it again.
         """
         label = check_name("lock", name)
         holder = check_label("owner", owner)
@@ -140,15 +142,15 @@ class Store:
     # -- transactions ---------------------------------------------------------------------
 
     def begin_tx(self) -> BeginTx[TxHandle]:
-        """A transaction: `await` it, or use `async with`, which rolls back unless committed."""
+        """Begin a transaction. Use `await`, or `async with` to roll back unless committed."""
         return BeginTx(self._runtime, TxHandle)
 
     def transaction(self) -> Transaction[TxHandle]:
-        """`async with`: commits when the block ends well, rolls back when it raises anything."""
+        """Return a context manager that commits on success and rolls back on an exception."""
         return Transaction(self._runtime, TxHandle)
 
     async def with_tx(self, f: Callable[[TxHandle], Awaitable[T]]) -> T:
-        """Commit what `f` did and return its value; whatever it raises rolls back first."""
+        """Call `f` in a transaction, commit and return its result. Roll back if it raises."""
         async with self.transaction() as tx:
             return await f(tx)
 
@@ -162,14 +164,14 @@ class Store:
         payload: Any,
         opts: ScheduleOpts | None = None,
     ) -> Schedule:
-        """A job goes into `queue` at each boundary of `spec`, as long as somebody runs schedules.
+        """Create or update a schedule that enqueues a job at a fixed interval.
 
-        `spec` is `@every <n><unit>` with s, m, h or d, in elapsed seconds. An existing name is
-        updated: with the same spec it keeps its rhythm, with another one it starts anew.
+        `spec` is `@every <n><unit>` with s, m, h or d, in elapsed time. An update keeps the next
+        run time unless `spec` changes. Jobs are enqueued only while a scheduler is running.
 
         Raises:
-            InvalidSpec: `spec` is not in the grammar.
-            CodecError: the payload is not JSON, or the headers are not storable.
+            InvalidSpec: `spec` is not valid.
+            CodecError: A payload cannot be encoded as JSON, or the headers are not valid.
 
         """
         entry = requests.schedule(name, spec, queue, payload, opts)
@@ -179,7 +181,7 @@ class Store:
         return await session.put_schedule(entry, wake=(requests.SCHEDULES,))
 
     async def unschedule(self, name: str) -> bool:
-        """The schedule is gone; `False` when there was none."""
+        """Delete a schedule and return whether it existed."""
         label = check_name("schedule", name)
         if self._runtime.slot.taken:
             await self._runtime.turn("unschedule")
@@ -187,23 +189,23 @@ class Store:
         return await session.delete_schedule(label, wake=(requests.SCHEDULES,))
 
     async def run_schedules(self, stop: StopToken) -> None:
-        """Fire schedules until `stop`; of all runners one leads, the others stand by.
+        """Enqueue scheduled jobs until `stop`. One caller leads and the others stand by.
 
-        Each boundary fires once, also one that was missed: up to 64 per schedule at a time,
-        what lies before them is skipped. Nothing fires without a runner.
+        Each scheduled time produces one job. After downtime, the latest 64 missed runs of each
+        schedule are enqueued and older ones are skipped.
 
         Raises:
-            LeadershipLost: the lease (60 s) was lost; nothing was fired after that. Call again.
+            LeadershipLost: The 60 s lease was lost, and nothing was enqueued since. Call again.
 
         """
         await scheduler.run_schedules(self._runtime, stop)
 
     def check(self) -> None:
-        """Raise what any call here and now would raise before it asks the database.
+        """Check that the caller can use the store, without contacting the database.
 
         Raises:
-            Closed: the store is not open.
-            DatabaseError: this is another event loop or a forked child.
+            Closed: The store is not open.
+            DatabaseError: The caller is on another event loop or in a forked child.
 
         """
         self._runtime.session()
@@ -211,57 +213,57 @@ class Store:
     # -- time -----------------------------------------------------------------------------
 
     async def now(self) -> int:
-        """The store's time in unix seconds, by which it stamps and judges every deadline.
+        """Return the Unix time, in seconds, that the store uses for timestamps and deadlines.
 
-        Of a server it is the server's clock, and in any case an injected one.
+        It comes from the injected clock if there is one, and otherwise from the database.
 
         Raises:
-            DatabaseError: the database refused, or this is another event loop.
-            Closed: the store is not open.
+            DatabaseError: The database call failed.
+            Closed: The store is not open.
 
         """
         self.check()
         return await self._runtime.engine.now()
 
     def mark(self) -> float:
-        """This moment, in seconds, on the time by which the store's deadlines are awaited.
+        """Return monotonic seconds, or the injected clock's time, for use with `sleep_until`.
 
-        Only differences mean anything: it is monotonic real time, or that of an injected clock.
-        What a claim promises lasts at least that long after a mark taken before the call.
+        Only differences are meaningful. A claim lasts for at least its visibility timeout after a
+        mark taken before claiming.
         """
         return self._runtime.mark()
 
     async def sleep_until(self, mark: float) -> None:
-        """Return once `mark()` has come to `mark`; a cancelled wait leaves nothing behind."""
+        """Wait until `mark()` reaches `mark`. Safe to cancel."""
         await self._runtime.sleep_until(mark)
 
     # -- what is there --------------------------------------------------------------------
 
     async def schedules(self) -> list[Schedule]:
-        """Every schedule, by name."""
+        """List all schedules, sorted by name."""
         return await self._runtime.session().list_schedules()
 
     async def queues(self) -> list[str]:
-        """The queues that hold a job, dead ones included, by name; not those of outboxes."""
+        """Return the sorted names of queues with live or dead jobs, excluding outboxes."""
         names = await self._runtime.session().names("queue")
         return sorted(name for name in names if not name.startswith(RESERVED_PREFIX))
 
     async def outboxes(self) -> list[str]:
-        """The outboxes that hold a message, dead ones included, by name."""
+        """Return the sorted names of outboxes with live or dead messages."""
         prefix = backing_queue("")
         names = await self._runtime.session().names("queue")
         return sorted(name.removeprefix(prefix) for name in names if name.startswith(prefix))
 
     async def streams(self) -> list[str]:
-        """The streams that hold an event or a consumer's offset, by name."""
+        """Return the sorted names of streams with events or saved offsets."""
         return sorted(await self._runtime.session().names("stream"))
 
     async def locks(self) -> list[LockInfo]:
-        """Every live lease, the scheduler's included, by name."""
+        """List the held locks, including the scheduler's, sorted by name."""
         return await self._runtime.session().list_locks()
 
     async def diagnose(self) -> list[Finding]:
-        """What an operator should know about this database; nothing when all is well."""
+        """Check the database and return any problems found."""
         self._runtime.session()
         findings = list(await self._runtime.engine.diagnose())
         if any(schedule.name == MARK for schedule in await self.schedules()):
@@ -270,8 +272,8 @@ class Store:
                     code="copy.unfinished",
                     severity="error",
                     message=(
-                        "this database is the target of a copy that is not whole: let "
-                        "copy_store finish it, or throw the database away; nobody may use it yet"
+                        "this database is the target of an unfinished copy and must not be "
+                        "used; run copy_store again to finish it, or discard the database"
                     ),
                 )
             )

@@ -37,30 +37,30 @@ async def opened(url: str | None, *, create: bool = False) -> AsyncGenerator[Sto
 
     """
     if not url:
-        raise click.UsageError("name the database: --url sqlite:///app.db, or ALKSTORE_URL")
+        raise click.UsageError("no database given: pass --url sqlite:///app.db or set ALKSTORE_URL")
     if url.lower().startswith("mem:"):
         raise click.UsageError(
-            "a database in memory ends with its process, and this one has just begun: name the "
-            "file or the server that your application uses"
+            "an in-memory database is private to its process; use the URL of your "
+            "application's file or server"
         )
     if url.endswith("\r"):
         raise click.UsageError(
             "the URL ends with a carriage return: save the file that sets it with LF line endings"
         )
     if ":" not in url or re.match(r"[A-Za-z]:(\\|/(?!/))", url):
-        raise click.UsageError(f"{url!r} is no URL: for a file of SQLite write sqlite:///{url}")
+        raise click.UsageError(f"{url!r} is not a URL; for a SQLite file, use sqlite:///{url}")
     path = file_of(url)
     # An operator who mistypes a path is not to look at an empty file and be content.
     if path is not None and not create:
         if not exists(path):
             raise NoDatabase(
-                f"there is no file {path}: your application makes it, or alkstore worker, or "
-                "--create where a command has that"
+                f"there is no file {path}; check the path, or create it with alkstore worker "
+                "or enqueue --create"
             )
         if not await asyncio.to_thread(_has_tables, path):
             raise NoDatabase(
-                f"{path} is a SQLite file without a table of alkstore's, and was left as it is: "
-                "name the file that your application uses"
+                f"{path} has no alkstore tables and was not changed; use your application's "
+                "database file"
             )
     async with open_store(url) as store:
         yield store
@@ -95,7 +95,7 @@ def exists(path: Path) -> bool:
     try:
         return path.exists()
     except OSError as error:
-        raise NoDatabase(f"cannot look for {path}: {error.strerror}") from None
+        raise NoDatabase(f"cannot access {path}: {error.strerror}") from None
 
 
 def source_of(store: Store, name: str, *, outbox: bool) -> JobSource:

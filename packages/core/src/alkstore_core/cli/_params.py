@@ -43,7 +43,8 @@ def typed_payload(data: bytes) -> Any:
         return parse_json(data.decode(errors="surrogateescape"))
     except CodecError as error:
         hint = (
-            """a payload is JSON, in the shell's quotes: '{"to": "ada"}', or '"ada"' for a text"""
+            'a payload must be JSON, quoted for the shell: \'{"to": "ada"}\', or \'"ada"\' for a '
+            "string"
         )
         raise CodecError(f"{error}; {hint}") from None
 
@@ -62,7 +63,7 @@ class Integer(IntParam):
         try:
             number = int(value)
         except ValueError:
-            self.fail(f"{value!r} is no whole number", param, ctx)
+            self.fail(f"{value!r} is not an integer", param, ctx)
         if not self._least <= number <= self._most:
             self.fail(f"{value} is out of range: it has to be {self._rule(number)}", param, ctx)
         return number
@@ -91,7 +92,7 @@ class Number(FloatParam):
         try:
             number = float(value)
         except ValueError:
-            self.fail(f"{value!r} is no number", param, ctx)
+            self.fail(f"{value!r} is not a number", param, ctx)
         if not self._least <= number <= self._most:
             rule = f"from {self._least:g} to {self._most:g}"
             self.fail(f"{value} is out of range: it has to be {rule}", param, ctx)
@@ -117,7 +118,7 @@ class Seconds(IntParam):
             return value
         match = re.fullmatch(r"(\d{1,18})([smhd]?)", str(value), re.ASCII)
         if match is None or int(match[1]) * _UNITS[match[2]] > I64_MAX:
-            self.fail(f"{value!r} is no duration: 90, 90s, 15m, 2h or 7d", param, ctx)
+            self.fail(f"{value!r} is not a duration such as 90, 90s, 15m, 2h or 7d", param, ctx)
         seconds = int(match[1]) * _UNITS[match[2]]
         if seconds < self._least:
             self.fail(f"{value!r} is less than {self._least} s", param, ctx)
@@ -140,8 +141,7 @@ class Moment(IntParam):
             moment = datetime.fromisoformat(text)
         except ValueError:
             self.fail(
-                f"{text!r} is no time: unix seconds, or 2026-01-31T12:00Z (UTC, if it does not "
-                "say otherwise)",
+                f"{text!r} is not a time; use Unix seconds or 2026-01-31T12:00Z (UTC by default)",
                 param,
                 ctx,
             )
@@ -193,7 +193,7 @@ class Header(PairParam):
             return value
         name, equals, text = str(value).partition("=")
         if not equals:
-            self.fail(f"{value!r} is no header: write it as name=value", param, ctx)
+            self.fail(f"{value!r} is not a header; use name=value", param, ctx)
         return name, text
 
 
@@ -228,7 +228,7 @@ def url_option_before(group: F) -> F:
         metavar="URL",
         callback=keep,
         expose_value=False,
-        help="The database, for the command that follows; its own --url wins.",
+        help="The database. A --url after the command overrides it.",
     )(group)
 
 
@@ -240,17 +240,17 @@ def url_before(ctx: click.Context) -> str | None:
 
 def json_option(command: F) -> F:
     """`--json`."""
-    return click.option("as_json", "--json", is_flag=True, help="JSON, for scripts.")(command)
+    return click.option("as_json", "--json", is_flag=True, help="Print JSON.")(command)
 
 
 def outbox_option(command: F) -> F:
     """`--outbox`."""
-    return click.option("--outbox", is_flag=True, help="The name is that of an outbox.")(command)
+    return click.option("--outbox", is_flag=True, help="Treat the name as an outbox.")(command)
 
 
 def yes_option(command: F) -> F:
     """`--yes`."""
-    return click.option("--yes", is_flag=True, help="Do not ask.")(command)
+    return click.option("--yes", is_flag=True, help="Do not ask for confirmation.")(command)
 
 
 def _once_each(
@@ -260,7 +260,7 @@ def _once_each(
     for name, times in Counter(name for name, _ in headers).items():
         if times > 1:
             raise click.BadParameter(
-                f"{name!r} is given {times} times: a name has one value", ctx, param
+                f"{name!r} is given {times} times; a header can have only one value", ctx, param
             )
     return headers
 
@@ -274,5 +274,5 @@ def header_option(command: F) -> F:
         multiple=True,
         callback=_once_each,
         metavar="NAME=VALUE",
-        help="Repeatable, each name once.",
+        help="Add a header. Can be repeated with different names.",
     )(command)

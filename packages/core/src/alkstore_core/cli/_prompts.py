@@ -30,7 +30,7 @@ def ask(question: str, *, yes: bool) -> None:
         click.echo(err=True)
         agreed = False
     if not agreed:
-        raise Refused("nothing was done, since nobody said yes (--yes is not to ask)")
+        raise Refused("not confirmed, so nothing was done; pass --yes to skip the prompt")
 
 
 async def mention_absence(store: Store, kind: str, name: str) -> bool:
@@ -40,9 +40,9 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
     if name in known:
         return False
     if kind == "queue" and name in await store.outboxes():
-        say(f"no queue {name!r} holds a job, but an outbox of that name does: add --outbox")
+        say(f"{name!r} is an outbox, not a queue: add --outbox")
     elif kind == "outbox" and name in await store.queues():
-        say(f"no outbox {name!r} holds a message, but a queue of that name does: omit --outbox")
+        say(f"{name!r} is a queue, not an outbox: omit --outbox")
     else:
         say(absence(kind, name, known))
     return True
@@ -50,11 +50,10 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
 
 def absence(kind: str, name: str, known: Sequence[str]) -> str:
     """The sentence about a name that nothing is stored under."""
-    what = {"queue": "a job", "outbox": "a message", "stream": "an event or an offset"}[kind]
     near = difflib.get_close_matches(name, known, n=1)
     if near:
-        return f"no {kind} {name!r} holds {what}; did you mean {near[0]!r}?"
+        return f"{kind} {name!r} is empty or unknown; did you mean {near[0]!r}?"
     if not known:
-        return f"no {kind} {name!r} holds {what}, and no other one does"
+        return f"{kind} {name!r} is empty or unknown"
     listed = ", ".join(map(repr, known[:10])) + (", …" if len(known) > 10 else "")  # noqa: PLR2004
-    return f"no {kind} {name!r} holds {what}; those that do: {listed}"
+    return f"{kind} {name!r} is empty or unknown; names in use: {listed}"

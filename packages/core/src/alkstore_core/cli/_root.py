@@ -13,6 +13,7 @@ from alkstore_core.cli._commands.copy import copy
 from alkstore_core.cli._commands.dead import dead
 from alkstore_core.cli._commands.doctor import doctor
 from alkstore_core.cli._commands.enqueue import enqueue
+from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, workers
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
 from alkstore_core.cli._commands.schedules import locks, schedules
@@ -70,7 +71,9 @@ class Root(click.Group):
         if url_before(ctx) is not None and not takes:
             ctx.fail(f"{name} takes no --url")
         if sys.stdout is None and name not in _SILENT:
-            raise NotWritten("standard output is closed, so nothing was done: give it a file")
+            raise NotWritten(
+                "standard output is closed, so nothing was done; redirect it to a file"
+            )
         return name, command, rest
 
     def invoke(self, ctx: click.Context) -> Any:
@@ -89,6 +92,7 @@ _SILENT: Final = ("web", "worker")
 """They do their work without a word on standard output."""
 
 PARTS: Final[tuple[click.Command, ...]] = (
+    cancel,
     completion,
     copy,
     dead,
@@ -97,6 +101,9 @@ PARTS: Final[tuple[click.Command, ...]] = (
     jobs,
     listen,
     locks,
+    pause,
+    resume,
+    run_now,
     schedules,
     status,
     stream,
@@ -104,6 +111,7 @@ PARTS: Final[tuple[click.Command, ...]] = (
     top,
     web,
     worker,
+    workers,
 )
 
 
@@ -111,8 +119,8 @@ PARTS: Final[tuple[click.Command, ...]] = (
 @url_option_before
 @click.version_option(package_name="alkstore-core", prog_name="alkstore")
 def root() -> None:
-    """See what is in an alkstore database, run its workers, and mend what went wrong.
+    """Inspect an alkstore database, and run and control its workers.
 
-    The database is named by --url, before or behind the command, or by ALKSTORE_URL, where no
-    list of processes shows its password.
+    Select the database with --url, before or after the command, or with ALKSTORE_URL, which keeps
+    the password out of the process list.
     """

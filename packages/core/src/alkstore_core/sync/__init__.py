@@ -1,6 +1,6 @@
-"""Stores for code that blocks: scripts, Django, Flask, notebooks.
+"""The synchronous API, for scripts, Django, Flask and notebooks.
 
-The calls of the asynchronous surface under the same names, as plain methods.
+Methods have the same names and behavior as their asynchronous versions.
 """
 
 from alkstore_core.sync._fleet import SyncFleet

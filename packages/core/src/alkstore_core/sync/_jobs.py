@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 @final
 class SyncJobHandle:
-    """One claim of a job, as `JobHandle`; usable from any thread."""
+    """The synchronous version of `JobHandle`. Safe to use from any thread."""
 
     __slots__ = ("_bridge", "_handle")
 
@@ -34,27 +34,27 @@ class SyncJobHandle:
 
     @property
     def settled(self) -> bool:
-        """Whether a settling call was answered, with whatever answer, or a release was begun."""
+        """Whether `ack`, `retry` or `fail` has returned, or `release` has been called."""
         return self._handle.settled
 
     def ack(self) -> bool:
-        """The job is done: it is deleted."""
+        """Delete the finished job. Return false if the claim is no longer live."""
         return self._bridge.call(self._handle.ack)
 
     def retry(
         self, err: str | BaseException | None = None, delay: int | timedelta | None = None
     ) -> bool:
-        """Try the job again later; when its attempts are used up it is dead."""
+        """Retry the job later, or mark it as dead if it is out of attempts."""
         return self._bridge.call(self._handle.retry, err, delay)
 
     def fail(self, err: str | BaseException | None = None) -> bool:
-        """The job is dead at once, with `err` or `"failed"` as its `last_error`."""
+        """Mark the job as dead, with `err` or `"failed"` as its `last_error`."""
         return self._bridge.call(self._handle.fail, err)
 
     def heartbeat(self, extend: int | timedelta) -> bool:
-        """The claim now ends `extend` seconds from now, whatever was left of it. Repeatable."""
+        """Set the claim to expire `extend` seconds from now."""
         return self._bridge.call(self._handle.heartbeat, extend)
 
     def release(self, delay: int | timedelta = 0) -> bool:
-        """Give the job back as if it had never been claimed, attempt included."""
+        """Return the job to the queue without using an attempt."""
         return self._bridge.call(self._handle.release, delay)

@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 @final
 class SyncLock:
-    """A lease on a name, as `Lock`. It lapses silently unless renewed in time.
+    """The synchronous version of `Lock`. It expires silently unless it is renewed.
 
-    `with` releases at the end.
+    A `with` block releases it on exit.
     """
 
     __slots__ = ("_bridge", "_lock")
@@ -28,25 +28,25 @@ class SyncLock:
 
     @property
     def name(self) -> str:
-        """What is locked."""
+        """The lock's name."""
         return self._lock.name
 
     @property
     def owner(self) -> str:
-        """Who holds it."""
+        """The owner that holds the lock."""
         return self._lock.owner
 
     @property
     def token(self) -> int:
-        """The fencing token, strictly growing through the whole database."""
+        """The fencing token, which increases strictly across the whole database."""
         return self._lock.token
 
     def renew(self, ttl: int | timedelta) -> bool:
-        """The lease now ends `ttl` seconds from now; `False` when it was no longer live."""
+        """Set the lease to expire in `ttl` seconds. Return false if it is no longer held."""
         return self._bridge.call(self._lock.renew, ttl)
 
     def release(self) -> bool:
-        """The lock is free; `False` when the lease was no longer live."""
+        """Release the lock. Return false if it was no longer held."""
         return self._bridge.finish(self._lock.release, self._lock.release)
 
     def __enter__(self) -> Self:

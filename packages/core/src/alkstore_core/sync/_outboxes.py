@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class SyncDelivery(Protocol):
-    """What delivers one message. It may be called twice for one, so it is idempotent."""
+    """A function that delivers a message. It must be idempotent: a message may repeat."""
 
     def __call__(self, job: SyncJobHandle, /) -> object:
         """Deliver; raising anything means "try again later"."""
@@ -24,7 +24,7 @@ class SyncDelivery(Protocol):
 
 @final
 class SyncOutbox:
-    """An outbox of one name, as `Outbox`, over a queue that only it can reach."""
+    """The synchronous version of `Outbox`."""
 
     __slots__ = ("_backing", "_bridge", "_outbox")
 
@@ -40,25 +40,24 @@ class SyncOutbox:
 
     @property
     def backing(self) -> SyncJobSource:
-        """The queue behind it, for stats, dead messages, redrive, sweep and wakes."""
+        """The underlying queue, for stats, dead messages, redrive, sweep and wakes."""
         return self._backing
 
     def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """The message is in the outbox, committed; returns its id."""
+        """Add a message, commit it and return its id."""
         return self._bridge.call(self._outbox.enqueue, payload, opts)
 
     def run_once(self, worker_id: str, delivery: SyncDelivery) -> bool:
-        """Claim one message and deliver it; `True` when there was one, whatever became of it.
+        """Claim one message and try to deliver it. Return false if none was ready.
 
-        `delivery` is a plain function and runs in the calling thread. The message is acked when
-        it returns and retried with backoff when it raises, unless it settled the handle itself.
-        An interrupted delivery is neither.
+        `delivery` runs in the calling thread. Unless it settles the handle itself, the message is
+        acknowledged if it returns and retried with backoff if it raises. An interrupted delivery
+        leaves the message claimed.
 
         Raises:
-            InvalidName: the worker id is not legal.
-            DatabaseError: the database refused, or `delivery` is an async function, whose
-                message is retried.
-            Closed: the store is not open.
+            InvalidName: The worker id is not valid.
+            DatabaseError: The database failed, or `delivery` is async (the message is retried).
+            Closed: The store is not open.
 
         """
         handle = self._backing.claim_one(worker_id)
@@ -74,8 +73,8 @@ class SyncOutbox:
             if inspect.iscoroutine(delivered):
                 delivered.close()
             refusal = DatabaseError(
-                f"delivery must be a plain function: {delivery!r} returned an awaitable, which "
-                "nobody awaited; its message is tried again"
+                f"delivery must be a plain function, but {delivery!r} returned an awaitable; "
+                "the message will be retried"
             )
             if not handle.settled:
                 handle.retry(refusal)

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class SyncJobSource:
-    """A queue without `enqueue`, as `JobSource`. Each call does what the one of that name does."""
+    """The synchronous version of `JobSource`."""
 
     __slots__ = ("_bridge", "_source")
 
@@ -35,16 +35,15 @@ class SyncJobSource:
         return self._source.name
 
     def claim_one(self, worker_id: str) -> SyncJobHandle | None:
-        """Take the best ready job, or `None`: highest priority, then ready time, then id."""
+        """Claim the next ready job, or return `None`."""
         handles = self.claim_batch(worker_id, 1)
         return handles[0] if handles else None
 
     def claim_batch(self, worker_id: str, n: int) -> list[SyncJobHandle]:
-        """Take up to `n` ready jobs, best first; none for `n` of 0 or less.
+        """Claim up to `n` ready jobs, in the order of `claim_one`.
 
-        An interrupted call, as by a `KeyboardInterrupt`, gives its jobs back, at once or as soon
-        as the database has answered. What it has returned is the caller's, also when the
-        interruption comes before the caller has kept it.
+        If the call is interrupted, as by `KeyboardInterrupt`, its jobs are released as soon as the
+        database responds. Once it has returned, the jobs stay claimed.
         """
         bridge, source = self._bridge, self._source
         return bridge.take(
@@ -54,18 +53,18 @@ class SyncJobSource:
         )
 
     def ack_batch(self, handles_or_ids: Iterable[SyncJobHandle | int], worker_id: str) -> int:
-        """Delete finished jobs; returns how many. Any number, in atomic pieces of 1,000."""
+        """Delete finished jobs, in atomic batches of 1,000, and return how many."""
         given = wrapped_handles(handles_or_ids)
         return self._bridge.call(self._source.ack_batch, given, worker_id)
 
     def release_batch(self, handles: Iterable[SyncJobHandle]) -> int:
-        """Give jobs back as if never claimed, as `SyncJobHandle.release`; returns how many."""
+        """Release jobs without using an attempt, and return how many."""
         return self._bridge.call(self._source.release_batch, wrapped_handles(handles))
 
     def heartbeat_batch(
         self, handles: Iterable[SyncJobHandle], extend: int | timedelta
     ) -> list[SyncJobHandle]:
-        """As `SyncJobHandle.heartbeat`, for several; returns those whose claim was live, by id."""
+        """Extend several claims and return the handles that were still live, in id order."""
         given = list(handles)
         wrapped = wrapped_handles(given)
         live = self._bridge.call(self._source.heartbeat_batch, wrapped, extend)
@@ -73,50 +72,47 @@ class SyncJobSource:
         return [outer[id(handle)] for handle in live]
 
     def cancel(self, job_id: int) -> bool:
-        """Delete a live job of this queue, claimed or not; it does not interrupt its worker."""
+        """Delete a pending or running job and return whether it existed."""
         return self._bridge.call(self._source.cancel, job_id)
 
     def get_job(self, job_id: int) -> Job | None:
-        """The job of this queue, live or dead, or `None`."""
+        """Return a live or dead job of this queue, or `None`."""
         return self._bridge.call(self._source.get_job, job_id)
 
     def sweep_expired(self) -> int:
-        """Every job past its expiry is dead, `"expired"`; returns how many."""
+        """Mark expired jobs as dead with the error `"expired"`, and return how many."""
         return self._bridge.call(self._source.sweep_expired)
 
     def wakes(self, stop: StopToken | None = None) -> SyncWakeReceiver:
-        """Wakes when a job may be claimable: enqueued, retried, come due, or its claim lapsed.
-
-        Attached when this returns; use `with`, or `close` it.
-        """
+        """Subscribe to wakes that signal that a job may be ready. Use `with`, or call `close`."""
         return attached_wakes(self._bridge, self._source.wakes(stop))
 
     def stats(self) -> QueueStats:
-        """How many jobs stand where, at one moment."""
+        """Count the queue's jobs by state, from one snapshot."""
         return self._bridge.call(self._source.stats)
 
     def jobs(
         self, state: JobState | str | None = None, limit: int = 100, after_id: int = 0
     ) -> list[Job]:
-        """Up to `limit` live jobs by id, above `after_id`; `"dead"` as state lists dead ones."""
+        """List up to `limit` jobs after `after_id` in id order; live ones by default."""
         return self._bridge.call(self._source.jobs, state, limit, after_id)
 
     def dead_jobs(self, limit: int = 100, after_id: int = 0) -> list[Job]:
-        """Up to `limit` dead jobs by id, above `after_id`."""
+        """List up to `limit` dead jobs after `after_id`, in id order."""
         return self._bridge.call(self._source.dead_jobs, limit, after_id)
 
     def redrive(self, job_id: int) -> int | None:
-        """Replace a dead job by a fresh one, ready now, without expiry; returns its new id."""
+        """Enqueue a dead job again and return its new id, or `None` if it is not found."""
         return self._bridge.call(self._source.redrive, job_id)
 
     def purge_dead(self, before: int | datetime | None = None) -> int:
-        """Delete dead jobs that died before a time, or all; returns how many."""
+        """Delete all dead jobs, or those that died before a time, and return how many."""
         return self._bridge.call(self._source.purge_dead, before)
 
 
 @final
 class SyncQueue(SyncJobSource):
-    """A queue of one name, as `Queue`. Its options are stamped on what this handle enqueues."""
+    """The synchronous version of `Queue`."""
 
     __slots__ = ("_queue",)
 
@@ -130,9 +126,9 @@ class SyncQueue(SyncJobSource):
         return self._queue
 
     def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """The job is in the queue, committed; returns its id."""
+        """Enqueue a job, commit it and return its id."""
         return self._bridge.call(self._queue.enqueue, payload, opts)
 
     def enqueue_many(self, payloads: Iterable[Any], opts: EnqueueOpts | None = None) -> list[int]:
-        """As `enqueue`, for several payloads: all or none, one round trip, ids in input order."""
+        """Enqueue jobs atomically in one round trip, and return their ids in input order."""
         return self._bridge.call(self._queue.enqueue_many, collected(payloads), opts)

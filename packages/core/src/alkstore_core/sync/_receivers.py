@@ -64,7 +64,7 @@ class _Pending(Generic[T]):
 
 
 class SyncReceiver(Generic[T]):
-    """What wakes and events have in common: an iterator, and a context manager that closes."""
+    """An iterator over wakes or events, and a context manager that closes it."""
 
     __slots__ = ("__weakref__", "_bridge", "_pending", "_receiver", "_turn")
 
@@ -81,32 +81,32 @@ class SyncReceiver(Generic[T]):
         weakref.finalize(self, self._pending.forget).atexit = False
 
     def recv(self, timeout: float | timedelta | None = None) -> T | None:
-        """Wait for the next one; `None` once the receiver has ended.
+        """Wait for the next item, or return `None` if the receiver is closed.
 
-        A wait that was interrupted or timed out loses nothing. Threads take turns.
+        An interruption or timeout loses nothing. Concurrent calls run one at a time.
 
         Raises:
-            TimeoutError: nothing came for `timeout` seconds.
-            DatabaseError: the database refused; call again to go on at the same place.
+            TimeoutError: Nothing arrived within `timeout` seconds.
+            DatabaseError: The database failed. Call again to resume.
 
         """
         timeout = optional_seconds(timeout)
         # Of two threads that wait for one answer both would take it.
         if not self._turn.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
-            raise TimeoutError(f"other threads waited for all of the {timeout} s")
+            raise TimeoutError(f"other threads were using the receiver for the whole {timeout} s")
         try:
             if not self._bridge.call(self._pending.wait, timeout):
-                raise TimeoutError(f"nothing came within {timeout} s")
+                raise TimeoutError(f"nothing arrived within {timeout} s")
             return self._pending.take()
         finally:
             self._turn.release()
 
     def close(self) -> None:
-        """The receiver has ended: `recv` gives `None`, for ever. Idempotent."""
+        """Close the receiver, so that `recv` returns `None`. Closing twice is safe."""
         self._bridge.finish(self._receiver.close, self._receiver.close)
 
     def until_idle(self, timeout: float | timedelta) -> Iterator[T]:
-        """Iterate until nothing has come for `timeout` seconds, or the receiver has ended."""
+        """Iterate until nothing arrives for `timeout` seconds or the receiver is closed."""
         while True:
             try:
                 item = self.recv(timeout)
@@ -139,7 +139,7 @@ class SyncReceiver(Generic[T]):
 
 @final
 class SyncWakeReceiver(SyncReceiver[Wake]):
-    """Wakes of one channel or queue, as `WakeReceiver`: "something changed, read again"."""
+    """The synchronous version of `WakeReceiver`."""
 
     __slots__ = ()
 
@@ -149,7 +149,7 @@ class SyncWakeReceiver(SyncReceiver[Wake]):
 
 @final
 class SyncEventReceiver(SyncReceiver[StreamEvent]):
-    """A consumer's events in order, as `EventReceiver`, from its saved offset on."""
+    """The synchronous version of `EventReceiver`."""
 
     __slots__ = ("_consumer", "_last", "_stream")
 
@@ -162,13 +162,13 @@ class SyncEventReceiver(SyncReceiver[StreamEvent]):
         self._last: int | None = None
 
     def recv(self, timeout: float | timedelta | None = None) -> StreamEvent | None:
-        """Wait for the next event; `None` once the receiver has ended.
+        """Wait for the next event, or return `None` if the receiver is closed.
 
-        A wait that was interrupted or timed out loses nothing. Threads take turns.
+        An interruption or timeout loses nothing. Concurrent calls run one at a time.
 
         Raises:
-            TimeoutError: nothing came for `timeout` seconds.
-            DatabaseError: the database refused; call again to go on at the same place.
+            TimeoutError: Nothing arrived within `timeout` seconds.
+            DatabaseError: The database failed. Call again to resume.
 
         """
         event = super().recv(timeout)
@@ -177,7 +177,7 @@ class SyncEventReceiver(SyncReceiver[StreamEvent]):
         return event
 
     def save_offset(self) -> None:
-        """The consumer stands at the event that `recv` gave last; without one nothing happens."""
+        """Save the offset of the last event that `recv` returned, if any."""
         # Not by way of the receiver: it may be ahead, by an event that nobody here has seen.
         if self._last is not None:
             self._bridge.call(self._stream.save_offset, self._consumer, self._last)

@@ -57,23 +57,22 @@ class Joins(Protocol[J_co]):
 
 
 class SyncStore(Generic[S_co]):
-    """A store for code that blocks: `with SyncStore(SqliteStore("app.db")) as store`.
+    """A store for synchronous code: `with SyncStore(SqliteStore("app.db")) as store`.
 
-    Each call does what the store's call of that name does, raises the same, and returns when it
-    is done. Usable from any thread, also from one in which an event loop runs. The calls are
-    served by one event loop, in a daemon thread that all blocking stores of a process share.
+    Methods behave like those of `Store`. Any thread may call them, even one with a running event
+    loop. They run on one background loop that all synchronous stores of the process share.
 
-    A call that is interrupted, as by a `KeyboardInterrupt`, is cancelled; the interruption is
-    raised once the call is whole or absent. A store that nobody closed is closed at the
-    interpreter's exit. In a forked child, a Postgres store made from a URL reconnects on first
-    use; any other raises `DatabaseError`, so open it after the fork.
+    An interruption such as `KeyboardInterrupt` cancels the call, and is raised once the call has
+    taken full effect or none. A store that is still open is closed at interpreter exit. In a forked
+    child, a Postgres store made from a URL reconnects on first use; any other raises
+    `DatabaseError`, so open it after the fork.
     """
 
     def __init__(self: SyncStore[AnyStore], store: AnyStore) -> None:
-        """Prepare; `store` is one that was not opened, and is this one's from now on."""
+        """Take ownership of a store that has not been opened."""
         if not isinstance(store, Store):
             raise TypeError(
-                "SyncStore wraps a store, such as that of open_store(url), not a "
+                "SyncStore wraps a store, such as the result of open_store(url), not a "
                 f"{type(store).__name__}"
             )
         self._wrapped: S_co = store
@@ -82,39 +81,36 @@ class SyncStore(Generic[S_co]):
 
     @property
     def wrapped(self) -> S_co:
-        """The asynchronous store: for what is built on it, such as `Worker(store.wrapped, …)`.
+        """The asynchronous store, for example for `Worker(store.wrapped, …)`.
 
-        Its coroutines run on this store's event loop only: by `call`.
+        Run its coroutines only through `call`.
         """
         return self._wrapped
 
     def call(self, function: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
-        """Run an async function on the store's event loop; what it returns or raises.
+        """Run an async function on the store's event loop and return its result.
 
-        For all that takes an asynchronous store: `store.call(overview, store.wrapped)`. It must
-        not block that loop, and cannot make blocking calls there.
+        For example: `store.call(overview, store.wrapped)`. The function must not block or call a
+        `SyncStore`.
         """
         return self._bridge.call(function, *args, **kwargs)
 
     def open(self) -> None:
-        """The store is open; on an open one nothing happens. A failed open can be repeated.
+        """Open the store unless it is already open. A failed call can be retried.
 
         Raises:
-            Closed: it was closed before; construct a new one.
+            Closed: The store has been closed; create a new one.
 
         """
         self._bridge.open()
 
     def close(self) -> None:
-        """Receivers have ended, open transactions are rolled back, everything is given back.
-
-        Idempotent. Every later call raises `Closed`.
-        """
+        """End all receivers, roll back open transactions and close the connections."""
         self._bridge.close()
 
     @property
     def is_open(self) -> bool:
-        """Whether it was opened and not closed since."""
+        """Whether the store is open. Safe to read from any thread."""
         return self._store.is_open
 
     def __enter__(self) -> Self:
@@ -132,32 +128,29 @@ class SyncStore(Generic[S_co]):
     # -- mechanisms -----------------------------------------------------------------------
 
     def queue(self, name: str, opts: QueueOpts | None = None) -> SyncQueue:
-        """A queue by name; `opts` are stamped on what this handle enqueues."""
+        """Return a queue handle that copies `opts` onto the jobs it enqueues."""
         return SyncQueue(self._bridge, self._store.queue(name, opts))
 
     def stream(self, name: str) -> SyncStreamHandle:
-        """A stream by name."""
+        """Return the handle of a stream."""
         return SyncStreamHandle(self._bridge, self._store.stream(name))
 
     def outbox(self, name: str) -> SyncOutbox:
-        """An outbox by name."""
+        """Return the handle of an outbox."""
         return SyncOutbox(self._bridge, self._store.outbox(name))
 
     def notify(self, channel: str, payload: Any = None) -> None:
-        """Receivers of the channel wake; those that attach later never hear of it."""
+        """Wake a channel's current listeners. Later listeners do not receive it."""
         self._bridge.call(self._store.notify, channel, payload)
 
     def listen(self, channel: str, stop: StopToken | None = None) -> SyncWakeReceiver:
-        """Wakes of a channel from now on.
-
-        Attached when this returns; use `with`, or `close` it. `stop` ends the receiver.
-        """
+        """Subscribe to a channel until `stop`. Use `with` on the receiver, or call `close`."""
         return attached_wakes(self._bridge, self._store.listen(channel, stop))
 
     def try_lock(self, name: str, owner: str, ttl: int | timedelta) -> SyncLock | None:
-        """Take a lock for `ttl` seconds, or `None` when somebody else holds it.
+        """Acquire a lock for `ttl` seconds, or return `None` if another owner holds it.
 
-        The current owner gets a handle on the lease it has, which is not refreshed: `renew` it.
+        The current owner gets its existing lease; call `renew` to extend it.
         """
         bridge, store = self._bridge, self._store
 
@@ -174,7 +167,7 @@ class SyncStore(Generic[S_co]):
     # -- transactions ---------------------------------------------------------------------
 
     def begin_tx(self: SyncStore[Begins[H]]) -> SyncTxHandle[H]:
-        """A transaction, begun; `with` rolls it back at the end unless it was committed."""
+        """Begin a transaction. A `with` block rolls it back unless it was committed."""
         bridge, begins = self._bridge, self._wrapped
 
         async def begin() -> H:
@@ -183,20 +176,19 @@ class SyncStore(Generic[S_co]):
         return bridge.take(begin, _roll_back, lambda tx: SyncTxHandle(bridge, tx))
 
     def transaction(self: SyncStore[Begins[H]]) -> SyncTransaction[H]:
-        """`with`: commits when the block ends well, rolls back when it raises anything."""
+        """Return a context manager that commits on success and rolls back on an exception."""
         return SyncTransaction(self._bridge, self._wrapped.transaction())
 
     def with_tx(self: SyncStore[Begins[H]], f: Callable[[SyncTxHandle[H]], T]) -> T:
-        """Commit what `f` did and return its value; whatever it raises rolls back first."""
+        """Call `f` in a transaction, commit and return its result. Roll back if it raises."""
         with self.transaction() as tx:
             return f(tx)
 
     @property
     def join(self: SyncStore[Joins[J]]) -> J:
-        """The store's own `join`: your `Session` or `Connection` carries `*_tx` calls.
+        """The wrapped store's `join`, for `*_tx` calls in your own transaction.
 
-        They are plain methods that run in your thread, on your connection. Not every store has
-        it; see `SqlStore`.
+        The calls run in your thread, on your connection. Only a `SqlStore` has it.
         """
         self._bridge.reopen_after_fork()
         return self._wrapped.join
@@ -206,18 +198,15 @@ class SyncStore(Generic[S_co]):
     def schedule(
         self, name: str, spec: str, queue: str, payload: Any, opts: ScheduleOpts | None = None
     ) -> Schedule:
-        """A job goes into `queue` at each boundary of `spec`, as long as somebody runs schedules.
-
-        `spec` is `@every <n><unit>` with s, m, h or d, in elapsed seconds.
-        """
+        """Create or update a schedule. `spec` is `@every <n><unit>` with s, m, h or d."""
         return self._bridge.call(self._store.schedule, name, spec, queue, payload, opts)
 
     def unschedule(self, name: str) -> bool:
-        """The schedule is gone; `False` when there was none."""
+        """Delete a schedule and return whether it existed."""
         return self._bridge.call(self._store.unschedule, name)
 
     def run_schedules(self, stop: StopToken) -> None:
-        """Fire schedules until `stop`; of all runners one leads, the others stand by."""
+        """Enqueue scheduled jobs until `stop`. One caller leads and the others stand by."""
         self._bridge.call(self._store.run_schedules, stop)
 
     def run(
@@ -227,17 +216,17 @@ class SyncStore(Generic[S_co]):
         stop: StopToken | None = None,
         signals: bool = True,
     ) -> None:
-        """Run the handlers of an `App`, and workers and consumers of `wrapped`, until `stop`.
+        """Run an `App`, or workers and consumers built on `wrapped`, until `stop`.
 
-        As `alkstore_core.worker.run`. With `signals`, as it is in the main thread, SIGTERM and
-        SIGINT are a stop, and a second one ends the grace periods. Plain handlers run in threads
-        of their own, where they may use this store; async ones run on its event loop.
+        With `signals`, in the main thread, SIGTERM or SIGINT starts a graceful shutdown and a
+        second signal ends the grace period. Plain handlers run in threads and may use this store.
+        Async handlers run on its event loop.
 
         Raises:
-            ValueError: there is nothing to run.
-            Closed: the store is not open or was closed.
-            PoisonedEvent: a consumer stopped at an event.
-            BaseExceptionGroup: several of them failed.
+            ValueError: There is nothing to run.
+            Closed: The store is not open.
+            PoisonedEvent: A consumer stopped at an event.
+            BaseExceptionGroup: Several workers or consumers failed.
 
         """
         run_until_stopped(
@@ -247,33 +236,33 @@ class SyncStore(Generic[S_co]):
     # -- time -----------------------------------------------------------------------------
 
     def now(self) -> int:
-        """The store's time in unix seconds, by which it stamps and judges every deadline."""
+        """Return the Unix time, in seconds, that the store uses for timestamps and deadlines."""
         return self._bridge.call(self._store.now)
 
     # -- what is there --------------------------------------------------------------------
 
     def schedules(self) -> list[Schedule]:
-        """Every schedule, by name."""
+        """List all schedules, sorted by name."""
         return self._bridge.call(self._store.schedules)
 
     def queues(self) -> list[str]:
-        """The queues that hold a job, dead ones included, by name; not those of outboxes."""
+        """Return the sorted names of queues with live or dead jobs, excluding outboxes."""
         return self._bridge.call(self._store.queues)
 
     def outboxes(self) -> list[str]:
-        """The outboxes that hold a message, dead ones included, by name."""
+        """Return the sorted names of outboxes with live or dead messages."""
         return self._bridge.call(self._store.outboxes)
 
     def streams(self) -> list[str]:
-        """The streams that hold an event or a consumer's offset, by name."""
+        """Return the sorted names of streams with events or saved offsets."""
         return self._bridge.call(self._store.streams)
 
     def locks(self) -> list[LockInfo]:
-        """Every live lease, the scheduler's included, by name."""
+        """List the held locks, including the scheduler's, sorted by name."""
         return self._bridge.call(self._store.locks)
 
     def diagnose(self) -> list[Finding]:
-        """What an operator should know about this database; nothing when all is well."""
+        """Check the database and return any problems found."""
         return self._bridge.call(self._store.diagnose)
 
 

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 @final
 class SyncStreamHandle:
-    """A stream of one name, as `StreamHandle`. Each call does what the one of that name does."""
+    """The synchronous version of `StreamHandle`."""
 
     __slots__ = ("_bridge", "_stream")
 
@@ -33,52 +33,51 @@ class SyncStreamHandle:
         return self._stream.name
 
     def publish(self, payload: Any, headers: dict[str, str] | None = None) -> int:
-        """The event is in the stream, committed; returns its offset."""
+        """Publish an event, commit it and return its offset."""
         return self._bridge.call(self._stream.publish, payload, headers)
 
     def publish_with_key(
         self, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish`, with a key that readers get back; it does not change the order."""
+        """Publish an event with a key for its readers. The key does not affect ordering."""
         return self._bridge.call(self._stream.publish_with_key, key, payload, headers)
 
     def publish_many(self, payloads: Iterable[Any]) -> list[int]:
-        """As `publish`, for several payloads: all or none, offsets in input order."""
+        """Publish events atomically and return their offsets in input order."""
         return self._bridge.call(self._stream.publish_many, collected(payloads))
 
     def read_since(self, offset: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above `offset`, ascending; none for a limit of 0 or less."""
+        """Return up to `limit` events after `offset`, in order."""
         return self._bridge.call(self._stream.read_since, offset, limit)
 
     def read_from_consumer(self, consumer: str, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending."""
+        """Return up to `limit` events after the consumer's saved offset, in order."""
         return self._bridge.call(self._stream.read_from_consumer, consumer, limit)
 
     def save_offset(self, consumer: str, offset: int) -> None:
-        """The consumer stands at `offset`, unless it is further already."""
+        """Save a consumer's offset. It never moves backward."""
         self._bridge.call(self._stream.save_offset, consumer, offset)
 
     def get_offset(self, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """Return the consumer's saved offset, or 0 if it has none."""
         return self._bridge.call(self._stream.get_offset, consumer)
 
     def trim_to(self, horizon: int) -> int:
-        """Delete events with an offset of `horizon` or less; returns how many."""
+        """Delete the events up to and including offset `horizon`, and return how many."""
         return self._bridge.call(self._stream.trim_to, horizon)
 
     def subscribe(self, consumer: str, stop: StopToken | None = None) -> SyncEventReceiver:
-        """Every event after the consumer's saved offset, and then each new one.
+        """Receive the events after the consumer's saved offset, and then each new one.
 
-        Attached when this returns; use `with`, or `close` it. Nothing is saved unless
-        `save_offset` is called.
+        Use `with` on the receiver, or call `close`. Only `save_offset` saves progress.
         """
         attaching = self._stream.subscribe(consumer, stop)
         return attached_events(self._bridge, attaching, self._stream, consumer)
 
     def consumers(self) -> list[ConsumerPosition]:
-        """Every consumer that saved an offset, by name."""
+        """List the consumers with a saved offset, sorted by name."""
         return self._bridge.call(self._stream.consumers)
 
     def bounds(self) -> StreamBounds:
-        """The first and last stored offset and the number of events."""
+        """Return the first and last stored offsets and the number of events."""
         return self._bridge.call(self._stream.bounds)

@@ -26,10 +26,10 @@ H_co = TypeVar("H_co", bound=TxHandle, covariant=True)
 
 
 class SyncTxHandle(Generic[H_co]):
-    """A transaction, as `TxHandle`: its calls take effect together at `commit`, or not at all.
+    """The synchronous version of `TxHandle`. Its calls take effect together at `commit`.
 
-    Used with `with` it is rolled back at the end of the block unless it was committed; so it is
-    when its last reference is lost. Usable from any thread; calls of several take turns.
+    Unless committed, it rolls back when its `with` block ends or it is garbage collected. Calls
+    from several threads run one at a time.
     """
 
     __slots__ = ("_bridge", "_entered", "_held")
@@ -40,80 +40,78 @@ class SyncTxHandle(Generic[H_co]):
         self._entered: Self | None = None
 
     def call(self, f: Callable[[H_co], Awaitable[T]]) -> T:
-        """What `f` makes of the asynchronous handle, awaited on the store's event loop.
+        """Await `f` with the asynchronous handle on the store's loop, and return its result.
 
-        For your own rows, on a SQL store:
-        `tx.call(lambda tx: tx.connection.execute(insert(orders)))`.
+        On a SQL store: `tx.call(lambda tx: tx.connection.execute(insert(orders)))`.
         """
         return self._bridge.call(_apply, f, self._tx)
 
     def commit(self) -> None:
-        """Make everything durable and visible; then receivers wake. The handle is spent.
+        """Commit the transaction and wake receivers. The handle cannot be used again.
 
-        An interruption that arrives meanwhile is raised after the commit's end, or after a
-        rollback when the commit had not begun.
+        An interruption is raised after the commit ends, or after a rollback if it had not begun.
         """
         self._bridge.finish(self._tx.commit, self._tx.rollback)
 
     def rollback(self) -> None:
-        """Undo everything. The handle is spent; on a spent handle nothing happens."""
+        """Roll back the transaction, unless it has already ended."""
         if self._held is not None:
             self._bridge.finish(self._held.rollback, self._held.rollback)
 
     def enqueue_tx(
         self, queue: str | SyncQueue, payload: Any, opts: EnqueueOpts | None = None
     ) -> int:
-        """A job is in the queue once the transaction commits; returns its id."""
+        """Enqueue a job in this transaction and return its id."""
         return self._bridge.call(self._tx.enqueue_tx, unwrapped(queue), payload, opts)
 
     def enqueue_many_tx(
         self, queue: str | SyncQueue, payloads: Iterable[Any], opts: EnqueueOpts | None = None
     ) -> list[int]:
-        """As `enqueue_tx`, for several payloads in one round trip; ids in input order."""
+        """Enqueue jobs in one round trip and return their ids in input order."""
         return self._bridge.call(
             self._tx.enqueue_many_tx, unwrapped(queue), collected(payloads), opts
         )
 
     def outbox_enqueue_tx(self, outbox: str, payload: Any, opts: EnqueueOpts | None = None) -> int:
-        """A message is in the outbox exactly when the business write commits; returns its id."""
+        """Add a message to an outbox in this transaction and return its id."""
         return self._bridge.call(self._tx.outbox_enqueue_tx, outbox, payload, opts)
 
     def publish_tx(self, stream: str, payload: Any, headers: dict[str, str] | None = None) -> int:
-        """An event is in the stream once the transaction commits; returns its offset."""
+        """Publish an event in this transaction and return its offset."""
         return self._bridge.call(self._tx.publish_tx, stream, payload, headers)
 
     def publish_with_key_tx(
         self, stream: str, key: str | None, payload: Any, headers: dict[str, str] | None = None
     ) -> int:
-        """As `publish_tx`, with a key that readers get back."""
+        """Publish an event with a key for its readers. The key does not affect ordering."""
         return self._bridge.call(self._tx.publish_with_key_tx, stream, key, payload, headers)
 
     def publish_many_tx(self, stream: str, payloads: Iterable[Any]) -> list[int]:
-        """As `publish_tx`, for several payloads in one round trip; offsets in input order."""
+        """Publish events in one round trip and return their offsets in input order."""
         return self._bridge.call(self._tx.publish_many_tx, stream, collected(payloads))
 
     def notify_tx(self, channel: str, payload: Any = None) -> None:
-        """Receivers of the channel wake after the commit; a rollback forgets it."""
+        """Wake a channel's listeners if this transaction commits."""
         self._bridge.call(self._tx.notify_tx, channel, payload)
 
     def save_offset_tx(self, stream: str, consumer: str, offset: int) -> None:
-        """The consumer stands at `offset` once the transaction commits, unless it is further."""
+        """Save a consumer's offset in this transaction. It never moves backward."""
         self._bridge.call(self._tx.save_offset_tx, stream, consumer, offset)
 
     def get_job_tx(self, queue: str | SyncQueue, job_id: int) -> Job | None:
-        """The job of this queue, live or dead."""
+        """Return a live or dead job of this queue, or `None`."""
         return self._bridge.call(self._tx.get_job_tx, unwrapped(queue), job_id)
 
     def get_offset_tx(self, stream: str, consumer: str) -> int:
-        """The consumer's saved offset, 0 when it never saved one."""
+        """Return the consumer's saved offset, or 0 if it has none."""
         return self._bridge.call(self._tx.get_offset_tx, stream, consumer)
 
     def read_since_tx(self, stream: str, offset: int, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above `offset`, ascending; none for a limit of 0 or less."""
+        """Return up to `limit` events after `offset`, in order."""
         return self._bridge.call(self._tx.read_since_tx, stream, offset, limit)
 
     def read_from_consumer_tx(self, stream: str, consumer: str, limit: int) -> list[StreamEvent]:
-        """Up to `limit` events above the consumer's saved offset, ascending."""
+        """Return up to `limit` events after the consumer's saved offset, in order."""
         return self._bridge.call(self._tx.read_from_consumer_tx, stream, consumer, limit)
 
     def __enter__(self) -> Self:
@@ -147,10 +145,9 @@ class SyncTxHandle(Generic[H_co]):
 
 
 class SyncTransaction(Generic[H_co]):
-    """`with`: commits when the block ends well, rolls back when it raises anything.
+    """A context manager that commits on success and rolls back on an exception.
 
-    Of a block that is interrupted while its commit is under way, everything has taken effect or
-    nothing; the handle is spent in either case.
+    An interrupted commit takes full effect or none, and ends the transaction either way.
     """
 
     __slots__ = ("_bridge", "_entered", "_transaction")
@@ -180,7 +177,7 @@ class SyncTransaction(Generic[H_co]):
         traceback: TracebackType | None,
     ) -> None:
         if self._entered is None:
-            raise DatabaseError("leave only a block that was entered")
+            raise DatabaseError("cannot exit a transaction block that was not entered")
         leave = functools.partial(self._transaction.__aexit__, exc_type, exc, None)
         try:
             self._bridge.finish(leave, self._entered[0].rollback)

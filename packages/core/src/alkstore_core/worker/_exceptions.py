@@ -18,10 +18,10 @@ if TYPE_CHECKING:
 
 
 class Retry(AlkstoreError):  # noqa: N818 - a handler says `raise Retry`.
-    """Raised by a handler: try again, in `delay` seconds; without them the backoff decides.
+    """Raise it from a handler to retry in `delay` seconds, or by default after the backoff.
 
-    `reason`, a text or an exception, becomes the job's `last_error`. A job whose attempts are
-    used up is dead instead.
+    `reason`, a string or exception, becomes the job's `last_error`. A job that is out of attempts
+    is marked as dead instead.
 
     Raises:
         InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
@@ -42,7 +42,7 @@ class Retry(AlkstoreError):  # noqa: N818 - a handler says `raise Retry`.
 
 
 class Fail(AlkstoreError):  # noqa: N818 - as above.
-    """Raised by a handler: no retry will heal it. The job is dead at once, with `reason`."""
+    """Raise it from a handler to mark the job as dead with `reason`, without retrying."""
 
     # As above.
     reason: Any = None
@@ -64,17 +64,17 @@ class Snooze(AlkstoreError):  # noqa: N818 - as above.
 
 
 class ClaimLost(AlkstoreError):  # noqa: N818 - as the others.
-    """Somebody else may do the work now, so its handler was cancelled.
+    """The handler was cancelled because another worker may now take over its work.
 
     The handler sees an `asyncio.CancelledError` whose first argument is this error.
     """
 
 
 class PoisonedEvent(AlkstoreError):  # noqa: N818 - as the others.
-    """A consumer stopped at an event that its handler cannot take.
+    """A consumer stopped at an event that its handler cannot process.
 
-    `stream`, `consumer` and `offset` name it; `__cause__` is what the handler raised last.
-    Nothing is skipped: the next run begins at this very event.
+    `stream`, `consumer` and `offset` identify the event, and `__cause__` is the handler's last
+    error. The next run starts at the same event.
     """
 
     def __init__(self, stream: str, consumer: str, offset: int) -> None:
@@ -86,6 +86,6 @@ class PoisonedEvent(AlkstoreError):  # noqa: N818 - as the others.
     def __str__(self) -> str:
         return (
             f"consumer {self.consumer!r} of stream {self.stream!r} stopped at offset "
-            f"{self.offset}, which its handler cannot take; mend the handler, or skip the event "
-            "with save_offset"
+            f"{self.offset}, which its handler cannot process; fix the handler, or skip the "
+            "event with save_offset"
         )

@@ -60,7 +60,9 @@ class Callee:
             raise TypeError(f"a handler must be callable, not {type(function).__name__}")
         self.name: str = getattr(function, "__name__", type(function).__name__)
         if _is_generator(function):
-            raise TypeError(f"handler {self.name} is a generator, whose body nobody would run")
+            raise TypeError(
+                f"handler {self.name} is a generator, so its body would never run; remove `yield`"
+            )
         self.is_async: bool = _is_async(function)
         self.asked: dict[type, type] = {}
         self._function = function
@@ -132,9 +134,9 @@ class Callee:
         if len(required) > 1:
             classes = ", ".join(kind.__name__ for kind in given)
             raise TypeError(
-                f"handler {self.name} asks for a second payload with {required[1].name!r}; "
-                f"make one of both, such as a dataclass; beside it a handler may ask for {classes} "
-                "by annotation"
+                f"handler {self.name} has a second payload parameter {required[1].name!r}; "
+                "combine them, for example in a dataclass; other parameters must be "
+                f"annotated as {classes}"
             )
         if required:
             return required[0]
@@ -145,8 +147,8 @@ class Callee:
             # in a loop does. But nobody keeps a `None` there.
             if not self.asked or parameter.default is None:
                 raise TypeError(
-                    f"handler {self.name} may mean its payload by {parameter.name!r}, which has "
-                    "a default: leave the default out, or bind what is no payload by "
+                    f"handler {self.name}: cannot tell whether {parameter.name!r} is the "
+                    "payload, because it has a default; remove the default, or bind it with "
                     f"functools.partial(..., {parameter.name}=...)"
                 )
         return None
@@ -162,23 +164,23 @@ class Callee:
         wanted = known[0]
         if any(other is not wanted and other is not types.NoneType for other in classes):
             raise TypeError(
-                f"handler {self.name} asks for a {wanted.__name__} or something else with "
-                f"{parameter.name!r}: annotate one of them"
+                f"handler {self.name}: parameter {parameter.name!r} is a union of "
+                f"{wanted.__name__} and another type; annotate one of them"
             )
         for kind in given:
             if issubclass(wanted, kind):
                 return kind, wanted
         names = ", ".join(kind.__name__ for kind in given)
         raise TypeError(
-            f"handler {self.name} asks for a {wanted.__name__} with {parameter.name!r}, which is "
-            f"not to be had here; beside its payload it may ask for {names}"
+            f"handler {self.name}: cannot inject {wanted.__name__} into parameter "
+            f"{parameter.name!r}; supported types: {names}"
         )
 
     def _check(self, store: Store) -> None:
         if not isinstance(store, Store):
             raise TypeError(
-                f"a worker takes the asynchronous store, not a {type(store).__name__}: on a "
-                "SyncStore call its run(app), or give a worker its `wrapped`"
+                f"a worker needs an asynchronous store, not a {type(store).__name__}; with a "
+                "SyncStore, call its run(app) or pass its `wrapped`"
             )
         wanted = self.asked.get(Store, Store)
         if not isinstance(store, wanted):
@@ -188,7 +190,7 @@ class Callee:
             )
         for kind in self.asked.keys() & _OF_THE_LOOP:
             if not self.is_async:
-                instead = "use a SyncStore" if kind is Store else "do without"
+                instead = "use a SyncStore" if kind is Store else "remove the parameter"
                 raise TypeError(
                     f"handler {self.name} runs in a thread, where a {kind.__name__} cannot be "
                     f"used: make it an `async def`, or {instead}"
@@ -199,13 +201,13 @@ class Callee:
             return inspect.signature(self._function, eval_str=True)
         except (NameError, SyntaxError, AttributeError) as error:
             raise TypeError(
-                f"an annotation of handler {self.name} cannot be resolved ({error}): it has to "
-                "be importable where the handler is defined, not only for the type checker"
+                f"an annotation of handler {self.name} cannot be resolved ({error}); import "
+                "it in the handler's module, outside `if TYPE_CHECKING`"
             ) from error
         except ValueError as error:
             raise TypeError(
-                f"handler {self.name} has no signature that can be read: call it in a function "
-                "of your own, whose parameters say what it is given"
+                f"handler {self.name} has no signature that can be read; wrap it in a "
+                "function with explicit parameters"
             ) from error
 
     def _payload(self, annotation: Any) -> Source[Any]:
@@ -268,14 +270,14 @@ def _answer(result: object, who: str = "handler") -> object:
         return None
     advice = None
     if inspect.isgenerator(result) or inspect.isasyncgen(result):
-        advice = f"whose body nobody would run: do the work in the {who}, without `yield`"
+        advice = f"whose body would never run: do the work in the {who}, without `yield`"
     elif inspect.isawaitable(result):
         advice = (
-            f"which nobody would await: await it in the {who}, and declare that, and what wraps "
-            "it, with `async def`"
+            f"which would never be awaited: await it in the {who}, and declare that function "
+            "and its wrappers with `async def`"
         )
     elif isinstance(result, Future):
-        advice = f"which nobody would wait for: wait for its `result()` in the {who}"
+        advice = f"whose outcome would be lost: wait for its `result()` in the {who}"
     if advice is None:
         return result
     if inspect.isgenerator(result) or inspect.iscoroutine(result):

@@ -18,35 +18,34 @@ if TYPE_CHECKING:
 
 
 class Outcome(enum.StrEnum):
-    """What becomes of a job, a message or an event after a call of its handler."""
+    """The outcome of one handler call for a job, message or event."""
 
     ACKED = "acked"
-    """It is done."""
+    """The handler succeeded."""
 
     RETRIED = "retried"
-    """It failed, and is tried again."""
+    """The handler failed and will be retried."""
 
     DEAD = "dead"
-    """It failed and is not tried again: a dead job, or an event that its consumer skips or, as its
-    `on_poison` says, stops at."""
+    """The handler failed permanently: the job is dead, or `on_poison` applies to the event."""
 
     RELEASED = "released"
     """The handler raised `Snooze`, or the worker is shutting down: the job runs again later."""
 
     LOST = "lost"
-    """Somebody else may do it: the claim, or the consumer's lock, is gone."""
+    """The claim or the consumer's lock was lost, so another worker may take over."""
 
     SETTLED = "settled"
-    """The handler settled the `JobHandle` itself, in whatever way."""
+    """The handler settled the `JobHandle` itself."""
 
 
 @frozen(kw_only=True)
 class Ending:
-    """How one call ended. What follows is on its way to the database, not there yet."""
+    """How a handler call ended. The outcome has not been saved to the database yet."""
 
     outcome: Outcome
     timed_out: bool = False
-    """Whether it took longer than the worker's `timeout`."""
+    """Whether the call exceeded the worker's `timeout`."""
 
 
 ACKED: Final = Ending(outcome=Outcome.ACKED)
@@ -89,10 +88,10 @@ def ends_the_loop(error: BaseException, task: asyncio.Task[None] | None) -> bool
 
 
 def ending(error: BaseException | None) -> Ending:
-    """For middlewares: what follows if the call that they wrap ends with `error`, or without.
+    """Return the outcome of the current handler call, given its `error` or `None`.
 
-    Ask when the call has ended, and raise the same error then, if any. Outside of workers and
-    consumers the error alone decides.
+    Call it in a middleware after the handler has ended, then re-raise the error. Outside a worker
+    or consumer, the result depends only on `error`.
     """
     attempt = attempt_under_way.get()
     if attempt is not None:

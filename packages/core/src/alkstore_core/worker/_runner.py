@@ -35,9 +35,9 @@ _log = logging.getLogger(__name__)
 
 
 class Runner(ABC):
-    """Runs until it is stopped, then gives what runs some time, then cuts it short.
+    """The base class of workers and consumers: runs until stopped, then shuts down gracefully.
 
-    As a text it is what it serves: `queue 'mails'`, or `consumer 'c' of stream 's'`.
+    `str()` names what it serves, such as `queue 'mails'`.
     """
 
     _label: str
@@ -60,28 +60,27 @@ class Runner(ABC):
 
     @property
     def store(self) -> Store:
-        """The store whose work this does."""
+        """The store that this runner uses."""
         return self._store
 
     @property
     def grace(self) -> float:
-        """How many seconds what runs has after a stop."""
+        """The seconds that running handlers get to finish after a stop."""
         return self._grace
 
     async def run(self, stop: StopToken | None = None, *, abort: StopToken | None = None) -> None:
-        """Work until `stop`, and then end in order, as the class says. Runs once.
+        """Run until `stop`, then shut down gracefully. Database outages are retried.
 
-        `abort` ends the grace period that follows. Cancelling `run` is a stop without grace.
-        While the database does not answer it waits and tries again.
+        `abort` ends the grace period early. Cancelling the call skips it.
 
         Raises:
-            Closed: the store is not open, was closed, or its wakes have ended.
-            DatabaseError: this is another event loop than the store's, or a forked child.
-            RuntimeError: it has run already.
+            Closed: The store is not open, or its notifications have ended.
+            DatabaseError: The caller is on another event loop or in a forked child.
+            RuntimeError: This runner has already run.
 
         """
         if self._started:
-            raise RuntimeError(f"a {type(self).__name__} runs once: make another one")
+            raise RuntimeError(f"a {type(self).__name__} runs once; create a new one")
         self._store.check()
         self._started = True
         serving = asyncio.get_running_loop().create_task(
@@ -126,9 +125,11 @@ class Runner(ABC):
             raise error
         if working.cancelled():
             if not self._leaving:
-                raise RuntimeError(f"the work of a {type(self).__name__} was cancelled from within")
+                raise RuntimeError(
+                    f"the main task of a {type(self).__name__} was cancelled unexpectedly"
+                )
             _log.warning(
-                "a %s ended without an answer of the database",
+                "a %s shut down while the database was not responding",
                 type(self).__name__,
                 extra=event("runner.unanswered"),
             )
@@ -182,7 +183,7 @@ class Runner(ABC):
 def wakes_ended(what: str) -> Closed:
     """The error of a runner that nothing will wake any more."""
     return Closed(
-        f"the wakes of {what} have ended: the store was closed, or its database was replaced"
+        f"notifications for {what} have ended: the store was closed, or its database was replaced"
     )
 
 

@@ -107,7 +107,7 @@ class Threads:
         if future.done():
             if error is not None:
                 _log.warning(
-                    "%s: raised after it was given up",
+                    "%s: a handler raised after its thread was abandoned",
                     self._name,
                     exc_info=error,
                     extra=event("thread.raised_late"),

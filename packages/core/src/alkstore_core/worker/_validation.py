@@ -100,7 +100,7 @@ def check_stream(store: Store, stream: object) -> None:
 def check_queue(store: Store, queue: object) -> None:
     """It is a queue of this store or the name of one."""
     if isinstance(queue, Outbox):
-        raise TypeError(f"a Worker runs a queue: for outbox {queue.name!r} make an OutboxWorker")
+        raise TypeError(f"{queue.name!r} is an outbox; use an OutboxWorker")
     if not isinstance(queue, (str, JobSource)):
         raise TypeError(f"queue must be a queue or its name, not {queue!r}")
     _check_store(store, queue, "queue")
@@ -110,8 +110,7 @@ def check_outbox(store: Store, outbox: object) -> None:
     """It is an outbox of this store or the name of one."""
     if not isinstance(outbox, (str, Outbox)):
         raise TypeError(
-            f"an OutboxWorker runs an outbox, or takes its name, not {outbox!r}; for a queue "
-            "make a Worker"
+            f"outbox must be an outbox or its name, not {outbox!r}; for a queue, use a Worker"
         )
     _check_store(store, outbox, "outbox")
 
@@ -120,6 +119,6 @@ def _check_store(store: Store, source: str | JobSource | Outbox | StreamHandle, 
     # Its jobs would be claimed in one store and settled by what the other one says.
     if not isinstance(source, str) and source._runtime is not store._runtime:  # noqa: SLF001 - of core, as this.
         raise ValueError(
-            f"{kind} {source.name!r} is of another store than the one given: pass its name, or "
-            "the store that it came from"
+            f"{kind} {source.name!r} belongs to another store; pass its name, or the store "
+            "that it came from"
         )

@@ -34,13 +34,17 @@ _PAGE = 1000
 
 @click.group()
 def dead() -> None:
-    """List, show, redrive and purge the jobs that failed for good."""
+    """List, show, redrive and purge jobs that failed permanently."""
 
 
 @dead.command(name="list")
 @click.argument("queue")
-@click.option("--limit", type=LIMIT, default=100, show_default=True, help="Jobs at most.")
-@click.option("--after", type=OFFSET, default=0, metavar="ID", help="Begin above this id.")
+@click.option(
+    "--limit", type=LIMIT, default=100, show_default=True, help="Maximum number of jobs to list."
+)
+@click.option(
+    "--after", type=OFFSET, default=0, metavar="ID", help="List only jobs with a higher id."
+)
 @outbox_option
 @json_option
 @url_option
@@ -58,14 +62,14 @@ def list_(
 @json_option
 @url_option
 def show_(queue: str, number: int, url: str | None, *, outbox: bool, as_json: bool) -> None:
-    """Show all about one dead job."""
+    """Show a dead job with its payload and tracebacks."""
     run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=True))
 
 
-@dead.command(short_help="Replace dead jobs by fresh ones, ready now.")
+@dead.command(short_help="Enqueue dead jobs again.")
 @click.argument("queue")
 @click.argument("numbers", type=I64, nargs=-1, metavar="[ID]...")
-@click.option("every", "--all", is_flag=True, help="All that are dead now.")
+@click.option("every", "--all", is_flag=True, help="Redrive every job that is currently dead.")
 @outbox_option
 @json_option
 @url_option
@@ -78,12 +82,12 @@ def redrive(
     outbox: bool,
     as_json: bool,
 ) -> None:
-    """Replace dead jobs by fresh ones, ready now; they get new ids, which are printed.
+    """Enqueue dead jobs again and print their new ids.
 
-    Each is a transaction of its own: what was redriven before an interruption stays so.
+    Each job commits separately, so an interruption does not undo the earlier ones.
     """
     if every == bool(numbers):
-        raise click.UsageError("say which: ids, or --all")
+        raise click.UsageError("pass either job ids or --all")
     run(_redrive(url, queue, numbers, outbox=outbox, as_json=as_json))
 
 
@@ -93,7 +97,7 @@ def redrive(
     "--before",
     type=PastMoment(),
     metavar="TIME",
-    help="Only what died before; 7d is so long ago.",
+    help="Delete only jobs that died before this time. 7d means seven days ago.",
 )
 @outbox_option
 @yes_option
@@ -102,7 +106,7 @@ def redrive(
 def purge(
     queue: str, url: str | None, before: Past | None, *, outbox: bool, yes: bool, as_json: bool
 ) -> None:
-    """Delete dead jobs for good."""
+    """Delete dead jobs permanently."""
     run(_purge(url, queue, before, outbox=outbox, yes=yes, as_json=as_json))
 
 
@@ -160,7 +164,7 @@ async def _purge(
         now = await store.now()
         before = None if horizon is None else horizon.at(now)
         if before is not None and before > now:
-            raise click.UsageError(f"--before {stamp(before)} lies in the future")
+            raise click.UsageError(f"--before {stamp(before)} is in the future")
         source = source_of(store, name, outbox=outbox)
         dead_now = (await source.stats()).dead
         purged = 0
@@ -178,7 +182,8 @@ async def _purge(
 def _question(name: str, number: int, before: int | None) -> str:
     if before is not None:
         which = f"those of the {some(number, 'dead job')} of {name!r} that died before"
-        return f"Delete {which} {stamp(before)} for good?"
+        return f"Permanently delete {which} {stamp(before)}?"
     return (
-        f"Delete {'all ' if number > 1 else 'the '}{some(number, 'dead job')} of {name!r} for good?"
+        f"Permanently delete {'all ' if number > 1 else 'the '}{some(number, 'dead job')} of "
+        f"{name!r}?"
     )

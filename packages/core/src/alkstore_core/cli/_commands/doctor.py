@@ -29,16 +29,16 @@ _STYLES = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold re
     type=Seconds(),
     default=300,
     show_default=True,
-    help="Warn of jobs that have been ready for longer.",
+    help="Warn about jobs that have been ready for longer than this.",
 )
 @click.option(
     "--max-lag",
     type=OFFSET,
     default=1000,
     show_default=True,
-    help="Warn of consumers with more events before them.",
+    help="Warn about consumers with more unread events than this.",
 )
-@click.option("--strict", is_flag=True, help="Warnings are errors.")
+@click.option("--strict", is_flag=True, help="Exit with 1 on warnings too.")
 @json_option
 @url_option
 @click.pass_context
@@ -51,11 +51,10 @@ def doctor(
     strict: bool,
     as_json: bool,
 ) -> None:
-    """Try the database, and look for what nobody serves.
+    """Check the database and report stalled work.
 
-    It opens the store, which fails where the schema is not one of this release; reads the
-    clock that stamps jobs; sends itself a notification; asks the engine what it knows; and looks
-    at queues, streams and schedules. Status 1 when there is an error.
+    Checks the connection, schema, clock, notifications, engine settings, queues, workers, streams
+    and schedules. Exits with 1 if it finds an error, and with 3 if it cannot open the database.
     """
     results = run(_examine(url, Bounds(max_age=max_age, max_lag=max_lag)))
     if as_json:
@@ -78,7 +77,7 @@ async def _examine(url: str | None, bounds: Bounds) -> Sequence[Result]:
         async with opened(url) as store:
             took = (time.perf_counter() - began) * 1000
             results.append(
-                Result("open", "ok", f"opened within {took:.0f} ms by alkstore {__version__}")
+                Result("open", "ok", f"opened in {took:.0f} ms by alkstore {__version__}")
             )
             results += [result async for result in examine(store, bounds)]
     except (DatabaseError, NoDatabase) as error:

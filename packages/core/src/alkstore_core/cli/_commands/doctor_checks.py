@@ -11,8 +11,10 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from attrs import frozen
 
-from alkstore_core import DatabaseError
+from alkstore_core import DatabaseError, NotSupported
+from alkstore_core.cli._open_store import source_of
 from alkstore_core.cli._render.numbers import age, some
+from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 
 if TYPE_CHECKING:
@@ -74,11 +76,32 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
         if lapsed:
             await asyncio.sleep(SERVED_WITHIN_S)
             seen = await overview(store)
+        unserved = await _unserved(store, seen)
     except DatabaseError as error:
         yield Result("overview", "error", str(error))
         return
-    for result in (*judge_queues(seen, bounds, lapsed), *judge_rest(seen, bounds)):
+    for result in (*judge_queues(seen, bounds, lapsed), *unserved, *judge_rest(seen, bounds)):
         yield result
+
+
+async def _unserved(store: Store, seen: Overview) -> list[Result]:
+    """Find work without a live worker. Only "info": a claim loop may serve it unregistered."""
+    try:
+        workers = await Fleet(store).workers()
+    except NotSupported:
+        return []
+    served = {queue.name for worker in workers for queue in worker.queues if not queue.stopping}
+    return [
+        Result(
+            "queue.unserved",
+            "info",
+            f"{queue.kind} {queue.name!r} has {some(queue.stats.ready, 'ready job')} and no live "
+            "worker; start one, unless a 0.1 worker or your own claim loop serves it",
+        )
+        for queue in seen.queues
+        if queue.stats.ready
+        and source_of(store, queue.name, outbox=queue.kind == "outbox").name not in served
+    ]
 
 
 async def _latency(store: Store) -> list[Result]:
@@ -100,13 +123,13 @@ def judge_skew(there: int, before: int, after: int) -> Result:
     """Compare the database's whole second with those of this machine around it."""
     skew = there - after if there > after else min(there - before, 0)
     if abs(skew) < SKEW_S:
-        return Result("clock", "ok", "the clock that stamps jobs agrees with this machine's")
+        return Result("clock", "ok", "the database clock matches this machine's")
     way = "ahead of" if skew > 0 else "behind"
     return Result(
         "clock",
         "warning",
-        f"the clock that stamps jobs is {age(abs(skew))} {way} this machine's: whatever computes "
-        "run_at from its own clock is off by that",
+        f"the database clock is {age(abs(skew))} {way} this machine's; a run_at computed here "
+        "will be off by that much",
     )
 
 
@@ -126,16 +149,16 @@ async def _notify(store: Store) -> list[Result]:
             Result(
                 "notify",
                 "error",
-                f"a notification did not come back within {age(int(WAKE_WITHIN_S))}: waiting "
-                "workers hear of new jobs late, or when they come due at the earliest",
+                f"a test notification did not arrive within {age(int(WAKE_WITHIN_S))}; idle "
+                "workers may start new jobs late",
             )
         ]
-    return [Result("notify", "ok", f"a notification comes back after {_ms(took)}")]
+    return [Result("notify", "ok", f"a test notification arrived in {_ms(took)}")]
 
 
 async def _diagnose(store: Store) -> list[Result]:
     found = await store.diagnose()
-    results = [] if found else [Result("diagnose", "ok", "the engine has nothing to report")]
+    results = [] if found else [Result("diagnose", "ok", "the engine reports no problems")]
     # Advisories describe the installation, not the database, so diagnose() leaves them out.
     found = [*found, *getattr(store, "advisories", list)()]
     return results + [Result(finding.code, finding.severity, finding.message) for finding in found]
@@ -148,7 +171,7 @@ def judge_queues(
     found = [result for queue in seen.queues for result in _judge(queue, bounds, lapsed)]
     yield from found
     if all(result.severity == "info" for result in found):
-        yield Result("queues", "ok", f"nobody waits in {len(seen.queues)} queues and outboxes")
+        yield Result("queues", "ok", "no job in an active queue has waited longer than --max-age")
 
 
 def _judge(
@@ -156,18 +179,22 @@ def _judge(
 ) -> Iterator[Result]:
     stats, who = queue.stats, f"{queue.kind} {queue.name!r}"
     outbox, operand = queue.kind == "outbox", _operand(queue.name)
-    if stats.lapsed and (queue.kind, queue.name) in lapsed:
-        claims = some(stats.lapsed, "lapsed claim")
-        text = f"{who} has {claims} that nobody takes up: no worker serves it"
+    if queue.paused:
+        what = f"--outbox {operand}" if outbox else operand
+        text = f"{who} is paused with {some(stats.ready, 'ready job')}: alkstore resume {what}"
+        yield Result("queue.paused", "info", text)
+    elif stats.lapsed and (queue.kind, queue.name) in lapsed:
+        claims = some(stats.lapsed, "expired claim")
+        text = f"{who} has {claims} that no worker has taken over; check its workers"
         yield Result("queue.lapsed", "warning", text)
-    if (stats.oldest_ready_age_s or 0) > bounds.max_age:
+    if not queue.paused and (stats.oldest_ready_age_s or 0) > bounds.max_age:
         waiting = age(stats.oldest_ready_age_s)
-        text = f"{who} has a job ready for {waiting}: there are too few workers, or none"
+        text = f"{who} has a job that has been ready for {waiting}; start more workers"
         yield Result("queue.waiting", "warning", text)
     if stats.expired:
         what = f"--outbox {shlex.quote(queue.name)}" if outbox else operand
         expired = some(stats.expired, "expired job")
-        text = f"{who} has {expired} that nobody sweeps: alkstore sweep {what}"
+        text = f"{who} has {expired}; run: alkstore sweep {what}"
         yield Result("queue.expired", "warning", text)
     if stats.dead:
         what = f"--outbox {operand}" if outbox else operand
@@ -181,20 +208,22 @@ def judge_rest(seen: Overview, bounds: Bounds) -> Iterator[Result]:
         Result(
             "stream.lag",
             "warning",
-            f"consumer {consumer.name!r} of stream {stream.name!r} has "
-            f"{some(consumer.lag, 'event')} before it: look at its process",
+            f"consumer {consumer.name!r} of stream {stream.name!r} is "
+            f"{some(consumer.lag, 'event')} behind; check its process",
         )
         for stream in seen.streams
         for consumer in stream.consumers
         if consumer.lag > bounds.max_lag
     ]
-    yield from behind or [Result("streams", "ok", "no consumer is far behind")]
+    yield from behind or [
+        Result("streams", "ok", "no consumer is more than --max-lag events behind")
+    ]
     late = [
         Result(
             "schedule.late",
             "warning",
-            f"schedule {schedule.name!r} should have fired {age(seen.at - schedule.next_fire_at)} "
-            "ago: nobody runs schedules",
+            f"schedule {schedule.name!r} was due {age(seen.at - schedule.next_fire_at)} ago; "
+            "start a worker that runs schedules",
         )
         for schedule in seen.schedules
         if seen.at - schedule.next_fire_at > LATE_S

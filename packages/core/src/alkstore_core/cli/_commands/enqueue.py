@@ -38,28 +38,34 @@ if TYPE_CHECKING:
 BATCH: Final = 1000
 
 
-@click.command(short_help="Put a job into a queue or an outbox.")
+@click.command(short_help="Add a job to a queue or an outbox.")
 @click.argument("queue")
 @click.argument("payload", required=False)
-@click.option("--lines", is_flag=True, help="A payload on each line of standard input.")
+@click.option("--lines", is_flag=True, help="Read one payload per line from standard input.")
 @click.option(
     "--batch",
     type=LIMIT,
     default=BATCH,
     show_default=True,
-    help="Lines of one transaction.",
+    help="Lines per transaction.",
 )
-@click.option("--delay", type=Seconds(), help="Not before so long from now: 90, 15m, 2h, 7d.")
-@click.option("--run-at", type=Moment(), help="Not before: unix seconds or ISO 8601.")
-@click.option("--priority", type=I64, default=0, show_default=True, help="Higher is first.")
-@click.option("--max-attempts", type=I64, metavar="N", help="Dead after so many.")
-@click.option("--expires", type=Seconds(), help="Not any more so long from now.")
+@click.option("--delay", type=Seconds(), help="Delay the job by this long: 90, 15m, 2h, 7d.")
+@click.option("--run-at", type=Moment(), help="Delay the job until this Unix or ISO 8601 time.")
+@click.option(
+    "--priority", type=I64, default=0, show_default=True, help="Higher priorities run first."
+)
+@click.option("--max-attempts", type=I64, metavar="N", help="Attempts before the job is dead.")
+@click.option("--expires", type=Seconds(), help="Do not start the job later than this from now.")
 @header_option
-@click.option("--visibility-timeout", type=Seconds(least=1), help="How long a claim lasts.")
-@click.option("--backoff", type=Seconds(), help="The first pause before another attempt.")
-@click.option("--retention", type=Seconds(), help="How long it is kept once it is dead.")
+@click.option(
+    "--visibility-timeout",
+    type=Seconds(least=1),
+    help="How long a claim lasts without a heartbeat.",
+)
+@click.option("--backoff", type=Seconds(), help="Base delay between attempts.")
+@click.option("--retention", type=Seconds(), help="How long to keep the job once it is dead.")
 @outbox_option
-@click.option("--create", is_flag=True, help="Make the database's file if there is none.")
+@click.option("--create", is_flag=True, help="Create the SQLite file if it does not exist.")
 @json_option
 @url_option
 def enqueue(
@@ -78,15 +84,15 @@ def enqueue(
     as_json: bool,
     **options: Any,
 ) -> None:
-    """Put a job with PAYLOAD, which is JSON, into QUEUE, and print its id.
+    """Enqueue a job with a JSON PAYLOAD and print its id.
 
-    PAYLOAD - is standard input, as one payload. Without --visibility-timeout, --backoff and
-    --retention the library's defaults are stamped on the job, and not what your application
-    sets. With --lines each batch is one transaction, and its ids are printed once it has
-    committed.
+    Pass - as PAYLOAD to read it from standard input. Options that you omit take the library's
+    defaults, not your application's queue options.
+
+    With --lines, each batch is one transaction and its ids are printed after it commits.
     """
     if options["delay"] is not None and options["run_at"] is not None:
-        raise click.UsageError("say when: --delay, or --run-at")
+        raise click.UsageError("--delay and --run-at are mutually exclusive")
     opts = EnqueueOpts(headers=dict(headers) or None, **options)
     stamps = {
         "visibility_timeout_s": visibility_timeout,
@@ -95,9 +101,11 @@ def enqueue(
     }
     given = {name: value for name, value in stamps.items() if value is not None}
     if outbox and given:
-        raise click.UsageError("messages of an outbox have stamps of their own")
+        raise click.UsageError(
+            "--visibility-timeout, --backoff and --retention cannot be used with --outbox"
+        )
     if lines == (payload is not None):
-        raise click.UsageError("give one PAYLOAD, or - for standard input, or --lines")
+        raise click.UsageError("pass exactly one of PAYLOAD, - (standard input) and --lines")
     payloads: Iterable[tuple[int, Any]]
     if payload is not None:
         # Read before anything is opened: nobody's writer is to wait for a person who types.
@@ -140,19 +148,19 @@ class _Account:
         line, number = self._last
         text = "nothing was enqueued"
         if self._done:
-            up_to = f", those up to line {line}, the last one with id {number}" if line else ""
-            text = f"{_jobs(self._done)} in{up_to or f', with id {number}'}"
+            up_to = f" up to line {line}, the last one with id {number}" if line else ""
+            text = f"{_jobs(self._done)} enqueued{up_to or f', with id {number}'}"
         if self._open:
             first, last = self._open[0], self._open[-1]
             which = f"the next {len(self._open)} (lines {first}-{last})" if first else "the job"
             text = f"{text}; " if self._done else ""
-            text += f"whether {which} got in is not known, see: {self._look}"
-            return f"{text}; the later ones are not in" if first else text
-        return f"{text}; the later ones are not in" if line else text
+            text += f"{which} may or may not have been enqueued, check with: {self._look}"
+            return f"{text}; later lines were not enqueued" if first else text
+        return f"{text}; later lines were not enqueued" if line else text
 
 
 def _jobs(number: int) -> str:
-    return "1 job is" if number == 1 else f"{number} jobs are"
+    return "1 job was" if number == 1 else f"{number} jobs were"
 
 
 async def _enqueue(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+import attrs
 import click
 from rich.table import Table
 from rich.text import Text
@@ -26,6 +27,7 @@ from alkstore_core.cli._render.numbers import stamp, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._snapshots import live
+from alkstore_core.fleet import Fleet
 from alkstore_core.support.formatting import since
 
 if TYPE_CHECKING:
@@ -34,7 +36,7 @@ if TYPE_CHECKING:
     from alkstore_core import Job, Store
 
 _STYLES: Final = {"dead": "red", "lapsed": "yellow", "expired": "yellow"}
-_WORDS: Final = {"dead": "died", "delayed": "due", "processing": "lapses"}
+_WORDS: Final = {"dead": "died", "delayed": "due", "processing": "claim expires"}
 """What happens or happened when; others are as they stand."""
 
 
@@ -43,11 +45,21 @@ _WORDS: Final = {"dead": "died", "delayed": "due", "processing": "lapses"}
 @click.option(
     "--state",
     type=click.Choice([str(state) for state in JobState]),
-    help="Without it: all that are not dead.",
+    help="List only jobs in this state. Default: all except dead.",
 )
-@click.option("--limit", type=LIMIT, default=100, show_default=True, help="Jobs at most.")
-@click.option("--after", type=OFFSET, default=0, metavar="ID", help="Begin above this id.")
-@click.option("--id", "number", type=I64, metavar="ID", help="All about one job, live or dead.")
+@click.option(
+    "--limit", type=LIMIT, default=100, show_default=True, help="Maximum number of jobs to list."
+)
+@click.option(
+    "--after", type=OFFSET, default=0, metavar="ID", help="List only jobs with a higher id."
+)
+@click.option(
+    "--id",
+    "number",
+    type=I64,
+    metavar="ID",
+    help="Show this job with its payload, progress and tracebacks.",
+)
 @outbox_option
 @json_option
 @url_option
@@ -62,24 +74,30 @@ def jobs(
     outbox: bool,
     as_json: bool,
 ) -> None:
-    """List the jobs of QUEUE by id, or with --id show one."""
+    """List the jobs of QUEUE in id order, or show one with --id."""
     if number is not None:
         run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False))
     else:
         run(show_page(url, queue, state, limit, after, outbox=outbox, as_json=as_json))
 
 
-@click.command(short_help="Bury expired jobs, and delete dead ones past retention.")
+@click.command(short_help="Clean up expired jobs and old dead jobs.")
 @click.argument("queues", nargs=-1, metavar="[QUEUE]...")
-@click.option("--outbox", "outboxes", multiple=True, metavar="NAME", help="Repeatable.")
+@click.option(
+    "--outbox",
+    "outboxes",
+    multiple=True,
+    metavar="NAME",
+    help="Sweep this outbox. Can be repeated.",
+)
 @json_option
 @url_option
 def sweep(
     queues: Sequence[str], url: str | None, outboxes: Sequence[str], *, as_json: bool
 ) -> None:
-    """Bury jobs past their expiry, and delete dead ones past their retention.
+    """Mark expired jobs as dead, and delete dead jobs past their retention.
 
-    Without names: in all queues and outboxes.
+    Sweeps all queues and outboxes unless you name some.
     """
     run(_sweep(url, queues, outboxes, as_json=as_json))
 
@@ -101,8 +119,8 @@ async def show_page(
         if not page and not await mention_absence(store, "outbox" if outbox else "queue", name):
             stats = await source.stats()
             above = f" above id {after}" if after else ""
-            counts = f"{live(stats)} live and {stats.dead} dead in all"
-            say(f"no job of {name!r}{above} is {state or 'live'}; {counts}")
+            counts = f"{live(stats)} live and {stats.dead} dead in total"
+            say(f"{name!r} has no {state or 'live'} jobs{above}; {counts}")
         now = await store.now()
     following = page[limit - 1].id if len(page) > limit else None
     page = page[:limit]
@@ -113,7 +131,7 @@ async def show_page(
     elif page:
         show(_sheet(page, now))
     if following is not None:
-        say(f"there are more: --after {following}")
+        say(f"for the next page, add --after {following}")
 
 
 async def show_one(
@@ -126,23 +144,36 @@ async def show_one(
 
     """
     async with opened(url) as store:
-        job = await source_of(store, name, outbox=outbox).get_job(number)
-        if job is None or (dead and job.state is not JobState.DEAD):
+        details = await Fleet(store).job(source_of(store, name, outbox=outbox), number)
+        if (
+            details is None
+            or (job := details.job) is None
+            or (dead and job.state is not JobState.DEAD)
+        ):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             what = "dead job" if dead else "job"
             raise Refused(f"{name!r} has no {what} {number}")
         now = await store.now()
+    status = details.status
     if as_json:
-        emit(job_fields(job, now, name, outbox=outbox))
+        errors = [attrs.asdict(error) for error in status.errors]
+        extra = {"progress": status.progress, "message": status.message, "errors": errors}
+        emit(job_fields(job, now, name, outbox=outbox) | extra)
         return
     fields = Table.grid(padding=(0, 2, 0, 0))
     for title, text in _fields(job, now):
         fields.add_row(Text(title, style="dim"), Text(text))
+    if status.progress is not None:
+        progress = shown(f"{status.progress:.0%} {status.message or ''}")
+        fields.add_row(Text("progress", style="dim"), Text(progress))
     show(fields, Text("payload", style="dim"))
     text, cut = payload_text(job.payload)
     show(Text(text))
     if cut:
-        say("cut; --json has all of it")
+        say("payload truncated; use --json to see all of it")
+    for error in status.errors:
+        show(Text(f"attempt {error.attempt} failed at {stamp(int(error.at))}", style="dim"))
+        show(Text(lines(error.traceback.rstrip())))
 
 
 async def _sweep(
@@ -168,7 +199,7 @@ async def _sweep(
         rows = [(str(s["name"]), str(s["kind"]), str(s["expired"])) for s in swept]
         show(Sheet("", columns, rows))
     else:
-        say("there is no queue and no outbox to sweep")
+        say("there are no queues or outboxes to sweep")
 
 
 async def _sweep_one(store: Store, kind: str, name: str) -> int:

@@ -20,24 +20,24 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable
 
 
-@click.command(short_help="Print a line for each wake of a channel.")
+@click.command(short_help="Print a channel's notifications.")
 @click.argument("channel")
-@click.option("--count", type=Integer(1), metavar="N", help="End after so many wakes.")
-@click.option("--timeout", type=Seconds(), help="End after so long, with status 1.")
+@click.option("--count", type=Integer(1), metavar="N", help="Exit after this many notifications.")
+@click.option("--timeout", type=Seconds(), help="Exit with status 1 after this long.")
 @json_option
 @url_option
 def listen(
     channel: str, url: str | None, count: int | None, timeout: int | None, *, as_json: bool
 ) -> None:
-    """Print a line for each wake of CHANNEL, until ctrl-C.
+    """Print a line for each notification on CHANNEL, until Ctrl-C.
 
-    A wake says "read again", and carries nothing; several notifications may make one. One whose
-    channel is `__alkstore_listener_reconnected__` follows a lost connection.
+    Payloads are not shown, and several notifications may be merged into one line. The channel
+    `__alkstore_listener_reconnected__` appears after a lost connection.
     """
     try:
         run_until_told(lambda _: _within(_listen(url, channel, count, as_json=as_json), timeout))
     except TimeoutError:
-        raise Refused(f"the timeout of {timeout} s is over") from None
+        raise Refused(f"timed out after {timeout} s") from None
 
 
 async def _within(listening: Awaitable[None], seconds: int | None) -> None:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Any
 
+import attrs
 import click
 
-from alkstore_core import ScheduleOpts
+from alkstore_core import NotSupported, ScheduleOpts
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
@@ -19,8 +21,10 @@ from alkstore_core.cli._params import (
 )
 from alkstore_core.cli._render.dashboard import locks_sheet, schedules_sheet
 from alkstore_core.cli._render.json_fields import lock_fields, schedule_fields
-from alkstore_core.cli._render.numbers import stamp
+from alkstore_core.cli._render.numbers import stamp, until
 from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.fleet import Fleet
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -33,24 +37,24 @@ class _ListUnlessSaid(click.Group):
         return super().parse_args(ctx, args)
 
 
-@click.command(short_help="List the leases that somebody holds.")
+@click.command(short_help="List the locks that are held.")
 @json_option
 @url_option
 def locks(url: str | None, *, as_json: bool) -> None:
-    """List the leases that somebody holds, the scheduler's among them."""
+    """List the locks that are held, including the scheduler's."""
     run(_locks(url, as_json=as_json))
 
 
 @click.group(cls=_ListUnlessSaid)
 def schedules() -> None:
-    """List, add and remove schedules; without a command: list."""
+    """List, add and remove schedules. The default is to list."""
 
 
 @schedules.command(name="list")
 @json_option
 @url_option
 def list_(url: str | None, *, as_json: bool) -> None:
-    """List schedules, and when each fires next."""
+    """List schedules and periodic tasks with their next runs."""
     run(_list(url, as_json=as_json))
 
 
@@ -59,11 +63,11 @@ def list_(url: str | None, *, as_json: bool) -> None:
 @click.argument("spec")
 @click.argument("queue")
 @click.argument("payload", default="null")
-@click.option("--priority", type=I64, default=0, show_default=True, help="Of its jobs.")
-@click.option("--max-attempts", type=I64, metavar="N", help="Of its jobs.")
-@click.option("--expires", type=Seconds(), help="Of its jobs, from when it fires.")
+@click.option("--priority", type=I64, default=0, show_default=True, help="Priority of each job.")
+@click.option("--max-attempts", type=I64, metavar="N", help="Attempts before each job is dead.")
+@click.option("--expires", type=Seconds(), help="Expire each job this long after it is enqueued.")
 @header_option
-@click.option("--create", is_flag=True, help="Make the database's file if there is none.")
+@click.option("--create", is_flag=True, help="Create the SQLite file if it does not exist.")
 @json_option
 @url_option
 def add(
@@ -78,10 +82,11 @@ def add(
     as_json: bool,
     **options: Any,
 ) -> None:
-    """Put a job with PAYLOAD, which is JSON, into QUEUE at each boundary of SPEC.
+    """Enqueue a job with a JSON PAYLOAD in QUEUE at the interval SPEC.
 
-    SPEC is "@every 15m", with s, m, h or d, and no cron expression. A schedule of that name is
-    replaced. Jobs come only while somebody runs schedules, as `alkstore worker` does.
+    SPEC looks like "@every 15m", with s, m, h or d. For cron expressions, use a periodic task. A
+    schedule with the same name is replaced. Jobs are enqueued only while a scheduler such as
+    `alkstore worker` is running.
     """
     value = typed_payload(payload.encode(errors="surrogateescape"))
     opts = ScheduleOpts(headers=dict(headers) or None, **options)
@@ -92,7 +97,7 @@ def add(
 @click.argument("name")
 @url_option
 def remove(name: str, url: str | None) -> None:
-    """Remove a schedule; jobs that it has enqueued stay."""
+    """Remove a schedule. Jobs that it has enqueued are kept."""
     run(_remove(url, name))
 
 
@@ -104,17 +109,26 @@ async def _locks(url: str | None, *, as_json: bool) -> None:
     elif held:
         show(locks_sheet("", held, now))
     else:
-        say("nobody holds a lock")
+        say("no locks are held")
 
 
 async def _list(url: str | None, *, as_json: bool) -> None:
     async with opened(url) as store:
         stored, now = await store.schedules(), await store.now()
+        tasks = []
+        with contextlib.suppress(NotSupported):
+            tasks = await Fleet(store).periodic()
     if as_json:
-        emit({"schedules": [schedule_fields(schedule) for schedule in stored]})
-    elif stored:
+        periodic = {"periodic": [attrs.asdict(task) for task in tasks]} if tasks else {}
+        emit({"schedules": [schedule_fields(schedule) for schedule in stored], **periodic})
+        return
+    if stored:
         show(schedules_sheet("", stored, now))
-    else:
+    if tasks:
+        columns = [Column("name", long=True, whole=True), Column("spec"), Column("next run")]
+        rows = [(task.name, task.spec, until(task.next_run_at, now)) for task in tasks]
+        show(Sheet("Periodic tasks", columns, rows))
+    if not stored and not tasks:
         say("there is no schedule")
 
 
@@ -134,12 +148,12 @@ async def _add(
     if as_json:
         emit(schedule_fields(stored))
     else:
-        click.echo(f"fires next at {stamp(stored.next_fire_at)}")
+        click.echo(f"next run at {stamp(stored.next_fire_at)}")
 
 
 async def _remove(url: str | None, name: str) -> None:
     async with opened(url) as store:
         if not await store.unschedule(name):
             known = ", ".join(repr(schedule.name) for schedule in await store.schedules())
-            raise Refused(f"there is no schedule {name!r}; there are: {known or 'none'}")
+            raise Refused(f"there is no schedule {name!r}; existing schedules: {known or 'none'}")
     click.echo("removed")

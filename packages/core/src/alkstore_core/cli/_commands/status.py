@@ -26,19 +26,18 @@ if TYPE_CHECKING:
     "--watch-for",
     type=Number(0.1, 86_400),
     metavar="SECONDS",
-    help="Look twice, so long apart, and show what has changed per second.",
+    help="Take two snapshots this far apart and show the change per second.",
 )
 @json_option
 @url_option
 def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
     """Show queues, outboxes, streams, consumers, locks and schedules.
 
-    Queues are there while they hold a job, dead ones included, and streams while they hold an
-    event or a consumer's offset. Counting reads all rows of a queue.
+    A queue is listed if it is paused or has a live or dead job. A stream is listed if it has an
+    event or a saved offset. "lapsed" counts jobs whose claim has expired.
 
-    With --watch-for, backlog/s is how the number of jobs that are not dead has changed per
-    second, lag/s how a consumer's lag has, and events/s how many events were published. What
-    came and went between the two looks is in none of them.
+    With --watch-for, backlog/s, lag/s and events/s are the net changes per second in live jobs,
+    consumer lag and stored events. They do not measure throughput.
     """
     looks = run(_looks(url, watch_for))
     rates = Rates(*looks) if len(looks) > 1 else None
@@ -49,7 +48,7 @@ def status(url: str | None, watch_for: float | None, *, as_json: bool) -> None:
     for place, sheet in enumerate(sheets):
         show(*([Text()] if place else []), sheet)
     if not sheets:
-        say(f"{safe(url or '')} holds no job, event, consumer, lock or schedule")
+        say(f"{safe(url or '')} has no jobs, events, consumers, locks or schedules")
 
 
 async def _looks(url: str | None, watch_for: float | None) -> Sequence[Look]:

@@ -40,15 +40,17 @@ LOOK_AGAIN_S: Final = 0.25
 
 @click.group()
 def stream() -> None:
-    """Read and trim streams, and see who reads them."""
+    """Read and trim streams, and list their consumers."""
 
 
 @stream.command(short_help="Print the events of a stream.")
 @click.argument("name", metavar="STREAM")
 @click.option("first", "--from", type=OFFSET, metavar="OFFSET", help="The first offset to show.")
-@click.option("--consumer", metavar="NAME", help="What this consumer has not passed yet.")
-@click.option("--limit", type=Integer(1), metavar="N", help="Events at most.  [default: 100]")
-@click.option("--follow", "-f", is_flag=True, help="Go on with new events, until ctrl-C.")
+@click.option("--consumer", metavar="NAME", help="Start after this consumer's saved offset.")
+@click.option(
+    "--limit", type=Integer(1), metavar="N", help="Maximum number of events.  [default: 100]"
+)
+@click.option("--follow", "-f", is_flag=True, help="Keep printing new events until Ctrl-C.")
 @json_option
 @url_option
 def read(
@@ -61,12 +63,12 @@ def read(
     follow: bool,
     as_json: bool,
 ) -> None:
-    """Print events of STREAM in their order, from its beginning unless it is said.
+    """Print the events of STREAM in order, by default from the start.
 
-    Nobody's offset is moved. With --json each event is a line.
+    No consumer's offset changes. With --json, each event is one line.
     """
     if first is not None and consumer is not None:
-        raise click.UsageError("say where to begin: --from, or --consumer")
+        raise click.UsageError("--from and --consumer are mutually exclusive")
     if limit is None and not follow:
         limit = PAGE
     reading = functools.partial(
@@ -81,7 +83,9 @@ def read(
 @stream.command()
 @click.argument("name", metavar="STREAM")
 @click.option("--to", "horizon", type=OFFSET, metavar="OFFSET", help="The last offset to delete.")
-@click.option("--consumed", is_flag=True, help="All that every consumer has passed.")
+@click.option(
+    "--consumed", is_flag=True, help="Delete the events that every consumer has processed."
+)
 @yes_option
 @json_option
 @url_option
@@ -94,9 +98,9 @@ def trim(
     yes: bool,
     as_json: bool,
 ) -> None:
-    """Delete the oldest events of STREAM for good."""
+    """Permanently delete the oldest events of STREAM."""
     if consumed == (horizon is not None):
-        raise click.UsageError("say how far: --to OFFSET, or --consumed")
+        raise click.UsageError("pass either --to OFFSET or --consumed")
     run(_trim(url, name, horizon, yes=yes, as_json=as_json))
 
 
@@ -105,7 +109,7 @@ def trim(
 @json_option
 @url_option
 def consumers(name: str | None, url: str | None, *, as_json: bool) -> None:
-    """Show where consumers stand, and how much lies before them."""
+    """Show each consumer's offset and lag."""
     run(_consumers(url, name, as_json=as_json))
 
 
@@ -193,7 +197,7 @@ async def _trim(
             await mention_absence(store, "stream", name)
         if horizon is None:
             if not positions:
-                raise click.UsageError(f"stream {name!r} has no consumer; say --to OFFSET")
+                raise click.UsageError(f"stream {name!r} has no consumer; use --to OFFSET")
             horizon = min(position.offset for position in positions)
         trimmed = 0
         if bounds.count and horizon >= bounds.first:
@@ -210,7 +214,7 @@ def _question(name: str, horizon: int, unread: Sequence[str]) -> str:
     loss = ""
     if unread:
         loss = f" {', '.join(map(repr, unread))} may not have read all of them."
-    return shown(f"Delete all events of stream {name!r} up to offset {horizon} for good?{loss}")
+    return shown(f"Permanently delete all events of stream {name!r} up to offset {horizon}?{loss}")
 
 
 async def _consumers(url: str | None, name: str | None, *, as_json: bool) -> None:

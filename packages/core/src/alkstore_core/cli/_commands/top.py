@@ -43,14 +43,14 @@ SHARE: Final = 10
     default=2.0,
     show_default=True,
     metavar="SECONDS",
-    help="From look to look; longer where a look itself takes long.",
+    help="Seconds between refreshes. Increases if the database is slow.",
 )
 @url_option
 def top(url: str | None, interval: float) -> None:
-    """Show the status live, with what changes per second, until q or ctrl-C."""
+    """Show a live status with rates of change. Press q or Ctrl-C to quit."""
     console = paper()
     if not console.is_terminal:
-        raise click.UsageError("top needs a terminal; status prints the same once")
+        raise click.UsageError("top needs a terminal; use alkstore status instead")
     run_until_told(lambda stop: _top(url, interval, console, stop))
 
 
@@ -72,7 +72,7 @@ async def _next(
     try:
         now = await look(store)
     except DatabaseError as error:
-        trouble = Text(f"no answer, trying again: {safe(str(error))}", style="bold red")
+        trouble = Text(f"cannot refresh, retrying: {safe(str(error))}", style="bold red")
         old = [] if before is None else [*board(before, None)]
         return before, Group(trouble, *old)
     rates = None if before is None else Rates(before, now)
@@ -82,7 +82,7 @@ async def _next(
     )
     head.no_wrap = True
     sheets = [*board(now, rates)]
-    return now, Group(head, *sheets) if sheets else Group(head, Text("nothing in it"))
+    return now, Group(head, *sheets) if sheets else Group(head, Text("the store is empty"))
 
 
 class Screen:
@@ -102,7 +102,7 @@ class Screen:
             yield from line
         if not fits:
             rest = len(lines) - room + 1
-            yield Text(f"\n{rest} more lines: make it taller", style="dim", end="")
+            yield Text(f" {rest} more lines: enlarge the window", style="dim", end="")
 
 
 @contextlib.contextmanager

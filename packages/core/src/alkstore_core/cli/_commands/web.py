@@ -19,30 +19,32 @@ TOKEN: Final = "ALKSTORE_WEB_TOKEN"  # noqa: S105 - the variable's name.
 
 
 @click.command(
-    epilog=f"The token is read from {TOKEN} or a file: everybody on a host can read the command "
-    "lines of its processes."
+    epilog=f"The token is read from {TOKEN} or a file, because other users of a host can see "
+    "command-line arguments."
 )
-@click.option("--host", default="127.0.0.1", show_default=True, help="Where to listen.")
+@click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
 @click.option(
     "--port",
     type=Integer(0, 65_535),
     default=8484,
     show_default=True,
-    help="0 takes any free one.",
+    help="Port to listen on; 0 picks a free one.",
 )
 @click.option(
     "--token-file",
     type=click.Path(path_type=Path),
     metavar="FILE",
-    help="A file that holds the token.",
+    help="Read the access token from this file.",
 )
-@click.option("--actions", is_flag=True, help="Let dead jobs be redriven and deleted.")
+@click.option(
+    "--actions", is_flag=True, help="Enable actions such as redrive, delete, pause and cancel."
+)
 @click.option(
     "--insecure",
     is_flag=True,
-    help="Ask nobody for a token: something in front of it has done so already.",
+    help="Disable authentication. Use only behind an authenticating proxy.",
 )
-@click.option("--title", metavar="TEXT", help="On each page; without it the database's name.")
+@click.option("--title", metavar="TEXT", help="Page title. Default: the database name.")
 @url_option
 def web(
     url: str | None,
@@ -54,10 +56,10 @@ def web(
     actions: bool,
     insecure: bool,
 ) -> None:
-    """Serve the status page until ctrl-C or SIGTERM.
+    """Serve the status page until Ctrl-C or SIGTERM.
 
-    Without a token it is served to this host's own browsers alone, and to look at only. The first
-    signal lets requests end, a second one does not wait for them.
+    Without a token, the page is read-only and available only on this host. The first signal waits
+    for open requests; a second one exits immediately.
     """
     try:
         from alkstore_core.web._server import check_access, serve  # noqa: PLC0415 - an extra's.

@@ -35,7 +35,7 @@ def board(look: Look, rates: Rates | None) -> Iterator[Sheet]:
         if consumers:
             columns = [
                 Column("consumer", long=True, whole=True),
-                Column("of stream", long=True, whole=True),
+                Column("stream", long=True, whole=True),
                 Column("offset", right=True),
                 Column("lag", right=True),
             ]
@@ -53,7 +53,7 @@ def locks_sheet(title: str, locks: Iterable[LockInfo], now: int) -> Sheet:
         _NAME,
         Column("owner", long=True),
         Column("token", right=True),
-        Column("lapses", right=True),
+        Column("expires", right=True),
     ]
     return Sheet(
         title,
@@ -73,7 +73,7 @@ def schedules_sheet(title: str, schedules: Iterable[Schedule], now: int) -> Shee
         _NAME,
         Column("spec"),
         Column("queue", long=True, whole=True),
-        Column("fires", right=True),
+        Column("next run", right=True),
     ]
     return Sheet(title, columns, rows)
 
@@ -88,7 +88,7 @@ def _queues(title: str, queues: Iterable[QueueOverview], rates: Rates | None) ->
     for queue in queues:
         stats = queue.stats
         row = [
-            _name(queue.name),
+            _name(queue.name).append(" (paused)" if queue.paused else "", "yellow"),
             count(stats.ready, "green"),
             count(stats.delayed),
             count(stats.processing),

@@ -53,6 +53,7 @@ def status_fields(look: Look, rates: Rates | None) -> dict[str, Any]:
 
 def _queue_fields(queue: QueueOverview, rates: Rates | None) -> dict[str, Any]:
     fields = {"name": queue.name, "kind": queue.kind, **attrs.asdict(queue.stats)}
+    fields["paused"] = queue.paused
     if rates is not None:
         fields["backlog_per_s"] = _rounded(rates.backlog(queue))
         fields["dead_per_s"] = _rounded(rates.dead(queue))

@@ -74,7 +74,7 @@ def telling() -> Generator[None]:
             nothing = stack.enter_context(Path(os.devnull).open("w", encoding="utf-8"))
             stack.enter_context(contextlib.redirect_stderr(nothing))
         if sys.stdout is not None:
-            told: Any = Told(sys.stdout, "what was done is done, but the output")
+            told: Any = Told(sys.stdout, "completed changes are kept, but the output")
             stack.enter_context(contextlib.redirect_stdout(told))
         try:
             yield

@@ -130,7 +130,7 @@ class Settling:
         _log.warning(
             "%s: job %d failed (attempt %d of %d), %s: %s",
             *(self.label, job.id, job.attempts, job.max_attempts),
-            *("dead now" if pause is None else f"again in {pause} s", text),
+            *("marked as dead" if pause is None else f"retrying in {pause} s", text),
             exc_info=told,
             extra=job_event(
                 "job.failed",
@@ -173,7 +173,7 @@ class Settling:
         self._resting = True
         asyncio.get_running_loop().call_later(self._backoff.take(), self._try_again)
         _log.warning(
-            "%s: %d outcomes could not be told, trying again: %s",
+            "%s: cannot save %d job outcomes, retrying: %s",
             *(self.label, self.waiting, error),
             exc_info=None if isinstance(error, DatabaseError) else error,
             extra=self._event("settling.refused", count=self.waiting),
@@ -201,14 +201,14 @@ class Settling:
         except DatabaseError as error:
             # Not again: what was given back all the same may be somebody else's by now.
             _log.warning(
-                "%s: %d jobs may not have been given back; they come back when their claims have "
-                "lapsed: %s",
+                "%s: %d jobs may not have been released; they will run again when their "
+                "claims expire: %s",
                 *(self.label, len(runs), error),
                 extra=self._event("jobs.release_refused", count=len(runs), job_ids=ids),
             )
         else:
             _log.info(
-                "%s: %d jobs given back",
+                "%s: %d jobs released",
                 *(self.label, released),
                 extra=self._event("jobs.released", count=released, job_ids=ids),
             )
@@ -226,7 +226,7 @@ class Settling:
 
     def _late(self, count: int) -> None:
         _log.warning(
-            "%s: %d outcomes came too late: the claims had lapsed or the jobs were cancelled",
+            "%s: %d outcomes came too late: the claims had expired or the jobs were cancelled",
             *(self.label, count),
             extra=self._event("settling.late", count=count),
         )

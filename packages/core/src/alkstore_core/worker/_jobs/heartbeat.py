@@ -99,10 +99,10 @@ class Pulse:
         for run in tuple(self._runs):
             if run.cut_at <= now:
                 run.leave()
-                self._cut(run, Cause.LOST, "no heartbeat landed in time")
+                self._cut(run, Cause.LOST, "no heartbeat succeeded in time")
             elif run.ends_at <= now:
                 run.ends_at = math.inf
-                self._cut(run, Cause.TIMEOUT, "its time is up")
+                self._cut(run, Cause.TIMEOUT, "it timed out")
 
     async def _beat(self, now: float) -> None:
         due = {run.seconds for run in self._runs if run.beat_at <= now}
@@ -123,7 +123,7 @@ class Pulse:
             except Exception as error:  # noqa: BLE001 - whatever it is, the heart goes on.
                 told = None if isinstance(error, DatabaseError) else error
                 _log.warning(
-                    "%s: no heartbeat: %s",
+                    "%s: heartbeat failed: %s",
                     *(self.label, error),
                     exc_info=told,
                     extra=event("heartbeat.refused", **source(self._queue.name), count=len(runs)),
@@ -138,7 +138,7 @@ class Pulse:
                 elif run in self._runs:
                     run.leave()
                     if not run.handle.settled:
-                        self._cut(run, Cause.LOST, "its heartbeat was refused")
+                        self._cut(run, Cause.LOST, "its claim expired or the job was deleted")
 
     def _beaten(self, _: asyncio.Task[None]) -> None:
         self._beating = None

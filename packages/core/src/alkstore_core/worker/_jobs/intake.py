@@ -107,7 +107,9 @@ class Intake:
             handles = await claim_within(self._queue, self._worker_id, count, max_bytes)
         except DatabaseError as error:
             extra = self._event("claim.refused")
-            _log.warning("%s: no claim, trying again: %s", self._settling.label, error, extra=extra)
+            _log.warning(
+                "%s: cannot claim jobs, retrying: %s", self._settling.label, error, extra=extra
+            )
             asyncio.get_running_loop().call_later(self._backoff.take(), self.poll)
             return []
         self._backoff.reset()

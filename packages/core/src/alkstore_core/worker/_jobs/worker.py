@@ -51,41 +51,35 @@ _log = logging.getLogger(__name__)
 
 
 class Worker(Runner):
-    """Claims jobs of a queue and runs `handler` for each, `concurrency` of them at once.
+    """Claims a queue's jobs and runs `handler` for each, up to `concurrency` at a time.
 
-    The handler is an `async def`, or a plain function, which runs in a thread. By annotation it
-    asks for its payload as any type, for the `Job`, the `JobHandle` or the `Store`. What it does
-    decides:
+    The handler is an `async def`, or a plain function that runs in a thread. Its annotations select
+    its arguments: the payload as any type, the `Job`, the `JobHandle` or the `Store`. Jobs run at
+    least once, so it must be idempotent.
 
-    * it returns: the job is acknowledged;
-    * it raises: the job is retried after its backoff, with the error as `last_error`;
-    * it raises `Retry` or `Fail`: as that says; `CodecError`, also because the payload is not of
-      the annotated type: dead at once;
-    * it takes longer than `timeout` seconds: cancelled and retried with a text that says so.
-      A plain function cannot be cancelled: it loses its heartbeat, and the job is retried when
-      it returns, or when its claim expires, which also frees its slot;
-    * it settles the `JobHandle` itself: left alone.
+    If the handler returns, the job is acknowledged. If it raises, the job is retried after its
+    backoff. `Retry`, `Snooze` and `Fail` choose another outcome. A `CodecError`, including a
+    payload of the wrong type, marks the job as dead. A job that the handler settles itself is left
+    alone.
 
-    That a handler returns after it was cancelled is no answer: its job is retried, or given back.
+    After `timeout` seconds, an async handler is cancelled and its job retried, even if it then
+    returns normally. A plain function cannot be cancelled: its heartbeats stop, and the job is
+    retried when it returns or when its claim expires, which also frees its slot.
 
-    Heartbeats keep the claims of whatever runs. A handler whose claim is lost is cancelled (see
-    `ClaimLost`) before anybody else can have the job. Jobs are handed out at least once, so
-    handlers are idempotent.
+    Heartbeats extend the claims of running jobs. An async handler that loses its claim is cancelled
+    with `ClaimLost` before another worker can claim the job. Jobs that return from repeated crashes
+    run one at a time, so that they do not use up the attempts of others. The worker claims nothing
+    while its queue is paused.
 
-    Jobs that return from repeated crashes run one at a time, so that a job that kills the process
-    does not use up the attempts of the others.
-
-    Once stopped it claims nothing any more, and what runs has `grace` seconds to end. Then async
-    handlers are cancelled and their jobs given back at once, with their attempt restored. A
-    plain function that still runs is left to itself, and its job comes back when its claim has
-    lapsed; so does that of an async handler that does not end within 5 s of being cancelled.
+    On shutdown, running handlers get `grace` seconds. Async handlers are then cancelled and their
+    jobs released without using an attempt. The job of a plain function, or of a handler that
+    ignores cancellation for 5 s, returns when its claim expires.
 
     Raises:
-        TypeError: the handler's signature cannot be served, or an option is of another type; the
-            text says what to pass instead.
-        ValueError: `concurrency` is below 1, `timeout` not above 0, `grace` below 0, or the queue
-            is of another store.
-        InvalidName: the queue's name or the worker id is not legal; `ReservedName` likewise.
+        TypeError: The handler's signature is not supported, or an option has the wrong type.
+        ValueError: `concurrency` or `timeout` is not positive, `grace` is negative, or the queue
+            belongs to another store.
+        InvalidName, ReservedName: The queue name or worker id is not valid.
 
     """
 
@@ -141,17 +135,17 @@ class Worker(Runner):
 
     @property
     def name(self) -> str:
-        """The queue's name, or the outbox's."""
+        """The name of the queue or outbox."""
         return self._name
 
     @property
     def worker_id(self) -> str:
-        """The id that claims are made under."""
+        """The id stored on the jobs that this worker claims."""
         return self._worker_id
 
     @property
     def running(self) -> int:
-        """How many handlers are under way."""
+        """The number of running handlers."""
         return self._slots.running
 
     # -- the loop -------------------------------------------------------------------------
@@ -239,7 +233,7 @@ class Worker(Runner):
             run.cause = Cause.LOST
             job = run.handle.job
             _log.warning(
-                "%s: job %d was not begun: it came too late",
+                "%s: job %d was not started: its claim may already have expired",
                 *(self._label, job.id),
                 extra=job_event("job.not_begun", run, outcome=str(Outcome.LOST)),
             )
@@ -327,7 +321,7 @@ class Worker(Runner):
             run.cause = cause
         reason: object = why
         if cause is Cause.LOST:
-            reason = ClaimLost(f"the claim of job {job.id} of {self._label}: {why}")
+            reason = ClaimLost(f"lost the claim of job {job.id} of {self._label}: {why}")
             _log.warning(
                 "%s: job %d is cancelled: %s",
                 *(self._label, job.id, why),
@@ -351,7 +345,7 @@ class Worker(Runner):
         elif run.cause is None or cause is Cause.LOST:
             run.cause = cause
         _log.warning(
-            "%s: job %d still runs in its thread (%s); its claim will lapse",
+            "%s: job %d is still running in its thread (%s); its claim will expire",
             *(self._label, run.handle.job.id, why),
             extra=job_event("job.left_running", run, reason=why),
         )
@@ -387,7 +381,7 @@ class Worker(Runner):
         left = sum(not run.handle.settled for run in self._pulse.runs)
         if left:
             _log.warning(
-                "%s: %d jobs could not be settled; they return when their claims lapse",
+                "%s: %d jobs could not be settled; they will run again when their claims expire",
                 *(self._label, left),
                 extra=self._event("jobs.unsettled", count=left),
             )
@@ -415,17 +409,19 @@ class Worker(Runner):
                         self._intake.poll()
             except DatabaseError as error:
                 told = self._event("wakes.refused")
-                _log.warning("%s: no wakes, trying again: %s", self._label, error, extra=told)
+                _log.warning(
+                    "%s: cannot listen for new jobs, retrying: %s", self._label, error, extra=told
+                )
                 await asyncio.sleep(backoff.take())
             else:
                 raise wakes_ended(self._label)
 
 
 class OutboxWorker(Worker):
-    """Delivers the messages of an outbox, as a `Worker` does the jobs of a queue.
+    """A `Worker` that delivers the messages of an outbox.
 
-    A delivery is called at least once for each message: hand the job's id to the receiver as
-    its idempotency key.
+    Each message is delivered at least once. Send the job's id to the receiver as an idempotency
+    key.
     """
 
     def __init__(

@@ -51,34 +51,32 @@ LONGEST_PAUSE_S: Final = 60
 
 
 class Consumer(Runner):
-    """Follows a stream under a consumer's name and runs `handler` for each event, in order.
+    """Runs `handler` for each event of a stream, in order, and saves the consumer's offset.
 
-    Of all that run under one name, in whatever process, one is live, by a lock of `lease`
-    seconds; the others stand by. The handler is an `async def`, or a plain function, which runs
-    in a thread. By annotation it asks for its payload as any type, for the `StreamEvent`, the
-    `Store`, or a `TxHandle`, which decides when the offset is saved:
+    Among consumers with the same name, in any process, one holds a lock of `lease` seconds and the
+    others stand by. The handler is an `async def`, or a plain function that runs in a thread. Its
+    annotations select its arguments: the payload as any type, the `StreamEvent`, the `Store` or a
+    `TxHandle`.
 
-    * without it: after the handler, each 100 events or each second, and at the end. What was
-      handled and not saved when the process dies comes again: at least once.
-    * with it, as an `async def`: the handler writes in the open transaction it is given, which
-      commits with the offset when it returns. What is written there is written exactly once.
+    Without a `TxHandle`, the offset is saved every 100 events, every second and on shutdown, so
+    events are handled at least once. With one, the handler must be async, and its writes commit
+    together with the offset, exactly once.
 
-    A handler that raises is called again with the same event, after 1, 2, 4, … 60 s, or as its
-    `Retry` says; no later event is handled before. After `max_attempts` tries, or at once when
-    it raises `Fail` or `CodecError`, `on_poison` decides: `"stop"` ends the consumer with
-    `PoisonedEvent`, `"skip"` logs an error and goes on behind the event. Without `max_attempts`
-    it tries for ever. A `DatabaseError`, of the handler or of its commit, counts as a try only if
-    one came right before it, and this store takes a write after each of them.
+    A failed event is retried after 1, 2, 4, … 60 s, or after the delay of a `Retry`, and later
+    events wait. After `max_attempts` (unlimited by default), `Fail` or `CodecError`, `on_poison`
+    applies: `"stop"` raises `PoisonedEvent`, and `"skip"` logs an error and continues. A
+    `DatabaseError` counts as an attempt only if it follows another one and the store accepted a
+    write after each.
 
-    Once stopped it lets the handler end for `grace` seconds, then cancels it. Its event comes
-    again. A plain function cannot be cancelled; like an async one that does not end it is left to
-    itself, and whoever stands by waits until the lock has lapsed.
+    On shutdown the handler gets `grace` seconds. It is then cancelled and its event is delivered
+    again later. If it is a plain function or ignores cancellation, the standby consumers wait for
+    the lock to expire.
 
     Raises:
-        TypeError: the handler's signature cannot be served, or an option is of another type.
-        ValueError: `max_attempts` is below 1, `lease` below 3, `grace` below 0, `on_poison` is
-            neither word, or the stream is of another store.
-        InvalidName: the stream's or the consumer's name is not legal; `ReservedName` likewise.
+        TypeError: The handler's signature is not supported, or an option has the wrong type.
+        ValueError: `max_attempts` is below 1, `lease` is below 3, `grace` is negative, `on_poison`
+            is unknown, or the stream belongs to another store.
+        InvalidName, ReservedName: The stream or consumer name is not valid.
 
     """
 
@@ -128,12 +126,12 @@ class Consumer(Runner):
 
     @property
     def live(self) -> bool:
-        """Whether it is the one that handles events, of all under its name."""
+        """Whether this consumer is handling events rather than standing by."""
         return self._following is not None and not self._cut
 
     @property
     def lock(self) -> str:
-        """The name of the lock that the live one holds."""
+        """The name of the lock that the active consumer holds."""
         return self._lease.name
 
     # -- standing by and leading ----------------------------------------------------------
@@ -154,7 +152,7 @@ class Consumer(Runner):
                     backoff.reset()
                 except DatabaseError as error:
                     told = self._event("consumer.refused")
-                    _log.warning("%s: trying again: %s", self._label, error, extra=told)
+                    _log.warning("%s: database error, retrying: %s", self._label, error, extra=told)
                     # Whatever rings: a lease that it gives up rings here, too.
                     await until_stopped_or(self._ended, asyncio.sleep(backoff.take()))
         except (Closed, PoisonedEvent) as error:
@@ -186,7 +184,7 @@ class Consumer(Runner):
             self._following = None
             if not following.done():
                 _log.warning(
-                    "%s: its handler does not end; it is left behind",
+                    "%s: abandoning a handler that did not stop",
                     self._label,
                     extra=self._event("event.left_running"),
                 )
@@ -202,9 +200,9 @@ class Consumer(Runner):
         error = keeping.exception()
         why = keeping.result() if error is None else f"{type(error).__name__}: {error}"
         told = self._event("consumer.lock_lost", reason=why)
-        _log.warning("%s: its lock is lost (%s); it stands by", self._label, why, extra=told)
+        _log.warning("%s: lost its lock (%s); standing by", self._label, why, extra=told)
         self._cut = True
-        following.cancel(ClaimLost(f"the lock of {self._label}: {why}"))
+        following.cancel(ClaimLost(f"lost the lock of {self._label}: {why}"))
 
     def _halt(self) -> None:
         self._ended.stop()
@@ -225,7 +223,9 @@ class Consumer(Runner):
                         self._alarm.ring()
             except DatabaseError as error:
                 told = self._event("wakes.refused")
-                _log.warning("%s: no wakes, trying again: %s", self._label, error, extra=told)
+                _log.warning(
+                    "%s: cannot listen for new events, retrying: %s", self._label, error, extra=told
+                )
                 await asyncio.sleep(backoff.take())
             else:
                 raise wakes_ended(self._label)
@@ -254,7 +254,7 @@ class Consumer(Runner):
                 return await events.recv()
             except DatabaseError as error:
                 told = self._event("stream.refused")
-                _log.warning("%s: cannot read, trying again: %s", self._label, error, extra=told)
+                _log.warning("%s: cannot read events, retrying: %s", self._label, error, extra=told)
                 await until_stopped_or(self._ended, asyncio.sleep(backoff.take()))
 
     async def _handle(self, checkpoint: Checkpoint, event: StreamEvent) -> bool:
@@ -303,7 +303,7 @@ class Consumer(Runner):
             if isinstance(error, asyncio.CancelledError):
                 raise error
             _log.warning(
-                "%s: its handler raised when it was cut",
+                "%s: the handler raised while being cancelled",
                 self._label,
                 exc_info=error,
                 extra=self._event("event.raised_late"),
@@ -313,7 +313,7 @@ class Consumer(Runner):
     def _check_uncut(self) -> None:
         """Take a return after it was cut for no answer: the handler's work may be half done."""
         if self._cut:
-            raise ClaimLost(f"the handler of {self._label} returned after it was cut")
+            raise ClaimLost(f"the handler of {self._label} returned after it was cancelled")
 
     def _ending(self, attempts: int, doubt: Doubt, error: BaseException | None) -> Ending:
         """What becomes of the event under way if its handler ends now, in this attempt."""
@@ -334,7 +334,7 @@ class Consumer(Runner):
         if not self._skips:
             raise PoisonedEvent(self._stream.name, self._name, event.offset) from error
         told = self._event("event.skipped", offset=event.offset, outcome=str(Outcome.DEAD))
-        _log.error("%s: skips offset %d", self._label, event.offset, exc_info=error, extra=told)
+        _log.error("%s: skipping offset %d", self._label, event.offset, exc_info=error, extra=told)
 
     async def _wait_before_next(
         self, event: StreamEvent, error: BaseException, attempts: int
@@ -343,7 +343,7 @@ class Consumer(Runner):
         if isinstance(error, Retry) and error.delay is not None:
             pause = max(error.delay, 0)
         _log.warning(
-            "%s: offset %d failed (attempt %d), again in %d s",
+            "%s: offset %d failed (attempt %d), retrying in %d s",
             *(self._label, event.offset, attempts, pause),
             exc_info=error,
             extra=self._event(

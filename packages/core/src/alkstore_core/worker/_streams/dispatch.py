@@ -85,8 +85,8 @@ class EventCalls:
                 self._tx = None
         if not tx._tx.committed:  # noqa: SLF001 - of core, as this; for others the commit's word.
             raise RuntimeError(
-                f"the handler of consumer {name!r} of stream {stream!r} rolled its transaction "
-                "back and returned, so its event is not handled: raise instead, such as Retry or "
-                "Fail"
+                f"the handler of consumer {name!r} of stream {stream!r} rolled its "
+                "transaction back and returned, so the event was not handled; raise Retry or "
+                "Fail instead"
             )
         checkpoint.committed(event)

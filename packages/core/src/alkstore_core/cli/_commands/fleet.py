@@ -1,0 +1,190 @@
+"""`pause`, `resume`, `cancel`, `run-now` and `workers`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import attrs
+import click
+from rich.text import Text
+
+from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._open_store import opened, run, source_of
+from alkstore_core.cli._params import I64, json_option, outbox_option, url_option
+from alkstore_core.cli._prompts import mention_absence
+from alkstore_core.cli._render.numbers import age, until
+from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.fleet import Fleet
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.fleet import WorkerInfo, WorkerQueue
+
+
+@click.command()
+@click.argument("queue")
+@outbox_option
+@json_option
+@url_option
+def pause(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
+    """Stop workers from starting the jobs of a queue or task.
+
+    Running jobs finish and enqueueing continues. The pause lasts until `alkstore resume`, across
+    restarts. Workers of release 0.1 and your own claim loops are not affected.
+    """
+    _report(*run(_set_paused(url, queue, outbox=outbox, paused=True)), as_json=as_json)
+
+
+@click.command()
+@click.argument("queue")
+@outbox_option
+@json_option
+@url_option
+def resume(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
+    """Resume a paused queue or task."""
+    _report(*run(_set_paused(url, queue, outbox=outbox, paused=False)), as_json=as_json)
+
+
+@click.command()
+@click.argument("queue")
+@click.argument("number", type=I64, metavar="ID")
+@outbox_option
+@json_option
+@url_option
+def cancel(queue: str, number: int, url: str | None, *, outbox: bool, as_json: bool) -> None:
+    """Cancel a waiting or running job.
+
+    A waiting job is deleted. A running async task is interrupted immediately, and an async queue
+    handler at its next heartbeat. A function that runs in a thread cannot be interrupted.
+    """
+    run(_cancel(url, queue, number, outbox=outbox))
+    _report(f"job {number} cancelled", {"id": number}, as_json=as_json)
+
+
+@click.command("run-now")
+@click.argument("name")
+@click.argument("number", type=I64, metavar="[ID]", required=False)
+@outbox_option
+@json_option
+@url_option
+def run_now(name: str, number: int | None, url: str | None, *, outbox: bool, as_json: bool) -> None:
+    """Run a delayed job, periodic task or schedule now.
+
+    With ID, make that delayed job or retry of queue NAME ready. Without it, enqueue an extra run
+    of the schedule or periodic task NAME; its next regular run does not move.
+    """
+    if number is not None:
+        run(_promote(url, name, number, outbox=outbox))
+    elif outbox:
+        raise click.UsageError("--outbox needs the ID of a message")
+    else:
+        number = run(_extra_run(url, name))
+    _report(f"job {number} is ready", {"id": number}, as_json=as_json)
+
+
+@click.command()
+@json_option
+@url_option
+def workers(url: str | None, *, as_json: bool) -> None:
+    """List live workers, their queues and running jobs.
+
+    A killed worker stays listed for up to 45 seconds. Workers of release 0.1, stream consumers and
+    your own claim loops are not listed.
+    """
+    found, now = run(_workers(url))
+    if as_json:
+        emit({"at": now, "workers": [attrs.asdict(worker) for worker in found]})
+    elif found:
+        _show_workers(found, now)
+    else:
+        say("no live workers")
+
+
+def _report(text: str, fields: dict[str, Any], *, as_json: bool) -> None:
+    if as_json:
+        emit(fields)
+    else:
+        click.echo(text)
+
+
+async def _set_paused(
+    url: str | None, name: str, *, outbox: bool, paused: bool
+) -> tuple[str, dict[str, Any]]:
+    kind = "outbox" if outbox else "queue"
+    async with opened(url) as store:
+        fleet, source = Fleet(store), source_of(store, name, outbox=outbox)
+        changed = await (fleet.pause(source) if paused else fleet.resume(source))
+        served = {queue.name for worker in await fleet.workers() for queue in worker.queues}
+        # A mistyped name must not look like a queue that has stopped.
+        if source.name not in served and (paused or not changed):
+            await mention_absence(store, kind, name)
+    done, unchanged = ("paused", "was already paused") if paused else ("resumed", "was not paused")
+    fields = {"queue": name, "kind": kind, "paused": paused, "changed": changed}
+    return f"{kind} {name!r} {done if changed else unchanged}", fields
+
+
+async def _cancel(url: str | None, name: str, number: int, *, outbox: bool) -> None:
+    async with opened(url) as store:
+        if not await Fleet(store).cancel(source_of(store, name, outbox=outbox), number):
+            await mention_absence(store, "outbox" if outbox else "queue", name)
+            raise Refused(f"{name!r} has no waiting or running job {number}")
+
+
+async def _promote(url: str | None, name: str, number: int, *, outbox: bool) -> None:
+    async with opened(url) as store:
+        fleet, source = Fleet(store), source_of(store, name, outbox=outbox)
+        if not await fleet.run_now(source, number):
+            job = await source.get_job(number)
+            state = "" if job is None else f"; it is {job.standing(await store.now())}"
+            raise Refused(f"{name!r} has no delayed job {number}{state}")
+        if source.name in await fleet.paused():
+            say(f"{name!r} is paused, so the job will wait until it is resumed")
+
+
+async def _extra_run(url: str | None, name: str) -> int:
+    async with opened(url) as store:
+        fleet = Fleet(store)
+        number = await fleet.run_schedule(name) or await fleet.run_periodic(name)
+    if number is None:
+        raise Refused(
+            f"there is no schedule or periodic task {name!r}; list them with alkstore schedules, "
+            "or add the ID of a delayed job"
+        )
+    return number
+
+
+async def _workers(url: str | None) -> tuple[list[WorkerInfo], int]:
+    async with opened(url) as store:
+        return await Fleet(store).workers(), await store.now()
+
+
+def _show_workers(found: Sequence[WorkerInfo], now: int) -> None:
+    process = Column("process", long=True, whole=True)
+    columns = [process, Column("uptime", right=True), Column("seen", right=True)]
+    columns.append(Column("queues (running/limit)", long=True, whole=True))
+    rows = [
+        (
+            f"{worker.host}:{worker.pid}",
+            age(now - worker.started_at),
+            until(worker.seen_at, now) if worker.seen_at < now else "now",
+            ", ".join(map(_load, worker.queues)),
+        )
+        for worker in found
+    ]
+    show(Sheet("Workers", columns, rows))
+    jobs = [
+        (f"{w.host}:{w.pid}", job.queue, str(job.id), str(job.attempt), age(now - job.started_at))
+        for w in found
+        for job in w.jobs
+    ]
+    if jobs:
+        columns = [process, Column("queue", long=True, whole=True)]
+        columns += [Column(title, right=True) for title in ("id", "attempt", "running for")]
+        show(Text(), Sheet("Running jobs", columns, jobs))
+
+
+def _load(queue: WorkerQueue) -> str:
+    stopping = ", stopping" if queue.stopping else ""
+    return f"{queue.name} ({queue.running}/{queue.concurrency}{stopping})"
