@@ -234,7 +234,7 @@ async def test_a_failing_event_blocks_with_backoff(
     await running.end()
 
     assert 3 == offset(engine)
-    assert f"offset 2 failed (attempt 1), again in {pauses[0]} s" in caplog.text
+    assert f"offset 2 failed (attempt 1), retrying in {pauses[0]} s" in caplog.text
 
 
 @pytest.mark.parametrize(
@@ -273,7 +273,7 @@ async def test_poison_is_skipped(engine, store, consume, caplog):
     await until(lambda: seen == [1, 3])
     await running.end()
 
-    assert "skips offset 2" in caplog.text
+    assert "skipping offset 2" in caplog.text
     assert 3 == offset(engine)
 
 
@@ -285,7 +285,7 @@ async def test_a_skipped_event_at_the_end_is_saved(engine, store, consume, clock
         raise AssertionError
 
     consume(handler, on_poison="skip")
-    await until(lambda: "skips offset 1" in caplog.text)
+    await until(lambda: "skipping offset 1" in caplog.text)
     await asleep(clock, 1_001)
     await clock.advance(1)
     await until(lambda: offset(engine) == 1)
@@ -396,7 +396,7 @@ async def test_a_handler_that_always_rolls_back_is_poison(store, consume):
 
     with pytest.raises(PoisonedEvent) as caught:
         await consume(handler, max_attempts=1).task
-    assert "raise instead" in str(caught.value.__cause__)
+    assert "raise Retry or Fail instead" in str(caught.value.__cause__)
 
 
 async def test_an_event_that_another_has_passed_is_left_alone(engine, store, consume):
@@ -603,7 +603,7 @@ async def test_wakes_that_the_database_refuses_are_tried_again(
     await wait_for(lambda: len(tries) == 2)
 
     assert running.worker.live
-    assert "no wakes, trying again: away" in caplog.text
+    assert "cannot listen for new events, retrying: away" in caplog.text
 
 
 @pytest.mark.parametrize("trouble", ["refused", "hangs"])
@@ -636,7 +636,7 @@ async def test_a_lost_lease_cancels_the_handler(engine, store, consume, clock, c
         gate.open()
 
     assert "the lock of consumer 'c' of stream 's'" in reasons[0]
-    assert "its lock is lost" in caplog.text
+    assert "lost its lock" in caplog.text
     assert 0 == offset(engine)
 
 
@@ -679,7 +679,7 @@ async def test_what_a_handler_makes_of_being_cut_is_no_failure(
         await clock.advance(7)
         await running.task
 
-    assert "its handler raised when it was cut" in caplog.text
+    assert "the handler raised while being cancelled" in caplog.text
     assert "skips" not in caplog.text
     assert 0 == offset(engine)
 
@@ -798,7 +798,7 @@ async def test_a_handler_that_will_not_end_is_left_behind(engine, store, consume
     go.set()
     await asyncio.sleep(0)
 
-    assert "its handler does not end" in caplog.text
+    assert "a handler that did not stop" in caplog.text
     assert ["consumer/s/c"] == list(engine.data.leases), "another one would run beside it"
 
 
@@ -867,7 +867,7 @@ async def test_a_call_that_never_returns_does_not_hold_up_the_end_for_ever(
     await running.task
     gate.open()
 
-    assert "ended without an answer of the database" in caplog.text
+    assert "shut down while the database was not responding" in caplog.text
 
 
 async def test_stop_does_not_wait_for_a_backoff(engine, store, consume):
@@ -913,7 +913,7 @@ async def test_an_outage_is_waited_out(engine, store, consume, seen, caplog, cal
     consume(seen)
     await wait_for(lambda: seen.payloads == [1])
 
-    assert "trying again: away" in caplog.text
+    assert "retrying: away" in caplog.text
 
 
 async def test_an_outage_that_lets_it_take_the_lock_is_waited_out_ever_longer(
@@ -941,7 +941,7 @@ async def test_a_stop_does_not_wait_for_an_outage(
     engine.faults[call] += [DatabaseError("away")]
 
     running = consume(seen)
-    await until(lambda: "trying again: away" in caplog.text)
+    await until(lambda: "retrying: away" in caplog.text)
     async with asyncio.timeout(10):
         await running.end()
 

@@ -44,7 +44,7 @@ async def test_a_handle_of_another_store_is_refused(store):
     """Its jobs would land in this one; the transaction goes on."""
     async with Store(DictEngine(ManualClock(1_000))) as other, store.transaction() as tx:
         for call in (tx.enqueue_tx, tx.enqueue_many_tx):
-            with pytest.raises(DatabaseError, match="'q' is a handle of another store"):
+            with pytest.raises(DatabaseError, match="'q' belongs to another store"):
                 await call(other.queue("q"), [1])
         await tx.enqueue_tx("q", 1)
 

@@ -360,7 +360,7 @@ async def test_schedules_and_runners_have_one_bound(
     gate.open()
 
     assert "schedules: no answer of the database" in caplog.text
-    assert "a Worker ended without an answer of the database" in caplog.text
+    assert "a Worker shut down while the database was not responding" in caplog.text
 
 
 @pytest.mark.parametrize("error", [LeadershipLost("gone"), DatabaseError("away")])
@@ -493,7 +493,7 @@ async def test_an_app_runs_some_of_its_handlers(store, caplog):
     with caplog.at_level("WARNING"):
         await app.run(store, stop=stop, signals=False, queues=[])
 
-    assert ["the App runs no handler here, only schedules are fired"] == caplog.messages
+    assert ["the App has no handlers to run; running schedules only"] == caplog.messages
     assert ["mine"] == seen
     assert 1 == (await store.queue("other").stats()).ready
 
@@ -511,11 +511,11 @@ async def test_runners_with_another_concurrency(store):
     ("chosen", "error", "told"),
     [
         ({"queues": ["b"]}, ValueError, "for queue 'b', but for consumer 'billing', outbox 'a', q"),
-        ({"consumers": ["c", "a"]}, ValueError, "no handler for consumer 'a', consumer 'c', but"),
-        ({"queues": "a"}, TypeError, "come as a list, not as 'a'"),
-        ({"queues": b"a"}, TypeError, "come as a list, not as b'a'"),
-        ({"outboxes": 5}, TypeError, "come as a list, not as 5"),
-        ({"queues": ["a", None]}, TypeError, "None is no name of a queue"),
+        ({"consumers": ["c", "a"]}, ValueError, "no handler for consumer 'a', consumer 'c'; the"),
+        ({"queues": "a"}, TypeError, "must be a list, not 'a'"),
+        ({"queues": b"a"}, TypeError, "must be a list, not b'a'"),
+        ({"outboxes": 5}, TypeError, "must be a list, not 5"),
+        ({"queues": ["a", None]}, TypeError, "queue names must be strings, not None"),
         ({"consumers": ["billing"], "concurrency": 0}, ValueError, "concurrency"),
     ],
 )
@@ -539,11 +539,11 @@ def test_a_queue_has_one_handler():
     app.outbox("q")(print)
     app.consumer("q", "c")(print)
 
-    with pytest.raises(ValueError, match="queue q has a handler already"):
+    with pytest.raises(ValueError, match="queue q already has a handler"):
         app.handler("q")(print)
-    with pytest.raises(ValueError, match="outbox q has a handler already"):
+    with pytest.raises(ValueError, match="outbox q already has a handler"):
         app.outbox("q")(print)
-    with pytest.raises(ValueError, match="consumer c stream q has a handler already"):
+    with pytest.raises(ValueError, match="consumer c stream q already has a handler"):
         app.consumer("q", "c")(print)
 
 
@@ -616,7 +616,7 @@ async def test_what_is_no_lifespan_is_told_what_to_write(store):
     async def lifespan(_):
         yield
 
-    with pytest.raises(TypeError, match="lifespan is a function of the store, not 5"):
+    with pytest.raises(TypeError, match="lifespan must be a function that takes the store, not 5"):
         App(lifespan=5)
     app = App(lifespan=lifespan)
     app.handler("q")(print)

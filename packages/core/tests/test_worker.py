@@ -277,7 +277,7 @@ async def test_a_call_that_cancels_itself_is_no_orderly_end(engine, store, work)
     engine.faults["claim"] += [asyncio.CancelledError()]
 
     running = work(lambda: None)
-    with pytest.raises(RuntimeError, match="cancelled from within"):
+    with pytest.raises(RuntimeError, match="cancelled unexpectedly"):
         await running.task
 
 
@@ -505,10 +505,10 @@ async def returned_coroutine():
 
 
 PROMISES = {
-    "coroutine": (returned_coroutine, "a coroutine, which nobody would await"),
-    "generator": (lambda: generator(1), "a generator, whose body nobody would run"),
+    "coroutine": (returned_coroutine, "a coroutine, which would never be awaited"),
+    "generator": (lambda: generator(1), "a generator, whose body would never run"),
     "async generator": (lambda: async_generator(1), "a async_generator, whose body"),
-    "future": (concurrent.futures.Future, "a Future, which nobody would wait for"),
+    "future": (concurrent.futures.Future, "a Future, whose outcome would be lost"),
 }
 
 
@@ -600,7 +600,7 @@ async def test_a_claim_that_the_database_refuses_is_tried_again(engine, store, w
     work(handler)
     await asyncio.wait_for(done.wait(), 30)
 
-    assert "no claim, trying again: away" in caplog.text
+    assert "cannot claim jobs, retrying: away" in caplog.text
 
 
 @pytest.mark.parametrize("call", ["ack", "requeue"])
@@ -621,7 +621,7 @@ async def test_an_outcome_that_the_database_refuses_is_told_again(
     await wait_for(lambda: job(engine) is None or job(engine).last_error)
 
     assert [1] == calls
-    assert "1 outcomes could not be told, trying again: away" in caplog.text
+    assert "cannot save 1 job outcomes, retrying: away" in caplog.text
 
 
 async def test_wakes_that_the_database_refuses_are_tried_again(
@@ -645,7 +645,7 @@ async def test_wakes_that_the_database_refuses_are_tried_again(
     work(handler)
     await wait_for(lambda: not engine.data.jobs and len(tries) > 1)
 
-    assert "no wakes, trying again: away" in caplog.text
+    assert "cannot listen for new jobs, retrying: away" in caplog.text
 
 
 async def test_what_is_there_does_not_wait_for_wakes(engine, store, work, monkeypatch):
@@ -682,7 +682,7 @@ async def test_a_store_that_closes_ends_its_workers_with_an_error(engine, store,
     await until_quiet(engine)
     await store.close()
 
-    with pytest.raises(Closed, match="wakes of queue 'q' have ended"):
+    with pytest.raises(Closed, match="notifications for queue 'q' have ended"):
         await running.task
     assert [1] == ends
 
@@ -802,13 +802,13 @@ async def of_another_store(store: OtherStore):
         (functools.partial(generator), "is a generator"),
         (Generator(), "is a generator"),
         (AsyncGenerator(), "is a generator"),
-        (dict, "dict has no signature that can be read: call it in a function of your own"),
-        (takes_two, "a second payload with 'two'; make one of both"),
-        (takes_default, "may mean its payload by 'mail', which has a default"),
-        (takes_default_beside, "may mean its payload by 'mail', which has a default"),
+        (dict, "dict has no signature that can be read; wrap it in a function"),
+        (takes_two, "a second payload parameter 'two'; combine them"),
+        (takes_default, "whether 'mail' is the payload, because it has a default"),
+        (takes_default_beside, "whether 'mail' is the payload, because it has a default"),
         (takes_bound, r"functools.partial\(..., tenant=...\)"),
-        (takes_either, "asks for a Job or something else with 'job'"),
-        (takes_event, "a StreamEvent with 'event', which is not to be had here"),
+        (takes_either, "'job' is a union of Job and another type"),
+        (takes_event, "cannot inject StreamEvent into parameter 'event'"),
         (takes_unknown, "takes_unknown cannot be resolved"),
         (plain_with_handle, "runs in a thread, where a JobHandle cannot"),
         (
@@ -826,7 +826,7 @@ def test_handlers_that_cannot_be_served_are_refused(store, handler, message):
 
 def test_a_blocking_store_is_refused_as_such(store):
     """Whoever has one is told where it runs workers."""
-    with pytest.raises(TypeError, match=r"not a SyncStore: on a SyncStore call its run\(app\)"):
+    with pytest.raises(TypeError, match=r"not a SyncStore; with a SyncStore, call its run\(app\)"):
         Worker(SyncStore(store), "q", print)
 
 
@@ -916,22 +916,22 @@ def test_middlewares_of_an_app_are_functions():
 
 def test_what_is_run_is_of_the_worker_s_kind(store):
     """The error says what to make instead."""
-    with pytest.raises(TypeError, match="for outbox 'o' make an OutboxWorker"):
+    with pytest.raises(TypeError, match="'o' is an outbox; use an OutboxWorker"):
         Worker(store, store.outbox("o"), returned_coroutine)
     with pytest.raises(TypeError, match="queue must be a queue or its name"):
         Worker(store, store.stream("s"), returned_coroutine)
-    with pytest.raises(TypeError, match="for a queue make a Worker"):
+    with pytest.raises(TypeError, match="for a queue, use a Worker"):
         OutboxWorker(store, store.queue("q"), returned_coroutine)
 
 
 def test_what_is_run_is_of_the_store_that_is_given(engine, store):
     """The other one's jobs would be looked for where they are not."""
     other = Store(engine)
-    with pytest.raises(ValueError, match="queue 'q' is of another store"):
+    with pytest.raises(ValueError, match="queue 'q' belongs to another store"):
         Worker(store, other.queue("q"), returned_coroutine)
-    with pytest.raises(ValueError, match="outbox 'o' is of another store"):
+    with pytest.raises(ValueError, match="outbox 'o' belongs to another store"):
         OutboxWorker(store, other.outbox("o"), returned_coroutine)
-    with pytest.raises(ValueError, match="stream 's' is of another store"):
+    with pytest.raises(ValueError, match="stream 's' belongs to another store"):
         Consumer(store, other.stream("s"), "c", returned_coroutine)
 
 

@@ -204,7 +204,7 @@ async def test_a_refused_heartbeat_cancels_the_handler(engine, store, work, cloc
 
     (reason,) = endless.cancelled
     assert isinstance(reason, ClaimLost)
-    assert "heartbeat was refused" in str(reason)
+    assert "the job was deleted" in str(reason)
     assert "job 1 is cancelled" in caplog.text
     assert "too late" not in caplog.text
     assert 0 == running.worker.running
@@ -252,7 +252,7 @@ async def test_a_heartbeat_that_failed_is_tried_again(
     await clock.advance(10)
     await wait_for(lambda: job(engine).claim_expires_at == 1_040)
 
-    assert "no heartbeat: away" in caplog.text
+    assert "heartbeat failed: away" in caplog.text
     assert [] == endless.cancelled
 
 
@@ -270,7 +270,7 @@ async def test_a_job_that_takes_too_long_is_cancelled_and_retried(
 
     assert JobState.PENDING == job(engine).state
     assert "timed out after 20 s" == job(engine).last_error
-    assert ["its time is up"] == endless.cancelled
+    assert ["it timed out"] == endless.cancelled
 
 
 async def test_a_handler_that_returns_when_its_time_is_up_has_not_done_its_work(
@@ -356,7 +356,7 @@ async def test_a_plain_function_that_takes_too_long_is_retried_when_it_returns(
     work(handler, timeout=20)
     await asleep(clock, 1_020)
     await clock.advance(20)
-    await until(lambda: "still runs in its thread" in caplog.text)
+    await until(lambda: "still running in its thread" in caplog.text)
     meanwhile = job(engine).state
     go.set()
     await wait_for(lambda: job(engine).state is JobState.PENDING)
@@ -422,7 +422,7 @@ async def test_jobs_whose_claim_is_over_when_they_arrive_are_not_begun(
     await gate.reached.wait()
     clock._now += 29
     gate.open()
-    await until(lambda: "came too late" in caplog.text)
+    await until(lambda: "was not started" in caplog.text)
 
     assert [] == endless.begun
     assert 0 == running.worker.running

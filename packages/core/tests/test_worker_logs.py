@@ -36,7 +36,7 @@ async def test_a_failed_job_is_told_with_what_follows(engine, scenes, caplog):
 
     assert pause in range(2, 6)
     assert (
-        f"queue 'q': job 1 failed (attempt 1 of 3), again in {pause} s: ValueError: no route"
+        f"queue 'q': job 1 failed (attempt 1 of 3), retrying in {pause} s: ValueError: no route"
         == record.getMessage()
     )
     assert record.exc_info is not None
@@ -52,7 +52,7 @@ async def test_a_retry_of_the_handler_s_own(engine, scenes, caplog):
     await scenes.play("retried_by_retry", [])
     record = told(caplog, "job.failed")
 
-    assert "queue 'q': job 1 failed (attempt 1 of 3), again in 60 s: busy" == record.getMessage()
+    assert "queue 'q': job 1 failed (attempt 1 of 3), retrying in 60 s: busy" == record.getMessage()
     assert record.exc_info is None
     assert 1_060 == engine.data.jobs[1].run_at
 
@@ -70,7 +70,10 @@ async def test_a_dead_job_is_told_as_such(scenes, caplog, scene, attempts, text)
     await scenes.play(scene, [])
     record = told(caplog, "job.failed")
 
-    assert f"queue 'q': job 1 failed (attempt {attempts}), dead now: {text}" == record.getMessage()
+    assert (
+        f"queue 'q': job 1 failed (attempt {attempts}), marked as dead: {text}"
+        == record.getMessage()
+    )
     assert ("dead", None) == (record.outcome, record.delay_s)
 
 
@@ -98,7 +101,7 @@ async def test_what_is_given_back_at_the_end_is_told(scenes, caplog):
     await scenes.play("released", [])
     record = told(caplog, "jobs.released")
 
-    assert "queue 'q': 1 jobs given back" == record.getMessage()
+    assert "queue 'q': 1 jobs released" == record.getMessage()
     assert (logging.INFO, 1, [1]) == (record.levelno, record.count, record.job_ids)
 
 
@@ -107,7 +110,7 @@ async def test_a_lost_claim_is_told(scenes, caplog):
     await scenes.play("lost", [])
     record = told(caplog, "job.lost")
 
-    assert (1, "lost", "its heartbeat was refused") == (
+    assert (1, "lost", "its claim expired or the job was deleted") == (
         record.job_id,
         record.outcome,
         record.reason,

@@ -183,7 +183,7 @@ async def test_giving_back_is_tried_once(engine, store, work, endless, caplog):
 
     assert 1 == engine.calls.count("release")
     assert (JobState.PROCESSING, 1) == (job(engine).state, job(engine).attempts)
-    assert "1 jobs may not have been given back" in caplog.text
+    assert "1 jobs may not have been released" in caplog.text
     assert "the answer is lost" in caplog.text
 
 
@@ -243,7 +243,7 @@ async def test_a_plain_function_that_still_runs_is_not_given_back(engine, store,
     go.set()
 
     assert (JobState.PROCESSING, 1) == (state.state, state.attempts)
-    assert "still runs in its thread" in caplog.text
+    assert "still running in its thread" in caplog.text
     assert "1 jobs could not be settled" in caplog.text
 
 
@@ -287,7 +287,7 @@ async def test_an_outage_does_not_hold_up_the_end_for_ever(engine, store, work, 
 
     running = work(handler, grace=10)
     await done.wait()
-    await until(lambda: "could not be told" in caplog.text)
+    await until(lambda: "job outcomes, retrying" in caplog.text)
     running.stop.stop()
     await asleep(clock, 1_010)
     await clock.advance(10)
@@ -333,4 +333,4 @@ async def test_a_call_that_never_returns_does_not_hold_up_the_end_for_ever(
     await running.task
     gate.open()
 
-    assert "ended without an answer of the database" in caplog.text
+    assert "shut down while the database was not responding" in caplog.text

@@ -69,7 +69,7 @@ def test_purge_spares_what_has_just_died(do, alkstore, clock):
     purged = alkstore("dead", "purge", "mail", "--yes", "--json", "--before", "7d")
 
     assert {"purged": 0} == json.loads(spared.stdout)
-    assert (2, True) == (future.exit_code, "lies in the future" in future.stderr)
+    assert (2, True) == (future.exit_code, "is in the future" in future.stderr)
     assert {"purged": 1} == json.loads(purged.stdout)
     assert 1 == do(lambda store: store.queue("mail").stats()).dead
 
@@ -133,7 +133,7 @@ def test_a_payload_does_not_flood_the_terminal(do, alkstore):
 
     done = alkstore("jobs", "mail", "--id", 1)
 
-    assert "cut; --json has all of it\n" == done.stderr
+    assert "payload truncated; use --json to see all of it\n" == done.stderr
     assert 50_000 < len(done.stdout) < 300_000
     assert payload == json.loads(alkstore("jobs", "mail", "--id", 1, "--json").stdout)["payload"]
 

@@ -50,8 +50,9 @@ def test_after_a_database_error_it_is_not_known_what_is_in(enqueue, sql, outbox)
     assert 3 == done.exit_code
     look = f"alkstore jobs {'--outbox ' if outbox else ''}-- q"
     assert (
-        "2 jobs are in, those up to line 2, the last one with id 3; whether the next 2 "
-        f"(lines 4-5) got in is not known, see: {look}; the later ones are not in"
+        "2 jobs were enqueued up to line 2, the last one with id 3; the next 2 "
+        f"(lines 4-5) may or may not have been enqueued, check with: {look}; "
+        "later lines were not enqueued"
     ) == done.stderr.splitlines()[0]
 
 
@@ -60,7 +61,9 @@ def test_a_database_error_in_the_first_batch(enqueue, sql):
     enqueue("1\n")
     sql("CREATE TRIGGER no BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE(ABORT, 'no'); END")
 
-    assert enqueue("2\n").stderr.startswith("whether the next 1 (lines 1-1) got in is not known")
+    assert enqueue("2\n").stderr.startswith(
+        "the next 1 (lines 1-1) may or may not have been enqueued"
+    )
 
 
 @pytest.mark.parametrize("wrong", ["NaN", "1e999", r'"\ud800"', "[" * 600 + "]" * 600, "{"])
@@ -70,7 +73,7 @@ def test_what_cannot_be_stored_is_told_by_its_line(enqueue, path, wrong):
 
     assert 2 == done.exit_code
     assert "line 5: " in done.stderr
-    assert "2 jobs are in, those up to line 2, the last one with id 2; the" in done.stderr
+    assert "2 jobs were enqueued up to line 2, the last one with id 2; later" in done.stderr
     assert 2 == ready(path)
 
 
@@ -100,7 +103,9 @@ def alkstore(path, compiled):
     return run
 
 
-FULL = "Error: what was done is done, but the output cannot be written: No space left on device\n"
+FULL = (
+    "Error: completed changes are kept, but the output cannot be written: No space left on device\n"
+)
 
 
 def test_a_full_disk_is_told_with_what_was_done(alkstore, path):
@@ -108,8 +113,10 @@ def test_a_full_disk_is_told_with_what_was_done(alkstore, path):
     told = alkstore("$A enqueue q 1 --create > /dev/full")
     lines = alkstore("printf '1\n2\n' | $A enqueue q --lines --json > /dev/full")
 
-    assert (74, f"1 job is in, with id 1\n{FULL}") == told
-    in_ = "2 jobs are in, those up to line 2, the last one with id 3; the later ones are not in\n"
+    assert (74, f"1 job was enqueued, with id 1\n{FULL}") == told
+    in_ = (
+        "2 jobs were enqueued up to line 2, the last one with id 3; later lines were not enqueued\n"
+    )
     assert (74, in_ + FULL) == lines
     assert 3 == ready(path)
     assert (74, FULL) == alkstore("$A status > /dev/full")
@@ -123,14 +130,14 @@ def test_a_reader_that_left_is_told_what_is_in(alkstore, path):
     told = alkstore("printf '1\n' | $A enqueue q --lines --create", stdout=theirs)
 
     os.close(theirs)
-    in_ = "1 job is in, those up to line 1, the last one with id 1; the later ones are not in\n"
+    in_ = "1 job was enqueued up to line 1, the last one with id 1; later lines were not enqueued\n"
     assert (141, in_) == told
     assert 1 == ready(path)
 
 
 def test_closed_streams_are_told_in_a_sentence(alkstore, path):
     """And nothing is done whose answer nobody would hear."""
-    closed = "Error: standard output is closed, so nothing was done: give it a file\n"
+    closed = "Error: standard output is closed, so nothing was done; redirect it to a file\n"
     assert (74, closed) == alkstore("$A enqueue q 1 --create >&-")
     status, err = alkstore("$A enqueue q - --create <&-")
 

@@ -25,7 +25,7 @@ def test_a_payload_without_its_quotes_is_told_of_them():
     """The shell takes one pair away, and JSON needs its own."""
     assert {"to": "ada"} == typed_payload(b'{"to": "ada"}')
     with pytest.raises(
-        CodecError, match=r"""at character 0; a payload is JSON.*'"ada"' for a text"""
+        CodecError, match=r"""at character 0; a payload must be JSON.*'"ada"' for a string"""
     ):
         typed_payload(b"ada")
 
@@ -42,7 +42,7 @@ def test_durations(text, seconds):
 @pytest.mark.parametrize("text", ["", "-1", "1.5h", "5 m", "1w", "٣", "9" * 18 + "d"])
 def test_other_durations_are_usage_errors(text):
     """Also one that no database could store."""
-    with pytest.raises(click.BadParameter, match="no duration"):
+    with pytest.raises(click.BadParameter, match="not a duration"):
         Seconds().convert(text, None, None)
 
 
@@ -68,28 +68,28 @@ def test_a_duration_as_a_moment_is_so_long_ago():
     assert Past(604_800, ago=True) == PastMoment().convert("7d", None, None)
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)
     assert 7 == PastMoment().convert("7", None, None).at(2_000_000)
-    with pytest.raises(click.BadParameter, match=r"unix seconds.*, or 7d for seven days ago"):
+    with pytest.raises(click.BadParameter, match=r"Unix seconds.*, or 7d for seven days ago"):
         PastMoment().convert("yesterday", None, None)
 
 
 @pytest.mark.parametrize("text", ["yesterday", "2026-13-01", "-5", "7d"])
 def test_other_moments_are_usage_errors(text):
     """The error says what would do."""
-    with pytest.raises(click.BadParameter, match="unix seconds"):
+    with pytest.raises(click.BadParameter, match="Unix seconds"):
         Moment().convert(text, None, None)
 
 
 @pytest.mark.parametrize(
     ("kind", "text", "told"),
     [
-        (I64, "x", "'x' is no whole number"),
-        (I64, "1.5", "'1.5' is no whole number"),
+        (I64, "x", "'x' is not an integer"),
+        (I64, "1.5", "'1.5' is not an integer"),
         (I64, "9223372036854775808", "it has to be below 2**63"),
         (I64, "-9223372036854775809", "it has to be -2**63 or more"),
         (OFFSET, "-1", "-1 is out of range: it has to be 0 or more"),
         (LIMIT, "0", "0 is out of range: it has to be from 1 to 10000"),
         (LIMIT, "10001", "10001 is out of range: it has to be from 1 to 10000"),
-        (Number(0.2, 3600), "x", "'x' is no number"),
+        (Number(0.2, 3600), "x", "'x' is not a number"),
         (Number(0.2, 3600), "nan", "nan is out of range: it has to be from 0.2 to 3600"),
         (Number(0.1, 86_400), "1e9", "1e9 is out of range: it has to be from 0.1 to 86400"),
         (Integer(1), "0", "0 is out of range: it has to be 1 or more"),

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import importlib
 import io
 import sys
@@ -11,6 +13,11 @@ NEEDS = ("click", "rich")
 
 def main() -> None:
     """Run the command line of this process; ends it with one of the documented statuses."""
+    if "worker" not in sys.argv:
+        # Collecting garbage during imports and at exit takes a quarter of a short command's time.
+        # Workers run application code, so they keep Python's defaults.
+        gc.set_threshold(100_000)
+        atexit.register(gc.freeze)
     for name in NEEDS:
         try:
             importlib.import_module(name)

@@ -264,7 +264,7 @@ class Worker(Runner):
         # Most end so, and are judged without a call.
         done = error is None and run.cause is None and not run.handle.settled
         outcome = Outcome.ACKED if done else run.ending(error).outcome
-        if done:
+        if done and run.handle._settled_as == "acked":  # noqa: SLF001 - internal to core.
             self._activity.totals.succeeded += 1
         else:
             self._activity.ended(run, error, self._timeout)

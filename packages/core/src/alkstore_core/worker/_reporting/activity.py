@@ -53,8 +53,8 @@ class Activity:
         """Count an attempt that did not simply succeed, and keep its traceback."""
         ending, job = run.ending(error), run.handle.job
         outcome = ending.outcome
-        if outcome is Outcome.SETTLED:
-            outcome = Outcome(getattr(run.handle, "_settled_as", "acked"))
+        if outcome in {Outcome.SETTLED, Outcome.ACKED}:
+            outcome = Outcome(run.handle._settled_as)  # noqa: SLF001 - internal to core.
         self.totals.succeeded += outcome is Outcome.ACKED
         if outcome not in {Outcome.RETRIED, Outcome.DEAD}:
             return

@@ -1,0 +1,97 @@
+"""The fleet commands and `SyncFleet`."""
+
+import json
+import threading
+import time
+
+import pytest
+from click.testing import CliRunner
+
+from alkstore_core import EnqueueOpts, StopToken, open_store
+from alkstore_core.cli._root import root
+from alkstore_core.sync import SyncFleet, SyncStore
+from alkstore_core.worker import App, Fail
+from alkstore_core.worker._reporting import reporter
+
+
+@pytest.fixture
+def store(tmp_path, monkeypatch):
+    """The store that the commands use."""
+    url = f"sqlite:///{tmp_path}/app.db"
+    monkeypatch.setenv("ALKSTORE_URL", url)
+    monkeypatch.setenv("COLUMNS", "200")
+    with SyncStore(open_store(url)) as store:
+        yield store
+
+
+def cli(line, status=0):
+    """Run a command, check its exit status and return its output."""
+    result = CliRunner().invoke(root, line, catch_exceptions=False)
+    assert result.exit_code == status, result.output
+    return json.loads(result.stdout) if "--json" in line else result.output
+
+
+def wait_for(text, line):
+    """Repeat a command until it prints a text."""
+    deadline = time.monotonic() + 25
+    while text not in (output := cli(line)):
+        assert time.monotonic() < deadline, output
+        time.sleep(0.02)
+
+
+def test_pause(store):
+    """A pause shows in status and doctor, even for an empty outbox, and a typo is pointed out."""
+    store.queue("mail").enqueue(1, EnqueueOpts(run_at=1))
+    assert cli("pause mail") == "queue 'mail' paused\n"
+    assert cli("pause mail --json")["changed"] is False
+    assert SyncFleet(store).pause(store.outbox("hooks").backing)
+    assert "hooks (paused)" in cli("status")
+    assert "alkstore resume mail" in cli("doctor --strict")
+    assert cli("resume --outbox hooks") == "outbox 'hooks' resumed\n"
+    assert [(q["name"], q["paused"]) for q in cli("status --json")["queues"]] == [("mail", True)]
+    assert "did you mean 'mail'" in cli("pause mial")
+
+
+def test_run_now_and_cancel(store):
+    """Each command acts once, and exits with 1 when there is nothing to act on."""
+    store.queue("q").enqueue(1, EnqueueOpts(delay=999))
+    assert cli("run-now q 1") == "job 1 is ready\n"
+    assert "it is ready" in cli("run-now q 1", 1)
+    assert cli("cancel q 1 --json") == {"id": 1}
+    assert "no waiting or running job 1" in cli("cancel q 1", 1)
+    assert "no schedule or periodic task" in cli("run-now s", 1)
+    store.schedule("s", "@every 1d", "q", None)
+    assert SyncFleet(store).job("q", cli("run-now s --json")["id"]).status.state == "pending"
+
+
+def test_live_worker(store, monkeypatch):
+    """The commands show a worker's jobs, periodic tasks and escaped tracebacks."""
+    monkeypatch.setattr(reporter, "REPORT_S", 0.02)
+    app, stop, finish = App(), StopToken(), threading.Event()
+
+    @app.handler("q", concurrency=1)
+    def handle():
+        finish.wait()
+        raise Fail("\x1b[2J")
+
+    @app.task(name="nightly", every=86_400)
+    def nightly():
+        pass
+
+    store.queue("q").enqueue_many([1, 2])
+    assert cli("workers") == "no live workers\n"
+    assert "queue.unserved: queue 'q' has 2 ready jobs" in cli("doctor --strict")
+    thread = threading.Thread(target=lambda: store.run(app, stop=stop, signals=False))
+    thread.start()
+    try:
+        wait_for("q (1/1)", "workers")
+        assert cli("workers --json")["workers"][0]["jobs"][0]["id"] == 1
+        assert "queue.unserved" not in cli("doctor")
+        wait_for("nightly", "schedules")
+        finish.set()
+        wait_for("in handle", "jobs q --id 1")
+        assert "\x1b" not in cli("jobs q --id 1")
+    finally:
+        finish.set()
+        stop.stop()
+        thread.join()
