@@ -318,7 +318,7 @@ async def test_a_right_listen_url_is_taken(postgres_url, sql, proxy_to):
 async def test_a_pooler_without_another_address_is_refused(postgres_url):
     """Behind a pooler in transaction mode nothing would ever be heard: an error says so."""
     async with PostgresStore(postgres_url, opts=PostgresOpts(pgbouncer=True)) as store:
-        with pytest.raises(DatabaseError, match="with listen_url"):
+        with pytest.raises(DatabaseError, match="give listen_url"):
             await store.listen("x")
         # The rest works.
         assert 1 == await store.queue("q").enqueue(1)
