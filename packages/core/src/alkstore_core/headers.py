@@ -14,6 +14,7 @@ REF_HEADER = "alkstore-ref"
 """Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
 
 is_ref = re.compile(r"[0-9a-f]{32}").fullmatch
+_only_ref = re.compile(rf'\{{"{REF_HEADER}":"([0-9a-f]{{32}})"\}}').fullmatch
 
 _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
@@ -57,6 +58,9 @@ def decode_headers(text: str | None) -> dict[str, str] | None:
     """
     if text is None:
         return None
+    # Most task jobs have only this header, so skip the JSON parser for it.
+    if type(text) is str and (match := _only_ref(text)):
+        return {REF_HEADER: match[1]}
     try:
         headers = json.loads(text)
     except (ValueError, RecursionError):
