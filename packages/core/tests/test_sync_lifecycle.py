@@ -55,7 +55,7 @@ def program(text, *, status=0, within=20):
 
 def test_what_is_no_store_is_refused_at_once():
     """A URL, say, before a thread would stumble over it."""
-    with pytest.raises(TypeError, match=r"such as that of open_store\(url\), not a str"):
+    with pytest.raises(TypeError, match=r"such as the result of open_store\(url\), not a str"):
         SyncStore("sqlite:///app.db")
 
 

@@ -120,7 +120,7 @@ def test_a_database_in_memory_makes_no_sense():
     done = run("status", "--url", "mem:")
 
     assert 2 == done.exit_code
-    assert "ends with its process" in done.stderr
+    assert "private to its process" in done.stderr
 
 
 @pytest.mark.parametrize("group", [(), ("dead",), ("schedules",), ("stream",)])
@@ -148,7 +148,7 @@ def test_a_path_is_no_url(path):
     done = run("status", "--url", path)
 
     assert 2 == done.exit_code
-    assert f"{path!r} is no URL: for a file of SQLite write sqlite:///{path}\n" in done.stderr
+    assert f"{path!r} is not a URL; for a SQLite file, use sqlite:///{path}\n" in done.stderr
 
 
 @pytest.mark.parametrize(
