@@ -10,6 +10,7 @@ import uuid
 
 import httpx
 import pytest
+from old_schemas import old_postgres
 
 from alkstore_core import EnqueueOpts, StopToken, open_store
 from alkstore_core._records import Records
@@ -17,6 +18,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Session
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, current_job
+from alkstore_postgres import PostgresOpts, PostgresStore
 
 TOKEN = "a-token-of-sixteen-characters"
 
@@ -223,3 +225,23 @@ async def test_a_task_from_failure_to_result(store, page):
         assert "Throughput 1 succeeded" in text
         assert "Failed attempts 1 failed" in text
     assert "Throughput 0 succeeded" in await page.get("/queue?queue=other")
+
+
+async def test_schema_of_release_0_1(postgres_url):
+    """Every page works before the schema is upgraded."""
+    url = await old_postgres(postgres_url)
+    async with PostgresStore(url, opts=PostgresOpts(migrate=False)) as old:
+        await fail(old.queue("q"), ["boom"])
+        transport = httpx.ASGITransport(status_app(old, token=None, insecure_without_token=True))
+        async with httpx.AsyncClient(transport=transport, base_url="http://page.test") as client:
+            page = Page(client)
+            for path in (
+                "/errors",
+                "/search?q=1",
+                "/job?queue=q&id=1",
+                "/queue?queue=q&state=dead",
+            ):
+                assert "boom" in await page.get(path)
+            assert "Activity" not in await page.get("/")
+            assert "No retries" in await page.get("/retries")
+            assert "migrate=True" in await page.get("/workers")
