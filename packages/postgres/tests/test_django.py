@@ -45,13 +45,14 @@ def run(request, tmp_path):
 
 def test_app_under_the_test_runner(run, tmp_path):
     """The App uses only the test database, which Django can clone and drop."""
-    assert "Ran 16 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
+    assert "Ran 17 tests" in run("django", "test", "shop.app_cases", "--parallel=2")
     assert [] == list(tmp_path.iterdir())
 
 
+@pytest.mark.parametrize("run", ["postgres"], indirect=True)
 def test_serial_test_runner(run):
     """A store that a test has opened does not keep Django from dropping the database."""
-    assert "Ran 8 tests" in run("django", "test", "shop.app_cases.RolledBack")
+    assert "Ran 9 tests" in run("django", "test", "shop.app_cases.RolledBack")
 
 
 @pytest.mark.django6
@@ -60,9 +61,10 @@ def test_serial_test_runner(run):
 )
 def test_backend_under_the_test_runner(run):
     """The backend works in `TestCase` and `TransactionTestCase`."""
-    assert "Ran 16 tests" in run("django", "test", "shop.backend_cases")
+    assert "Ran 18 tests" in run("django", "test", "shop.backend_cases")
 
 
+@pytest.mark.slow
 def test_worker(run):
     """The worker finds the tasks, joins their transactions and replaces a spoiled connection."""
     assert "shop.tasks.write" in run(

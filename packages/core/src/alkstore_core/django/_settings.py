@@ -6,6 +6,7 @@ from typing import Any, Final
 from urllib.parse import quote, unquote, urlencode, urlsplit
 
 from django.conf import settings
+from django.core import mail
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 
@@ -40,6 +41,11 @@ def setting(name: str) -> Any:
     if name == "DATABASE" and value not in connections:
         raise ImproperlyConfigured(f"ALKSTORE['DATABASE'] is {value!r}, which is not in DATABASES")
     return value
+
+
+def is_testing() -> bool:
+    """Return whether Django's test environment, which adds a mail outbox, is set up."""
+    return hasattr(mail, "outbox")
 
 
 def database_url() -> str:

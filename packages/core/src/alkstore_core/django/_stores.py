@@ -12,8 +12,8 @@ from asgiref.sync import sync_to_async
 from django.db import connections
 from django.utils.connection import ConnectionProxy
 
-from alkstore_core._joined_store import JoinedStore
-from alkstore_core.django._settings import IN_MEMORY, database_url, setting
+from alkstore_core._joined_store import JoinedStore, loop_is_running
+from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, setting
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker._tasks.stores import StoreSource
@@ -48,6 +48,9 @@ class DjangoSource(StoreSource):
         url, clock = database_url(), self.clock
         key = (os.getpid(), url, clock)
         if (store := self._stores.get(key)) is None:
+            if is_testing() and not loop_is_running():
+                # Without a test database, Django raises here before the real one is opened.
+                connections[setting("DATABASE")].cursor().close()
             if url == IN_MEMORY:
                 new = in_memory_engine().join_only_store(clock)
             else:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Any, Final
 
 from django.apps import AppConfig
-from django.core import checks, mail
+from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 from django.db.models.signals import post_migrate
 
 from alkstore_core.django._app import project_app
-from alkstore_core.django._settings import IN_MEMORY, database_url, setting
+from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, setting
 from alkstore_core.django._stores import in_memory_engine
 
 _DATA_TABLES: Final = ("jobs", "dead_jobs", "records", "events", "consumers", "locks", "schedules")
@@ -48,9 +48,9 @@ def _after_migrate(using: str, **details: object) -> None:
     if using != setting("DATABASE"):
         return
     connection, app = connections[using], project_app()
-    # `flush` sends this signal without a plan. Only the test environment has an outbox.
+    # `flush` sends this signal without a plan.
     if "plan" not in details:
-        if hasattr(mail, "outbox"):
+        if is_testing():
             _empty_tables(connection)
     elif database_url() == IN_MEMORY:
         connection.ensure_connection()

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import copy
 import functools
 import queue
 from typing import TYPE_CHECKING, Any
@@ -95,7 +96,10 @@ class AppDrain:
             stack.enter_context(app.use_store(store))
             targets = []
             for task in self._tasks:
-                executor = Executor(Records(store), task, threads)
+                # With a rate limit, the executor would leave unique keys to the worker's limiter.
+                unlimited = copy.copy(task)
+                unlimited.rate = None
+                executor = Executor(Records(store), unlimited, threads)
                 invoke = wrapped(executor.invoke, (*app._middlewares, *task.middlewares))
                 targets.append(
                     Target(store.queue(task.name), f"task {task.name!r}", invoke, executor)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from attrs import define, frozen
 
-from alkstore_core import CodecError, Job, JobHandle, ManualClock, Store
+from alkstore_core import CodecError, DatabaseError, Job, JobHandle, ManualClock, Store
 from alkstore_core.support.testing import Executor, JoinedStore, Run, ref_of
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze
 
@@ -103,7 +103,14 @@ class Draining:
                     "look for a job that enqueues or releases itself, or pass a higher limit"
                 )
             result, error = await self.attempt(_ended(target.call, handle))
-            outcome = await self.on_store(self._settle, target, handle, error)
+            try:
+                outcome = await self.on_store(self._settle, target, handle, error)
+            except DatabaseError as failure:
+                if error is None:
+                    raise
+                # The job's own error has probably aborted the test's transaction.
+                error.add_note(f"job {job.id} of {target.label} was not settled: {failure}")
+                return handled, error
             if target.executor and not ref_of(job) and error is None:
                 continue  # The job was enqueued by hand, and has been replaced by a task's job.
             error = None if isinstance(error, (Retry, Fail, Snooze)) else error

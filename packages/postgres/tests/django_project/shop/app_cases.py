@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 from django.core.exceptions import ImproperlyConfigured
-from django.db import connection, transaction
+from django.db import IntegrityError, connection, transaction
 from django.test import TestCase, TransactionTestCase
 
 from alkstore_core import DatabaseError, ManualClock
@@ -85,6 +85,12 @@ class Cases:
 
 class RolledBack(Cases, TestCase):
     """Each test is rolled back."""
+
+    def test_aborted_transaction(self):
+        """The test sees the task's own database error."""
+        app.store.join(connection).enqueue_tx("plain", None)
+        with pytest.raises(IntegrityError):
+            drain(app.store.join(connection), "plain", lambda: Note.objects.create(text=None))
 
 
 class Committed(Cases, TransactionTestCase):

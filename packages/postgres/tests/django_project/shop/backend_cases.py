@@ -11,7 +11,7 @@ from django.tasks import default_task_backend, signals
 from django.tasks.exceptions import TaskResultDoesNotExist, TaskResultMismatch
 from django.test import TestCase, TransactionTestCase
 
-from alkstore_core import ManualClock
+from alkstore_core import EnqueueOpts, ManualClock
 from alkstore_core.django import AlkstoreBackend, app
 from alkstore_core.worker import Fail, TaskFailed
 from alkstore_mem.testing import assert_enqueued, drain
@@ -106,6 +106,15 @@ class Cases:
         drain(app.store.join(connection), "default", _fail)
         result.refresh()
         assert ("FAILED", TaskFailed) == (result.status, result.errors[0].exception_class)
+
+    def test_redelivery_after_success(self):
+        """A task whose acknowledgement was lost does not run again."""
+        result = describe.enqueue("a")
+        job = drain(app)[0].job
+        again = EnqueueOpts(headers=job.headers)
+        app.store.join(connection).enqueue_tx("mail", json.loads(job.payload), again)
+        assert ["acked"] == [each.outcome for each in drain(app)]
+        assert (["a"], 1) == (notes(), describe.get_result(result.id).attempts)
 
     def test_invalid_option(self):
         """The system checks name an invalid value."""
