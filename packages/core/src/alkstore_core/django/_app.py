@@ -121,7 +121,7 @@ class DjangoApp(App):
         """Give each job's async ORM calls their own thread, as ASGI does for a request."""
         if AROUND_CALL.get() != self._plain_job:
             return await call_next()  # `drain` must keep the test's connection.
-        async with ThreadSensitiveContext() as context:  # type: ignore[no-untyped-call]
+        async with ThreadSensitiveContext() as context:
             try:
                 return await call_next()
             finally:

@@ -77,7 +77,12 @@ def assert_enqueued(
     /,
     *,
     count: int | None = None,
-    **opts: Any,
+    priority: int = ANYTHING,
+    delay: int | timedelta = ANYTHING,
+    run_at: int | datetime = ANYTHING,
+    max_attempts: int = ANYTHING,
+    expires: int | timedelta | None = ANYTHING,
+    headers: dict[str, str] | None = ANYTHING,
 ) -> Any: ...
 def assert_enqueued(
     store: Any,
