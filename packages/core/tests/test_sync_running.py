@@ -127,8 +127,8 @@ def test_signals_are_told_with_what_follows(blocking, caplog):
 
     told = [record for record in caplog.records if record.name == running_module.__name__]
     assert [
-        "SIGINT: ending; jobs under way have up to 3600 s, once more ends at once",
-        "SIGINT again: giving back what is under way",
+        "SIGINT: shutting down; running jobs have 3600 s; send the signal again to force shutdown",
+        "SIGINT again: cancelling and releasing running jobs",
         "ended",
     ] == [record.message for record in told]
     assert ["alkstore.run.ending", "alkstore.run.aborting", "alkstore.run.ended"] == [
@@ -150,7 +150,7 @@ def test_a_signal_after_a_stop_ends_the_grace(blocking, caplog):
     blocking.queue("q").enqueue(1)
     blocking.run(Worker(blocking.wrapped, "q", work, grace=3600), schedules=False, stop=stop)
 
-    assert ["SIGTERM: giving back what is under way", "ended"] == [
+    assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
         record.message for record in caplog.records if record.name == running_module.__name__
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
@@ -445,7 +445,7 @@ def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
     with pytest.raises(PoisonedEvent):
         blocking.run(failing, worker, schedules=False)
 
-    assert ["SIGTERM: giving back what is under way", "ended"] == [
+    assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
         record.message for record in caplog.records if record.name == running_module.__name__
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts

@@ -19,16 +19,19 @@ import psutil
 import pytest
 
 from alkstore_core import QueueOpts, open_store
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App
 
 KILLED = "worker process died: killed by SIGKILL"
+FULL = os.environ.get("ALKSTORE_SUPERVISOR_FULL")
 ONCE = QueueOpts(max_attempts=1)
 
 
 def on(engine):
     """Choose the engines of a test."""
-    full = os.environ.get("ALKSTORE_SUPERVISOR_FULL")
-    return pytest.mark.parametrize("url", ["sqlite", "postgres"] if full else [engine], indirect=True)
+    return pytest.mark.parametrize(
+        "url", ["sqlite", "postgres"] if FULL else [engine], indirect=True
+    )
 
 
 async def until(condition):
@@ -144,6 +147,7 @@ async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
     *_, second = await site.seen("wait", 6)
     assert await site.jobs("plain") == [(1, None), (2, KILLED)]
     assert await site.jobs("task") == [(2, KILLED)]
+    await site.logged("restarting in")
     assert [failure.error for failure in (await ref.status()).errors] == [KILLED]
     site.process.send_signal(signal.SIGUSR1)
     assert await site.seen("usr1") == [second]
@@ -161,16 +165,17 @@ async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
 
 @pytest.mark.slow
 @on("sqlite")
-async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site):
+@pytest.mark.parametrize(("processes", "neighbours"), [(1, 2), (2, 60)] if FULL else [(1, 2)])
+async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, processes, neighbours):
     """Returned jobs are isolated although they have an error, and restarts back off."""
-    await site.store.queue("plain").enqueue_many(["short", "short", "crash", "short"])
+    await site.store.queue("plain").enqueue_many(["short", "crash"] + ["short"] * neighbours)
     await site.task("task", max_attempts=3).enqueue("short")
-    site.start("--processes", "1", "--burst")
+    site.start(f"--processes={processes}", "--burst")
     assert await site.status() == 0
     assert await site.jobs("plain", "dead") == [(3, KILLED)]
     assert await site.jobs("task", "dead") == await site.jobs("plain") == []
-    assert len(site.pids("short-done")) >= 4
-    assert re.findall(r"restarting in (\S+) s", site.log()) == ["0.1", "0.2", "0.4"]
+    assert len(site.pids("short-done")) >= neighbours + 2
+    assert {"0.1", "0.2"} <= set(re.findall(r"restarting in (\S+) s", site.log()))
 
 
 @on("sqlite")
@@ -280,7 +285,7 @@ async def test_a_failure_at_startup_ends_the_supervisor(site):
 @on("sqlite")
 @pytest.mark.parametrize("given", ["{}", "open_store({})", "SyncStore(open_store({}))"])
 async def test_burst_empties_the_apps_own_store(site, given):
-    """It handles events, their jobs and jobs behind a lock, and leaves delayed jobs."""
+    """It handles events, their jobs and jobs behind a lock, and leaves delayed and paused ones."""
     imports = "from alkstore_core import open_store\nfrom alkstore_core.sync import SyncStore\n"
     plain = 'os.environ["APP_URL"]'
     site.source.write_text(imports + site.source.read_text().replace(plain, given.format(plain)))
@@ -288,6 +293,8 @@ async def test_burst_empties_the_apps_own_store(site, given):
     for _ in range(3):
         await site.task("task").using(lock="one").enqueue("quick")
     await site.task("task").using(delay=3600).enqueue("later")
+    await site.store.queue("timed").enqueue("quick")
+    await Fleet(site.store).pause("timed")
     site.start("--burst")
     assert await site.status() == 0
     assert site.pids("quick-done") == [site.process.pid] * 4

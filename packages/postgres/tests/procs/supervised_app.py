@@ -25,7 +25,6 @@ async def lifespan(_):
     """Record the start and the orderly end of each process."""
     if "BROKEN" in os.environ:
         raise RuntimeError("no credentials")
-    signal.signal(signal.SIGUSR1, lambda *_: note("usr1"))
     note(VERSION)
     yield
     note("closed")
@@ -47,6 +46,7 @@ def act(what: str) -> None:
     note(f"{what}-done")
 
 
+signal.signal(signal.SIGUSR1, lambda *_: note("usr1"))
 app = App(os.environ["APP_URL"], lifespan=lifespan, grace=float(os.environ.get("GRACE", "60")))
 app.handler("plain")(act)
 app.handler("timed", timeout=0.3)(act)

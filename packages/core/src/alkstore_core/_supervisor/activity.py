@@ -94,6 +94,8 @@ class Activity:
             # A job that waits for a lock looks delayed until it is promoted.
             await promote_waiters(Records(self._store))
         for worker in self._workers:
+            if worker._intake.paused:
+                continue
             stats = await worker._queue.stats()
             if stats.ready or stats.lapsed:
                 return True

@@ -26,6 +26,7 @@ from alkstore_core._supervisor.activity import POLL_S
 from alkstore_core._supervisor.process import FORWARDED, ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
+from alkstore_core.support.os_signals import on_signals
 from alkstore_core.worker._logs import event
 
 if TYPE_CHECKING:
@@ -41,6 +42,7 @@ class Child:
 
     def __init__(self, descriptor: int) -> None:
         self.stop, self.abort = StopToken(), StopToken()
+        self._handlers = contextlib.ExitStack()
         self._socket = socket.socket(fileno=descriptor)
         self._socket.set_inheritable(False)
         # Unbuffered, so that a later line stays in the socket for `_listen`.
@@ -57,6 +59,13 @@ class Child:
         threading.Thread(target=self._listen, name="alkstore-supervisor", daemon=True).start()
         if start["django"]:
             importlib.import_module("django").setup()
+
+    def handle_signals(self) -> None:
+        """Stop on SIGTERM and SIGINT for the rest of this process's life.
+
+        A repeated signal does not force shutdown, because systemd signals children directly too.
+        """
+        self._handlers.enter_context(on_signals(lambda _: self.stop.stop()))
 
     def report(self, **fields: object) -> None:
         """Update the supervisor's `Report` on this process."""

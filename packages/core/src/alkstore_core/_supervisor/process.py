@@ -43,6 +43,7 @@ _GUARD: Final = (
 class Report:
     """What a child has reported about itself."""
 
+    pid: int
     ready: bool = False
     grace: float = 0
     worker_ids: dict[str, str] = Factory(dict)
@@ -64,7 +65,7 @@ class WorkerProcess:
 
     def __init__(self, process: asyncio.subprocess.Process, channel: socket.socket) -> None:
         self.pid = process.pid
-        self.report = Report()
+        self.report = Report(pid=process.pid)
         self.killed = False
         self._process = process
         self._channel = channel

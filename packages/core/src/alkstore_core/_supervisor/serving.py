@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core._supervisor.activity import Activity
 from alkstore_core._supervisor.application import lifespan
 from alkstore_core.stop import StopToken
-from alkstore_core.support.os_signals import on_signals
 from alkstore_core.worker._service import hearing, run_together
 from alkstore_core.worker._tasks.stores import call
 
@@ -38,22 +37,15 @@ async def serve(
     signals = contextlib.ExitStack()
 
     async def handle_signals() -> None:
-        # Under systemd a child gets SIGTERM twice, so only its supervisor can force shutdown.
-        signals.enter_context(
-            on_signals(lambda _: stop.stop())
-            if child
-            else hearing(main, runners, stop, stop, abort, heed=True)
-        )
-
-    async def end_burst() -> None:
-        await activity.until_idle()
         if child:
-            child.report(idle=True)
+            child.handle_signals()
+        else:
+            signals.enter_context(hearing(main, runners, stop, stop, abort, heed=True))
 
     async def work() -> None:
         async with lifespan(app, store):
             await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(handle_signals(), main))
-            monitors = [asyncio.create_task(end_burst())] if settings.burst else []
+            monitors = [asyncio.create_task(_end_burst(activity, child))] if settings.burst else []
             if child:
                 child.report(ready=True, grace=activity.grace, worker_ids=activity.worker_ids())
                 monitors.append(asyncio.create_task(child.monitor(activity)))
@@ -75,6 +67,12 @@ async def serve(
     # A SyncStore has its event loop in another thread, where signals cannot be handled.
     with signals:
         await call(store, lambda _: work())
+
+
+async def _end_burst(activity: Activity, child: Child | None) -> None:
+    await activity.until_idle()
+    if child:
+        child.report(idle=True)
 
 
 def run_loop(work: Coroutine[Any, Any, T]) -> T:

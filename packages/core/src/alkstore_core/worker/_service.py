@@ -31,23 +31,24 @@ async def run(
     stop: StopToken | None = None,
     signals: bool = True,
 ) -> None:
-    """Run workers and consumers, and fire the schedules of a store, until `stop`.
+    """Run workers, consumers and schedules until `stop` or a signal.
 
-    With `signals`, as it is in the main thread, SIGTERM and SIGINT are a stop; a second one ends
-    the grace periods that the runners have after it. A lost leadership of the schedules, and
-    trouble with their database, are logged, and it stands by again.
+    It returns at most 6 s after the longest grace period. If one runner fails, the others shut
+    down and its error is raised. Cancellation stops them without a grace period.
 
-    It returns 5 s after the longest grace at most, or after 6 when the database does not answer.
-    When one of them ends by an error the others end in order, and the error is raised. A
-    cancellation is a stop without grace.
+    Args:
+        runners: `Worker`, `OutboxWorker` and `Consumer` objects.
+        schedules: A store whose schedules to fire. Lost leadership and outages are retried.
+        stop: Starts a graceful shutdown.
+        signals: Shut down on SIGTERM or SIGINT, and end the grace period on a second signal.
+            Applies only in the main thread.
 
     Raises:
-        TypeError: something is no worker and no consumer; the text says what to pass instead.
-        ValueError: there is nothing to run.
-        Closed: a store is not open, was closed, or its wakes have ended; one error, however many
-            of them use that store.
-        PoisonedEvent: a consumer stopped at an event.
-        BaseExceptionGroup: several of them failed, and not only by the end of one store.
+        TypeError: An argument is not a worker or consumer.
+        ValueError: There is nothing to run.
+        Closed: A store is not open or its database was replaced.
+        PoisonedEvent: A consumer stopped at an event.
+        BaseExceptionGroup: Several runners failed, other than by the closing of one store.
 
     """
     check_runners(runners, schedules)
@@ -139,7 +140,7 @@ async def _until_ended(
     patience.cancel()
     if not scheduling.done():
         _log.warning(
-            "schedules: no answer of the database; they are left behind",
+            "schedules: the database is not responding; shutting down without it",
             extra=event("schedules.unanswered"),
         )
         scheduling.cancel()
@@ -222,11 +223,13 @@ def hearing(
 
 def _tell_ending(name: str, grace: float) -> None:
     _log.info(
-        "%s: ending; jobs under way have up to %g s, once more ends at once",
+        "%s: shutting down; running jobs have %g s; send the signal again to force shutdown",
         *(name, grace),
         extra=event("run.ending", signal=name, grace_s=grace),
     )
 
 
 def _tell_abort(name: str, told: str) -> None:
-    _log.info("%s: giving back what is under way", told, extra=event("run.aborting", signal=name))
+    _log.info(
+        "%s: cancelling and releasing running jobs", told, extra=event("run.aborting", signal=name)
+    )
