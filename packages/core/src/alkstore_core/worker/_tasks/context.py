@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 class Delivery:
     """The state of one attempt, shared by its worker and its `CurrentJob`."""
 
-    result: Any = None
+    result: str = "null"
     cancel_requested: bool = False
     cancel_seen: bool = False
     overdue: bool = False

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import logging
 import time
 import traceback
@@ -11,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._records import record, ref_of
 from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core.spi import RecordWrite
 from alkstore_core.worker._exceptions import Retry, Snooze
 from alkstore_core.worker._handlers import _answer
 from alkstore_core.worker._logs import event
@@ -24,7 +26,6 @@ if TYPE_CHECKING:
 
     from alkstore_core._records import Records
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.spi import RecordWrite
     from alkstore_core.values import Job
     from alkstore_core.worker._tasks.definition import Definition
     from alkstore_core.worker._threads import Threads
@@ -36,6 +37,8 @@ DEPLOY_DELAY_S: Final = 60
 DEPLOY_S: Final = 3600
 """Such a job keeps its last attempt until it is this old."""
 
+_DATA: Final = frozenset({type(None), bool, int, float, str, list, dict})
+
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
@@ -46,6 +49,7 @@ class Executor:
         self._records = records
         self._task = task
         self._signature = task.signature
+        self._named = f'"task":{json.dumps(task.name)}'
         self._threads = threads
         self._deliveries: dict[JobHandle, Delivery] = {}
         self._cancelled: frozenset[str] = frozenset()
@@ -87,7 +91,7 @@ class Executor:
             return None
         finally:
             delivery.interruptible = None
-        if value is not None:
+        if type(value) not in _DATA:
             _answer(value, "task")
         if task.keep_result is not None and not delivery.cancel_seen:
             delivery.result = self._signature.encode_result(value)
@@ -126,11 +130,10 @@ class Executor:
                 or job.attempts > 1
             ):
                 state = "cancelled" if delivery.cancel_seen else "succeeded"
-                value = {"task": task.name, "state": state, "attempts": job.attempts}
-                if task.keep_result:
-                    value["result"] = delivery.result
+                result = f',"result":{delivery.result}' if task.keep_result else ""
+                value = f'{{{self._named},"state":"{state}","attempts":{job.attempts}{result}}}'
                 key = keys.job(delivery.ref, "outcome")
-                self._outcomes[key] = record(key, value, task.status_ttl)
+                self._outcomes[key] = RecordWrite(key, value, delivery.ref, task.status_ttl)
         elif outcome in {Outcome.RETRIED, Outcome.DEAD} and (ref := ref_of(job)):
             text = "".join(traceback.format_exception(error))[-TRACEBACK_CHARS:]
             failure = {

@@ -7,7 +7,7 @@ import typing
 from inspect import Parameter
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.errors import CodecError, PayloadTooLarge
+from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import check_decodable, decode_payload, encode_stored, from_json, to_json
 
 if TYPE_CHECKING:
@@ -80,17 +80,16 @@ class Signature:
         bound.apply_defaults()
         return bound.args, bound.kwargs
 
-    def encode_result(self, value: object) -> Any:
-        """Convert a return value to JSON types."""
+    def encode_result(self, value: object) -> str:
+        """Convert a return value to JSON text."""
         try:
             exact = type(value) is self._result and (value is None or type(value) in _SCALARS)
             tree = value if exact else to_json(value, self._result)
-            encode_stored(tree)
-        except (CodecError, PayloadTooLarge) as error:
+            return encode_stored(tree).decode()
+        except (CodecError, InvalidArgument) as error:
             raise CodecError(
                 f"task {self._name!r} ran, but its result is invalid: {error}"
             ) from None
-        return tree
 
     def decode_result(self, stored: object) -> Any:
         """Convert a stored result to the annotated return type."""
