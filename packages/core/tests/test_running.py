@@ -155,8 +155,8 @@ async def test_signals_are_told_with_what_follows(store, start, handler, caplog)
     await running
 
     assert [
-        "SIGINT: ending; jobs under way have up to 7 s, once more ends at once",
-        "SIGINT again: giving back what is under way",
+        "SIGINT: shutting down; running jobs have 7 s; send the signal again to force shutdown",
+        "SIGINT again: cancelling and releasing running jobs",
         "ended",
     ] == caplog.messages
     assert ["alkstore.run.ending", "alkstore.run.aborting", "alkstore.run.ended"] == [
@@ -179,7 +179,7 @@ async def test_a_signal_after_a_stop_ends_the_grace(store, start, handler, caplo
     os.kill(os.getpid(), signal.SIGTERM)
     await running
 
-    assert ["SIGTERM: giving back what is under way", "ended"] == caplog.messages
+    assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == caplog.messages
 
 
 async def test_other_threads_run_without_signals(engine, handler):
@@ -339,7 +339,7 @@ async def test_schedules_that_get_no_answer_are_left_behind(
     await until(running.done)
 
     assert not between
-    assert "schedules: no answer of the database" in caplog.text
+    assert "schedules: the database is not responding" in caplog.text
 
 
 async def test_schedules_and_runners_have_one_bound(
@@ -359,7 +359,7 @@ async def test_schedules_and_runners_have_one_bound(
     await until(running.done)
     gate.open()
 
-    assert "schedules: no answer of the database" in caplog.text
+    assert "schedules: the database is not responding" in caplog.text
     assert "a Worker shut down while the database was not responding" in caplog.text
 
 
@@ -510,7 +510,7 @@ async def test_runners_with_another_concurrency(store):
 @pytest.mark.parametrize(
     ("chosen", "error", "told"),
     [
-        ({"queues": ["b"]}, ValueError, "for queue 'b', but for consumer 'billing', outbox 'a', q"),
+        ({"queues": ["b"]}, ValueError, "for queue 'b'; the App handles consumer 'billing', outbox 'a', q"),
         ({"consumers": ["c", "a"]}, ValueError, "no handler for consumer 'a', consumer 'c'; the"),
         ({"queues": "a"}, TypeError, "must be a list, not 'a'"),
         ({"queues": b"a"}, TypeError, "must be a list, not b'a'"),
@@ -528,7 +528,7 @@ async def test_runners_of_what_has_no_handler(store, chosen, error, told):
 async def test_runners_of_an_empty_app(store):
     """It has none, and says so to who asks for one."""
     assert [] == App().runners(store)
-    with pytest.raises(ValueError, match="but for nothing"):
+    with pytest.raises(ValueError, match="handles nothing"):
         App().runners(store, queues=["a"])
 
 

@@ -283,7 +283,7 @@ async def test_old_schema(tmp_path, monkeypatch, caplog):
     monkeypatch.setattr(reporter, "RECHECK_S", 0.02)
     path = tmp_path / "old.db"
     await old_sqlite(path)
-    async with SqliteStore(path, SqliteOpts(migrate=False)) as store:
+    async with SqliteStore(path, opts=SqliteOpts(migrate=False)) as store:
         with pytest.raises(NotSupported):
             await Fleet(store).pause("q")
         job_id = await store.queue("q").enqueue(1)
