@@ -192,6 +192,18 @@ async def test_sqlite_locked_file_opens(tmp_path, caplog):
     assert "cannot upgrade the schema" in caplog.text
 
 
+async def test_sqlite_locked_file_with_statistics_opens(tmp_path):
+    """Deleting the statistics is left to a later open."""
+    path = tmp_path / "app.db"
+    await upgrade(SqliteStore(path))
+    with contextlib.closing(sqlite3.connect(path)) as other:
+        other.executescript("ANALYZE; BEGIN IMMEDIATE")
+        async with SqliteStore(path) as store:
+            assert [] == await store._runtime.session().get_records(["k"])
+    await upgrade(SqliteStore(path))
+    assert [] == query(path, "SELECT * FROM sqlite_stat1")
+
+
 async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
     """The error names the remedy."""
     with pytest.raises(DatabaseError, match=r"no alkstore tables.*migrate=True"):

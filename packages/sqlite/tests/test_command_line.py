@@ -175,8 +175,8 @@ def test_an_empty_store_says_so(do, alkstore):
     done = alkstore("status")
 
     assert (0, "") == (done.exit_code, done.stdout)
-    assert "app.db holds no job, event, consumer, lock or schedule" in done.stderr
-    assert "no queue 'q' holds a job, and no other one does\n" == alkstore("jobs", "q").stderr
+    assert "app.db has no jobs, events, consumers, locks or schedules" in done.stderr
+    assert "queue 'q' is empty or unknown\n" == alkstore("jobs", "q").stderr
 
 
 @pytest.mark.parametrize(
@@ -249,7 +249,7 @@ def test_enqueue_of_lines_commits_whole_batches(do, alkstore):
 
     assert 2 == done.exit_code
     assert "line 5: " in done.stderr
-    assert "2 jobs are in, those up to line 3, the last one with id 2; the later" in done.stderr
+    assert "2 jobs were enqueued up to line 3, the last one with id 2; later" in done.stderr
     assert 2 == len(done.stdout.split())
     jobs = do(lambda store: store.queue("q").jobs())
     assert [1, {"a": 2}] == [json.loads(job.payload) for job in jobs]
@@ -264,7 +264,7 @@ def test_enqueue_from_a_live_pipe_ends_at_a_signal(do, start, number):
     assert "1\n" == process.stdout.readline()
     process.send_signal(number)
 
-    told = "1 job is in, those up to line 1, the last one with id 1; the later ones are not in"
+    told = "1 job was enqueued up to line 1, the last one with id 1; later lines were not enqueued"
     assert (130, told) == (process.wait(timeout=30), process.stderr.read().strip())
     assert 1 == do(lambda store: store.queue("q").stats()).ready
 
@@ -333,16 +333,16 @@ def test_a_name_that_holds_nothing_is_said_to(do, alkstore):
     do(fill)
 
     assert "did you mean 'mail'?" in alkstore("jobs", "mial").stderr
-    assert "those that do: 'later', 'mail'" in alkstore("jobs", "xyz").stderr
+    assert "names in use: 'later', 'mail'" in alkstore("jobs", "xyz").stderr
     assert "did you mean 'hooks'?" in alkstore("jobs", "hook", "--outbox").stderr
     assert "did you mean 'orders'?" in alkstore("stream", "read", "order").stderr
     assert "did you mean 'mail'?" in alkstore("sweep", "mial").stderr
     nothing = alkstore("jobs", "later", "--state", "processing")
-    assert "no job of 'later' is processing; 1 live and 0 dead in all\n" == nothing.stderr
+    assert "'later' has no processing jobs; 1 live and 0 dead in total\n" == nothing.stderr
     nothing = alkstore("dead", "list", "mail", "--after", 5)
-    assert "no job of 'mail' above id 5 is dead; 4 live and 2 dead in all\n" == nothing.stderr
-    assert "outbox of that name does: add --outbox\n" in alkstore("jobs", "hooks").stderr
-    assert "queue of that name does: omit" in alkstore("jobs", "mail", "--outbox").stderr
+    assert "'mail' has no dead jobs above id 5; 4 live and 2 dead in total\n" == nothing.stderr
+    assert "an outbox, not a queue: add --outbox\n" in alkstore("jobs", "hooks").stderr
+    assert "a queue, not an outbox: omit" in alkstore("jobs", "mail", "--outbox").stderr
 
 
 def test_a_dead_job_is_told_as_it_died(do, alkstore):
@@ -403,10 +403,10 @@ def test_purge_asks_first(do, told, alkstore):
     for answer in ("n\n", "", "\n"):
         refused = alkstore("dead", "purge", "mail", stdin=answer)
         assert 1 == refused.exit_code
-        assert "nobody said yes" in refused.stderr
-        assert "Delete all 2 dead jobs of 'mail' for good? [y/N]: " in refused.stderr
+        assert "not confirmed" in refused.stderr
+        assert "Permanently delete all 2 dead jobs of 'mail'? [y/N]: " in refused.stderr
     asked = alkstore("dead", "purge", "mail", "--before", "2020-01-01", stdin="n\n").stderr
-    assert "those of the 2 dead jobs of 'mail' that died before 2020-01-01T00:00:00Z for" in asked
+    assert "those of the 2 dead jobs of 'mail' that died before 2020-01-01T00:00:00Z?" in asked
     assert {"purged": 0} == told("dead", "purge", "mail", "--yes", "--before", "1d")
     assert 2 == alkstore("dead", "purge", "mail", "--before", "2999-01-01").exit_code
     # Some releases of click echo the test's answer.
@@ -482,7 +482,7 @@ def test_schedules_are_listed_added_and_removed(do, told, alkstore):
     assert 0 == alkstore("schedules", "remove", "hourly").exit_code
     again = alkstore("schedules", "remove", "hourly")
     assert 1 == again.exit_code
-    assert "there are: 'tidy'" in again.stderr
+    assert "existing schedules: 'tidy'" in again.stderr
     assert "reindex" in alkstore("locks").stdout
     assert ["reindex"] == [lock["name"] for lock in told("locks")["locks"]]
 
@@ -494,6 +494,7 @@ def test_doctor_finds_nothing_in_a_well_store(do, told):
     findings = told("doctor", "--strict")["findings"]
     findings = [finding for finding in findings if finding["code"] != "sqlite.wal_reset"]
 
+    assert findings.pop([f["code"] for f in findings].index("queue.unserved"))["severity"] == "info"
     assert {"ok"} == {finding["severity"] for finding in findings}
     codes = ["open", "latency", "clock", "notify", "diagnose", "queues", "streams", "schedules"]
     assert codes == [finding["code"] for finding in findings]
@@ -520,8 +521,8 @@ def test_doctor_finds_what_nobody_serves(do, sql, alkstore, monkeypatch):
         "schedule.late": "warning",
     }
     assert wanted.items() <= found.items()
-    assert "1 lapsed claim that nobody" in done.stdout
-    assert "1 expired job that nobody" in done.stdout
+    assert "1 expired claim that no worker" in done.stdout
+    assert "1 expired job; run" in done.stdout
     assert 1 == alkstore("doctor", "--strict", "--max-lag", 1).exit_code
 
 
@@ -795,7 +796,7 @@ def test_a_foreign_file_is_left_as_it_is(alkstore, path):
     before = path.read_bytes()
     for command in (["status"], ["jobs", "q"], ["dead", "list", "q"], ["doctor"]):
         done = alkstore(*command)
-        assert "without a table of alkstore's" in done.output
+        assert "has no alkstore tables" in " ".join(done.output.split())
         assert done.exit_code == 3
     assert before == path.read_bytes()
 

@@ -144,7 +144,7 @@ def test_a_database_that_nobody_can_look_for_is_told(tmp_path, monkeypatch, comm
     done = CliRunner().invoke(root, [*command, "--url", url])
 
     assert (3, "") == (done.exit_code, done.stdout), done.stderr
-    assert f"cannot look for {tmp_path}" in done.stderr
+    assert f"cannot access {tmp_path}" in done.stderr
     assert "File name too long" in done.stderr
 
 

@@ -69,7 +69,7 @@ class PostgresEngine(SqlEngine):
 
     def __init__(self, target: str | AsyncEngine, opts: PostgresOpts, clock: Clock | None) -> None:
         """Prepare; nothing is opened before `open`."""
-        self.schema = opts.schema
+        self.schema: str = opts.schema
         self.busy_timeout = opts.pool_timeout
         self.clock = clock
         self._target = target

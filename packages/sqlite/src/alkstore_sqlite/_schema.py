@@ -74,15 +74,18 @@ def ensure_schema(
         analyzed = bool(revision) and _has_statistics(connection)
     if not revision and not migrate:
         raise DatabaseError(f"{path} has no alkstore tables: {_REMEDY}")
-    if analyzed or (migrate and revision < REVISION):
+    due = migrate and revision < REVISION
+    if analyzed or due:
+        # The caller may hold the write lock itself. Statistics can be deleted by a later open.
+        wait = busy_timeout if due else min(busy_timeout, 0.5)
         with contextlib.closing(connect()) as connection:
             try:
-                patiently(lambda: connection.execute("BEGIN IMMEDIATE"), busy_timeout)
+                patiently(lambda: connection.execute("BEGIN IMMEDIATE"), wait)
             except (DatabaseError, sqlite3.OperationalError) as error:
-                if not 0 < revision < REVISION:
+                if not revision:
                     raise
-                # The release that wrote this file could open it while it was locked.
-                _log.warning("cannot upgrade the schema of %s (%s): %s", path, error, _REMEDY)
+                if due:
+                    _log.warning("cannot upgrade the schema of %s (%s): %s", path, error, _REMEDY)
             else:
                 with connection:
                     revision = _update(connection, path, migrate=migrate)
