@@ -31,11 +31,12 @@ async def recording(bench: Bench) -> AsyncIterator[Sample]:
     rates: dict[bool, list[float]] = {True: [], False: []}
     with bench.database() as url:
         async with open_store(url) as store:
-            for reported in (True, False, False, True):
+            # The first run is a warm-up: it compiles the statements.
+            for reported in (True, False, True, True, False, False, True):
                 await fill(store.queue(QUEUE), jobs)
                 with contextlib.nullcontext() if reported else _unreported():
                     rates[reported].append(await drain(store, jobs, concurrency=100))
-    value, reference = median(rates[True]), median(rates[False])
+    value, reference = median(rates[True][1:]), median(rates[False])
     yield Sample("worker with history / without", "jobs/s", value, reference, at_least=0.97)
 
 
