@@ -132,11 +132,11 @@ def refused(path, monkeypatch):
 @pytest.mark.parametrize(
     ("options", "variables", "status", "said"),
     [
-        (["--host", "0.0.0.0"], {}, 2, "give it a token"),
-        (["--host", "::"], {}, 2, "give it a token"),
-        (["--host", "localhost.example.org"], {}, 2, "give it a token"),
+        (["--host", "0.0.0.0"], {}, 2, "set a token"),
+        (["--host", "::"], {}, 2, "set a token"),
+        (["--host", "localhost.example.org"], {}, 2, "set a token"),
         (["--actions"], {}, 2, "a token is required"),
-        (["--insecure"], {"ALKSTORE_WEB_TOKEN": TOKEN}, 2, "do one of both"),
+        (["--insecure"], {"ALKSTORE_WEB_TOKEN": TOKEN}, 2, "mutually exclusive"),
         ([], {"ALKSTORE_WEB_TOKEN": "short"}, 2, "16 ASCII characters"),
         (["--token-file", "/does/not/exist"], {}, 2, "/does/not/exist"),
         (["--token-file", os.devnull], {}, 2, "16 ASCII characters"),
