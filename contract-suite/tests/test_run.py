@@ -55,7 +55,7 @@ def test_conforms(place):
     assert ALL_HELD == states(report)
     canonical = report["canonical"]
     assert "conforms" == canonical["verdict"]
-    assert "0.1" == canonical["contract"]
+    assert "0.2" == canonical["contract"]
     assert 64 == len(canonical["suite"]["digest"])
     assert ("fake-engine", "1.0") == (canonical["engine"]["name"], canonical["engine"]["version"])
     assert 64 == len(canonical["engine"]["digest"])
