@@ -8,7 +8,8 @@ from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.spi import Claim, Topic
+from alkstore_core.spi import Topic
+from alkstore_core.support.claims import claim_of
 from alkstore_core.support.durations import (
     whole_seconds,
 )
@@ -18,6 +19,7 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core.spi import Claim
     from alkstore_core.values import Job
 
 EXHAUSTED = "max attempts exceeded"
@@ -39,7 +41,7 @@ class JobHandle:
     def __init__(self, runtime: Runtime, job: Job) -> None:
         self._runtime = runtime
         self._job = job
-        self._claim = Claim(job.id, job.attempts)
+        self._claim = claim_of(job)
         self._settled = False
         # The worker's history reads this when a handler settles its own job.
         self._settled_as = "acked"
