@@ -63,7 +63,7 @@ async def _job_of_a_transaction(store):
         (nothing("claim", []), []),
         (primitive("claim", lambda real, queue, worker, n: real.claim("other", worker, n)), []),
         (primitive("claim", lambda real, *args: real.notes.setdefault("jobs", [])), []),
-        (op("ops.claims:claim", lambda real, queue, worker, n: real("other", worker, n)), []),
+        (op("ops.claims:claim", lambda real, queue, *rest: real("other", *rest)), []),
         (core("queues:Queue.claim_batch", lambda real, self, worker, n: real(self, "v", 0)), []),
         (statement("ops.claims:BEST", lambda best: best.where(~true())), []),
     ],

@@ -64,7 +64,7 @@ async def scan(case: Case) -> None:
     await session.put_records([_write(key) for key in reversed(keys)])
     expect_equal([row.key for row in await session.get_records(keys[::-1])], keys, "get_records")
     for prefix in ("", "a", "A", "a%", "a_", "a\\", "a*", "a[", "a~"):
-        for after, limit in (("", 999), ("a", 2), ("aZ", 999), ("b", 1)):
+        for after, limit in (("", WIDE), ("a", 2), ("aZ", 999), ("b", 1)):
             found = [row.key for row in await session.scan_records(prefix, after, limit)]
             wanted = [key for key in keys if key.startswith(prefix) and key > after][:limit]
             expect_equal(found, wanted, f"scan_records({prefix!r}, {after!r}, {limit})")
