@@ -6,7 +6,7 @@ from pathlib import Path
 
 from prometheus_client import CollectorRegistry
 
-import alkstore_core.worker
+import alkstore_core
 from alkstore_core.overview import Overview
 from alkstore_core.prometheus import WorkerMetrics
 from alkstore_core.prometheus._families import families_of
@@ -14,7 +14,7 @@ from alkstore_core.worker import Outcome
 from wheelhouse import ROOT
 
 PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
-WORKER = Path(inspect.getfile(alkstore_core.worker)).parent
+CORE = Path(inspect.getfile(alkstore_core)).parent
 
 
 def first_column(heading):
@@ -28,9 +28,11 @@ def first_column(heading):
 
 
 def test_log_events():
-    """Every event that workers and consumers log has a row, and no row tells of another."""
-    source = "\n".join(path.read_text(encoding="utf-8") for path in WORKER.glob("*.py"))
-    logged = set(re.findall(r'event\(\s*"([a-z_.]+)"', source))
+    """The table lists exactly the events that core logs."""
+    source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
+    logged = set(re.findall(r'event\(\s*f?"([a-z_.{}]+)"', source))
+    logged.remove("queue.{change}")
+    logged |= {"queue.paused", "queue.resumed"}
 
     assert logged == first_column("| Event, after")
 

@@ -8,7 +8,7 @@ either visible or will never be: it was drawn before the reader's first look, so
 note was there before the second; had the note still been there, the bound would be lower; it
 was gone, so its transaction had ended before the events were read.
 
-Publishers never wait for each other. See "The horizon" in `docs/architecture/engines.md`.
+Publishers never wait for each other. See "Stream visibility" in `docs/architecture/engines.md`.
 """
 
 from __future__ import annotations
