@@ -33,7 +33,7 @@ def test_install(source, tmp_path):
         install,
         f"cd {tmp_path}",
         "rm -rf checkout",
-        "python example.py",
+        next(body for _, _, body in fences(README, "bash") if "example.py" in body),
     ]
     # Without the prebuilt wheels, which would hide a missing URL.
     environment = installing(tmp_path) | {"PIP_FIND_LINKS": "", "REPO": checkout.as_uri()}

@@ -17,7 +17,6 @@ CHANGES = {
     ),
     'SqliteStore("app.db")': 'PostgresStore(os.environ["DATABASE_URL"])',
     "INTEGER PRIMARY KEY": "BIGSERIAL PRIMARY KEY",
-    "max(slots.": "greatest(slots.",
 }
 
 

@@ -11,7 +11,7 @@ from wheelhouse import ROOT
 PAGES = sorted((ROOT / "docs").glob("reference*.md"))
 SHOWN = set(
     re.findall(
-        r"^\.\. auto\w+:: ([\w.]+)",
+        r"^\.\. (?:auto|py:)\w+:: ([\w.]+)",
         "\n".join(page.read_text(encoding="utf-8") for page in PAGES),
         flags=re.MULTILINE,
     )
@@ -20,6 +20,8 @@ MODULES = (
     "alkstore_contract",
     "alkstore_core",
     "alkstore_core.copying",
+    "alkstore_core.django",
+    "alkstore_core.fleet",
     "alkstore_core.otel",
     "alkstore_core.overview",
     "alkstore_core.prometheus",

@@ -24,7 +24,7 @@ PIP = "#!/bin/sh\n"
 def postgres(page, environment, request):
     """Add an empty database, if the page asks for one."""
     if "DATABASE_URL" in page.read_text(encoding="utf-8"):
-        url = request.getfixturevalue("postgres_url").replace(":", "+asyncpg:", 1)
+        url = request.getfixturevalue("postgres_url").replace(":", "+psycopg:", 1)
         return environment | {"DATABASE_URL": url}
     return environment
 

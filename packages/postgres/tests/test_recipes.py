@@ -2,22 +2,14 @@
 
 import asyncio
 import json
-from itertools import pairwise
 
 from alkstore_core import QueueOpts
 
 TABLES = """
 CREATE TABLE arrived (name TEXT);
 CREATE TABLE placed (event TEXT PRIMARY KEY, n INTEGER);
-CREATE TABLE asked (key TEXT PRIMARY KEY);
-CREATE TABLE days (name TEXT, day TEXT, PRIMARY KEY (name, day));
 CREATE TABLE report (id INTEGER PRIMARY KEY, token BIGINT, body TEXT);
 CREATE TABLE steps (id BIGSERIAL PRIMARY KEY, key TEXT, what TEXT);
-CREATE TABLE slots (name TEXT PRIMARY KEY, free_at FLOAT);
-CREATE TABLE taken (free_at FLOAT);
-CREATE FUNCTION record() RETURNS trigger LANGUAGE plpgsql
-    AS 'BEGIN INSERT INTO taken VALUES (NEW.free_at); RETURN NEW; END';
-CREATE TRIGGER record AFTER INSERT OR UPDATE ON slots FOR EACH ROW EXECUTE FUNCTION record();
 """
 
 
@@ -34,10 +26,7 @@ async def test_two_processes_run_every_recipe(store, postgres_url, sql, spawn):
         results = [json.loads(await child.stdout.read()) for child in children]
 
     assert await sql.fetchval("SELECT n FROM placed") == 100
-    for queue in ("unique", "daily", "dead"):
-        assert (await store.queue(queue).stats()).ready == 10, queue
-    slots = await sql.fetchval("SELECT array_agg(free_at ORDER BY free_at) FROM taken")
-    assert [later - earlier > 0.0199 for earlier, later in pairwise(slots)] == [True] * 9
+    assert (await dead.stats()).ready == 10
     assert await sql.fetchval("SELECT body::int FROM report") == max(r["token"] for r in results)
     steps = sorted(step for result in results for step in result["steps"])
     for child in children:

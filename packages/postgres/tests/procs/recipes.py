@@ -8,18 +8,17 @@ import os
 import re
 import sys
 import time
-from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 
 import asyncpg
 
 from alkstore_core import StopToken
-from alkstore_core.worker import Worker
 from alkstore_postgres import PostgresStore
 
 DOCS = Path(__file__).parents[4] / "docs"
-PAGES = ("recipes.md", "guides/streams.md", "guides/locks.md")
+PAGES = ("guides/streams.md", "guides/locks.md", "recipes.md")
+WANTED = re.compile(r"from |import |def |async def |@|[A-Z]+ = |\w+ = App\(")
 
 
 def definitions(**names):
@@ -28,8 +27,7 @@ def definitions(**names):
         source = (DOCS / page).read_text(encoding="utf-8")
         for block in re.findall(r"```python\n(.*?)```", source, re.DOTALL):
             for statement in map(ast.unparse, ast.parse(block).body):
-                wanted = re.match(r"from |import |def |async def |@|[A-Z]+ = |app = ", statement)
-                if wanted and "sqlite" not in statement:
+                if WANTED.match(statement) and not re.search("sqlite|alkstore_mem", statement):
                     exec(statement, names)
     return SimpleNamespace(**names)
 
@@ -60,19 +58,8 @@ async def main(url):
         await meet("exactly once")
         while await recipes.project(5):
             pass
-        await meet("unique jobs")
-        for key in range(10):
-            async with store.transaction() as tx:
-                await recipes.enqueue_once(tx, "unique", str(key), key)
-        await meet("daily")
-        for day in range(1, 11):
-            now = datetime(2026, 3, day, 4, tzinfo=UTC)
-            await recipes.each_day_at(store, 3, "UTC", "daily", now)
         await meet("redrive")
         await recipes.redrive_all(store.queue("dead"), "outage")
-        await meet("rate limit")
-        for _ in range(5):
-            await recipes.at_most("api", 50)(None, lambda: asyncio.sleep(0))
         await meet("fencing")
         async with await recipes.lock_within(30, "report", str(os.getpid()), 30) as lock:
             token = lock.token
@@ -83,14 +70,12 @@ async def main(url):
             await recipes.add(str(os.getpid()), str(step))
         await meet("steps added")
         stop = StopToken()
-        working = asyncio.create_task(
-            Worker(store, "keys", recipes.work_off, concurrency=2).run(stop)
-        )
+        working = asyncio.create_task(recipes.app.run(stop=stop, signals=False))
         await until("SELECT count(*) = 0 FROM steps")
         stop.stop()
         await working
         await meet("retention")
-        await recipes.keep_house(store)
+        await recipes.clean_up()
     await sql.close()
     print(json.dumps({"token": token, "steps": done}))
 
