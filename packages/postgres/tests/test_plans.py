@@ -9,7 +9,6 @@ from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.ops import inspection, job_control
-from alkstore_core.sql.ops import queues as core_queues
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import claims, dead_letters, queues, streams
 from alkstore_postgres._ops import offsets as _offsets
@@ -43,7 +42,9 @@ PLANS = {
     "bury lapsed": (claims.BURY_LAPSED, {PROCESSING, BY_ID}),
     "turn back": (claims.TURN_BACK, {PROCESSING, BY_ID}),
     "promote": (claims.PROMOTE, {DELAYED, BY_ID}),
-    "ack": (core_queues.ACK, {BY_ID}),
+    "ack": (queues.ACK, {BY_ID}),
+    "extend": (queues.EXTEND, {BY_ID}),
+    "requeue": (queues.REQUEUE, {BY_ID}),
     "ack many": (queues.ACK_MANY, {BY_ID}),
     "ack ids": (queues.ACK_IDS, {BY_ID}),
     "extend many": (queues.EXTEND_MANY, {BY_ID}),
@@ -61,7 +62,7 @@ PLANS |= {
     "claim sized": (claims.CLAIM_SIZED, PLANS["claim"][1]),
     "claim anyway sized": (claims.CLAIM_ANYWAY_SIZED, PLANS["claim anyway"][1]),
     "claim behind sized": (claims.CLAIM_BEHIND_SIZED, PLANS["claim behind"][1]),
-    "snooze": (job_control.SNOOZE, {BY_ID}),
+    "snooze": (queues.SNOOZE, {BY_ID}),
     "promote one": (job_control.PROMOTE, {BY_ID}),
     "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
 }
@@ -71,7 +72,8 @@ ARGUMENTS = {
     "attempt": 1,
     "bound": 10**9,
     "chunk": 20_000,
-    "claims": "[[1,1],[2,1]]",
+    "claim_time": 1,
+    "claim_times": [1, None],
     "claim_ids": [1, 2],
     "claim_attempts": [1, 1],
     "consumer": "c",

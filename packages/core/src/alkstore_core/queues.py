@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
 from alkstore_core._runtime.claim import claim
@@ -25,7 +26,6 @@ if TYPE_CHECKING:
     from alkstore_core._policy.options import OptionResolver
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Claim
     from alkstore_core.stop import StopToken
     from alkstore_core.values import EnqueueOpts, Job, QueueStats
 
@@ -100,23 +100,21 @@ class JobSource:
 
         """
         worker = check_label("worker id", worker_id)
-        handles: dict[Claim, JobHandle] = {}
+        handles: dict[JobHandle, None] = {}
         ids: dict[int, None] = {}
         for item in handles_or_ids:
             if not isinstance(item, JobHandle):
                 ids[check_i64("job id", item)] = None
             elif item.may_settle(self._runtime, self._name):
-                handles[item.claim] = item
+                handles[item] = None
         self._runtime.session()
         acked = 0
-        claims = sorted(handles)
-        for start in range(0, len(claims), CHUNK):
-            chunk = claims[start : start + CHUNK]
+        for chunk in _chunks(handles):
             if self._runtime.slot.taken:
                 await self._runtime.turn("ack_batch")
-            acked += await self._runtime.session().ack(self._name, chunk)
+            acked += await self._runtime.session().ack(self._name, list(map(_claim_of, chunk)))
             for settled in chunk:
-                handles[settled].mark_settled()
+                settled.mark_settled()
         numbers = sorted(ids)
         for start in range(0, len(numbers), CHUNK):
             if self._runtime.slot.taken:
@@ -131,22 +129,21 @@ class JobSource:
 
         After an error, the handles already sent are settled and the rest remain usable.
         """
-        wanted: dict[Claim, JobHandle] = {}
+        wanted: dict[JobHandle, None] = {}
         for item in handles:
             handle = _handle(item, "release_batch")
             if handle.may_settle(self._runtime, self._name):
-                wanted[handle.claim] = handle
+                wanted[handle] = None
         self._runtime.session()
         released = 0
-        claims = sorted(wanted)
-        for start in range(0, len(claims), CHUNK):
-            chunk = claims[start : start + CHUNK]
+        for chunk in _chunks(wanted):
             if self._runtime.slot.taken:
                 await self._runtime.turn("release_batch")
             session = self._runtime.session()
             for settled in chunk:
-                wanted[settled].mark_settled()
-            released += await session.release(self._name, chunk, wake=self._wake)
+                settled.mark_settled()
+            claims = list(map(_claim_of, chunk))
+            released += await session.release(self._name, claims, wake=self._wake)
         return released
 
     async def heartbeat_batch(
@@ -157,22 +154,25 @@ class JobSource:
         Takes one round trip per 1,000 handles.
         """
         seconds = check_duration("extend", extend)
-        wanted: dict[Claim, JobHandle] = {}
+        wanted: dict[JobHandle, None] = {}
         for item in handles:
             handle = _handle(item, "heartbeat_batch")
             if handle.may_settle(self._runtime, self._name):
-                wanted[handle.claim] = handle
+                wanted[handle] = None
         self._runtime.session()
         live: list[JobHandle] = []
-        # Of several claims of one job the last alone may be live, and it is told by the job's id.
-        claims = list({claim.id: claim for claim in sorted(wanted)}.values())
-        for start in range(0, len(claims), CHUNK):
-            chunk = claims[start : start + CHUNK]
-            if self._runtime.slot.taken:
-                await self._runtime.turn("heartbeat_batch", urgent=True)
-            extended = set(await self._runtime.session().extend(self._name, chunk, seconds))
-            live += [wanted[claim] for claim in chunk if claim.id in extended]
-        return live
+        while wanted:
+            # The engine answers with job ids, so a call carries only one claim of each job.
+            for chunk in _chunks({handle.job.id: handle for handle in wanted}.values()):
+                if self._runtime.slot.taken:
+                    await self._runtime.turn("heartbeat_batch", urgent=True)
+                claims = list(map(_claim_of, chunk))
+                extended = set(await self._runtime.session().extend(self._name, claims, seconds))
+                for handle in chunk:
+                    del wanted[handle]
+                    if handle.job.id in extended:
+                        live.append(handle)
+        return sorted(live, key=_claim_of)
 
     async def cancel(self, job_id: int) -> bool:
         """Delete a pending or running job and return whether it existed.
@@ -365,6 +365,15 @@ def unwrapped(queue: str | Queue | Wrapper) -> str | Queue:
     if isinstance(queue, (str, Queue)):
         return queue
     return cast("str | Queue", getattr(queue, "wrapped", queue))
+
+
+_claim_of = attrgetter("_claim")
+
+
+def _chunks(handles: Iterable[JobHandle]) -> list[list[JobHandle]]:
+    """Sort handles by job id and split them into one list per engine call."""
+    ordered = sorted(handles, key=_claim_of)
+    return [ordered[start : start + CHUNK] for start in range(0, len(ordered), CHUNK)]
 
 
 def _handle(item: object, call: str) -> JobHandle:

@@ -45,7 +45,6 @@ T = TypeVar("T")
 _log = logging.getLogger(__name__)
 
 _release_lock = notifying(locks.release_lock)
-_snooze = notifying(job_control.snooze)
 _promote = notifying(job_control.promote)
 _put_schedule = notifying(schedules.put_schedule)
 _delete_schedule = notifying(schedules.delete_schedule)
@@ -83,7 +82,7 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         inspection.search_dead,
         inspection.search_retries,
         _promote,
-        _snooze,
+        my_queues.snooze,
         job_control.delete_unclaimed,
         job_control.find_jobs,
         records.add_records,
@@ -211,7 +210,7 @@ class PostgresSession(ConsumingSession):
     async def snooze(
         self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
     ) -> int:
-        return await self._write(wake, _snooze, queue, claims, delay)
+        return await self._write(wake, my_queues.snooze, queue, claims, delay)
 
     async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
         return await self._write(wake, _promote, queue, job_id)

@@ -1,9 +1,20 @@
+-- ACK
+DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = $1::BIGINT AND alkstore.__alkstore_jobs.attempts = $2::BIGINT AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($4::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.claimed_at = $5::BIGINT OR $5::BIGINT IS NULL);
+
+-- EXTEND
+UPDATE alkstore.__alkstore_jobs SET claim_expires_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + $1::BIGINT END WHERE alkstore.__alkstore_jobs.id = $3::BIGINT AND alkstore.__alkstore_jobs.attempts = $4::BIGINT AND alkstore.__alkstore_jobs.queue = $5::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.claimed_at = $6::BIGINT OR $6::BIGINT IS NULL);
+
+-- REQUEUE
+UPDATE alkstore.__alkstore_jobs SET state=CASE WHEN ($1::BIGINT > 0) THEN 'delayed' ELSE 'ready' END, run_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + $1::BIGINT END, worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL, last_error=$3::VARCHAR WHERE alkstore.__alkstore_jobs.id = $4::BIGINT AND alkstore.__alkstore_jobs.attempts = $5::BIGINT AND alkstore.__alkstore_jobs.queue = $6::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.claimed_at = $7::BIGINT OR $7::BIGINT IS NULL);
+
 -- ACK_MANY
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
-FROM unnest($1::BIGINT[], $2::BIGINT[]) AS given(id, attempt))) IS true AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($4::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($1::BIGINT[], $2::BIGINT[], $3::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($1::BIGINT[], $2::BIGINT[], $3::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
  DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked)));
 
@@ -11,10 +22,12 @@ FROM locked)));
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
-FROM unnest($1::BIGINT[], $2::BIGINT[]) AS given(id, attempt))) IS true AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($4::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($1::BIGINT[], $2::BIGINT[], $3::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($1::BIGINT[], $2::BIGINT[], $3::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
  DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
-FROM locked))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts;
+FROM locked))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at;
 
 -- ACK_IDS
 WITH locked AS MATERIALIZED
@@ -29,9 +42,10 @@ FROM locked)));
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT (claims.value ->> 0)::bigint AS json_extract_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims))) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT (claims.value ->> 0)::bigint AS json_extract_1, (claims.value ->> 1)::bigint AS json_extract_2
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims)) IS true AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+WHERE alkstore.__alkstore_jobs.id = ANY ($3::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($3::BIGINT[], $4::BIGINT[], $5::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($3::BIGINT[], $4::BIGINT[], $5::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $6::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
  UPDATE alkstore.__alkstore_jobs SET claim_expires_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + $1::BIGINT END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked))) RETURNING alkstore.__alkstore_jobs.id;
 
@@ -39,9 +53,10 @@ FROM locked))) RETURNING alkstore.__alkstore_jobs.id;
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT (claims.value ->> 0)::bigint AS json_extract_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims))) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT (claims.value ->> 0)::bigint AS json_extract_1, (claims.value ->> 1)::bigint AS json_extract_2
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims)) IS true AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+WHERE alkstore.__alkstore_jobs.id = ANY ($2::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($2::BIGINT[], $3::BIGINT[], $4::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($2::BIGINT[], $3::BIGINT[], $4::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $5::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
  UPDATE alkstore.__alkstore_jobs SET state=CASE WHEN (alkstore.__alkstore_jobs.run_at > (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 'delayed' ELSE 'ready' END, attempts=(alkstore.__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked)));
 
@@ -49,10 +64,22 @@ FROM locked)));
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT (claims.value ->> 0)::bigint AS json_extract_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims))) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT (claims.value ->> 0)::bigint AS json_extract_1, (claims.value ->> 1)::bigint AS json_extract_2
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims)) IS true AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+WHERE alkstore.__alkstore_jobs.id = ANY ($2::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($2::BIGINT[], $3::BIGINT[], $4::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($2::BIGINT[], $3::BIGINT[], $4::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $5::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
  UPDATE alkstore.__alkstore_jobs SET state=CASE WHEN (alkstore.__alkstore_jobs.run_at > (SELECT coalesce($1::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 'delayed' ELSE 'ready' END, attempts=(alkstore.__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
+FROM locked)));
+
+-- SNOOZE
+WITH locked AS MATERIALIZED
+(SELECT alkstore.__alkstore_jobs.id AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY ($3::BIGINT[]) AND ((alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.claimed_at) IN (SELECT given.id, given.attempt, given.time
+FROM unnest($3::BIGINT[], $4::BIGINT[], $5::BIGINT[]) AS given(id, attempt, time)) OR (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT given.id, given.attempt
+FROM unnest($3::BIGINT[], $4::BIGINT[], $5::BIGINT[]) AS given(id, attempt, time)
+WHERE given.time IS NULL)) AND alkstore.__alkstore_jobs.queue = $6::VARCHAR AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs)
+ UPDATE alkstore.__alkstore_jobs SET state='delayed', run_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + $1::BIGINT END, attempts=(alkstore.__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked)));
 
 -- INSERT_MIXED

@@ -7,11 +7,11 @@ import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core.spi import Claim
+from alkstore_core.support.claims import claim_of
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.spi import Session, Topic
+    from alkstore_core.spi import Claim, Session, Topic
     from alkstore_core.values import Job
 
 _log = logging.getLogger(__name__)
@@ -69,7 +69,7 @@ async def _claim(
 
 async def _give_back(runtime: Runtime, queue: Topic, jobs: list[Job]) -> None:
     if jobs:
-        claims = [Claim(job.id, job.attempts) for job in jobs]
+        claims = [claim_of(job) for job in jobs]
         await quietly(_release(runtime, queue, claims))
 
 

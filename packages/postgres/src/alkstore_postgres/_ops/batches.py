@@ -6,7 +6,7 @@ from itertools import chain
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.sql.ops.batching import count_acks, split_ids
+from alkstore_core.sql.ops.batching import split_ids
 from alkstore_postgres._connection.batching import Batching, by_size
 from alkstore_postgres._notify.gate import Wake, notifying
 from alkstore_postgres._ops import queues, streams
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Claim, Entry
+    from alkstore_core.spi import Entry
     from alkstore_core.sql.op import Op
 
     _Insert = tuple[Wake, str, Sequence[bytes], JobSpec]
@@ -74,19 +74,13 @@ def _append_together(calls: Sequence[_Append]) -> Op[list[list[int]]]:
     return split_ids((yield from append_events(wake, schema, stream, entries)), batches)
 
 
-def _ack_together(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
-    batches = [call[1] for call in calls]
-    acked = yield from queues.ack_each(calls[0][0], sorted(set(chain.from_iterable(batches))))
-    return count_acks(acked, batches)
-
-
 BATCHING: Mapping[Callable[..., Op[Any]], Batching] = {
     queues.insert_jobs: Batching(lambda call: call[0].defer, _insert_together, _insert_size),
     append_events: Batching(
         itemgetter(0, 2), _append_together, lambda call: sum(map(entry_size, call[3]))
     ),
     queues.ack: Batching(
-        itemgetter(0), _ack_together, lambda call: 24 * len(call[1]), locks_rows=True
+        itemgetter(0), queues.ack_together, lambda call: 36 * len(call[1]), locks_rows=True
     ),
 }
 """The auto-commit ops whose concurrent calls share a statement."""

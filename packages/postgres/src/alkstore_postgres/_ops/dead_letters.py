@@ -6,12 +6,13 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import delete, insert, select, union_all
 
-from alkstore_core.sql.expressions import expired, live_claim, of_queue, one_claim, up_to
+from alkstore_core.sql.expressions import expired, live_claim, of_queue, up_to
 from alkstore_core.sql.ops import dead_letters
 from alkstore_core.sql.ops.dead_letters import as_dead, as_fresh, one_dead
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, dead_jobs, jobs
 from alkstore_postgres._notify.gate import notifying
 from alkstore_postgres._ops.expressions import among, locked, materialized
+from alkstore_postgres._ops.fence import one_claim, same_time
 
 if TYPE_CHECKING:
     from sqlalchemy import Delete, Insert, Select
@@ -27,7 +28,7 @@ def _move(deleted: Delete) -> Insert:
     return insert(dead_jobs).from_select(list(dead), select(*dead.values()))
 
 
-BURY = _move(delete(jobs).where(live_claim))
+BURY = _move(delete(jobs).where(live_claim, same_time))
 
 
 def _expired_in(state: ColumnElement[str]) -> Select[int]:

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 from sqlalchemy import (
     ARRAY,
     BigInteger,
-    any_,
     bindparam,
     case,
     column,
@@ -15,18 +14,17 @@ from sqlalchemy import (
     func,
     insert,
     select,
-    true,
-    tuple_,
     update,
 )
 
 from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
-from alkstore_core.sql.expressions import ZERO, argument, as_json, of_queue, one_claim, unlapsed
+from alkstore_core.sql.expressions import ZERO, argument, as_json, of_queue, unlapsed
 from alkstore_core.sql.ops import queues
 from alkstore_core.sql.rows import ascending
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, jobs
 from alkstore_postgres._notify.gate import notifying
 from alkstore_postgres._ops.expressions import among, locked
+from alkstore_postgres._ops.fence import many_claims, one_claim, same_time, time_of, under_claims
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -38,28 +36,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Claim
     from alkstore_core.sql.op import Op
 
-_claims = Elements("claims")
-_claim = (_claims.integer_at(0), _claims.integer_at(1))
-_under_claims = (
-    among(jobs.c.id, select(_claim[0])),
-    # "Is true" keeps it a look into a hash table. The planner would make a join of it otherwise,
-    # of a kind that depends on how many jobs it believes there are.
-    tuple_(jobs.c.id, jobs.c.attempts).in_(select(*_claim)).is_(true()),
-    of_queue,
-    unindexed(jobs.c.state) == PROCESSING,
-)
-# The same, of arrays: most batches are acknowledgements, and JSON was a third of their time.
-_ids = bindparam("claim_ids", type_=ARRAY(BigInteger))
-_given = (
-    func.unnest(_ids, bindparam("claim_attempts", type_=ARRAY(BigInteger)))
-    .table_valued(column("id", BigInteger), column("attempt", BigInteger))
-    .render_derived(name="given")
-)
-_given_claims = (
-    jobs.c.id == any_(_ids),
-    tuple_(jobs.c.id, jobs.c.attempts).in_(select(*_given.c)).is_(true()),
-    *_under_claims[2:],
-)
 _among_ids = (
     among(jobs.c.id, select(Elements("ids").integer)),
     of_queue,
@@ -68,8 +44,8 @@ _among_ids = (
     jobs.c.worker_id == argument("worker_id"),
 )
 
-_claimed = locked(jobs, *_under_claims)
-_live = locked(jobs, *_under_claims, unlapsed)
+_claimed = locked(jobs, *under_claims)
+_live = locked(jobs, *under_claims, unlapsed)
 _mine = locked(jobs, *_among_ids)
 
 
@@ -77,12 +53,16 @@ def _change(chosen: CTE, changes: dict[str, ColumnElement[Any]]) -> Update:
     return update(jobs).where(among(jobs.c.id, chosen)).values(changes)
 
 
-ACK_MANY = delete(jobs).where(among(jobs.c.id, locked(jobs, *_given_claims, unlapsed)))
-ACK_EACH = ACK_MANY.returning(jobs.c.id, jobs.c.attempts)
+ACK = queues.ACK.where(same_time)
+EXTEND = queues.EXTEND.where(same_time)
+REQUEUE = queues.REQUEUE.where(same_time)
+ACK_MANY = delete(jobs).where(among(jobs.c.id, _live))
+ACK_EACH = ACK_MANY.returning(jobs.c.id, jobs.c.attempts, jobs.c.claimed_at)
 ACK_IDS = delete(jobs).where(among(jobs.c.id, _mine))
 EXTEND_MANY = _change(_live, queues.extended).returning(jobs.c.id)
 RELEASE = _change(_live, queues.given_back)
 RELEASE_UNSEEN = _change(_claimed, queues.given_back)
+SNOOZE = _change(_live, {**queues.given_back, "state": DELAYED, "run_at": later(argument("delay"))})
 
 _TIMING = ("delay", "run_at", "expires")
 _COPIED = (
@@ -117,7 +97,6 @@ INSERT_MIXED = (
 )
 
 insert_jobs = notifying(queues.insert_jobs)
-requeue = notifying(queues.requeue)
 
 
 @notifying
@@ -135,13 +114,22 @@ def insert_mixed(rows: Sequence[tuple[str, bytes, JobSpec]]) -> Op[list[int]]:
 def ack(queue: str, claims: Sequence[Claim]) -> Op[int]:
     """Delete the jobs under live claims; return how many."""
     if len(claims) == 1:
-        return (yield queues.ACK, one_claim(queue, claims[0])).count
-    return (yield ACK_MANY, _given_as_arrays(queue, claims)).count
+        return (yield ACK, one_claim(queue, claims[0])).count
+    return (yield ACK_MANY, many_claims(queue, claims)).count
 
 
-def ack_each(queue: str, claims: Sequence[Claim]) -> Op[set[tuple[int, int]]]:
-    """Delete the jobs under live claims; return those claims."""
-    return set((yield ACK_EACH, _given_as_arrays(queue, claims)).rows)
+def ack_together(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
+    """Run several `ack` calls on one queue. A job counts for the first call that had its claim."""
+    given = many_claims(calls[0][0], [claim for _, claims in calls for claim in claims])
+    acked = {(id_, attempt): time for id_, attempt, time in (yield ACK_EACH, given).rows}
+    counts = []
+    for _, claims in calls:
+        before = len(acked)
+        for claim in claims:
+            if claim in acked and time_of(claim) in {None, acked[claim]}:
+                del acked[claim]
+        counts.append(before - len(acked))
+    return counts
 
 
 def ack_ids(queue: str, ids: Sequence[int], worker_id: str) -> Op[int]:
@@ -152,18 +140,27 @@ def ack_ids(queue: str, ids: Sequence[int], worker_id: str) -> Op[int]:
 def extend(queue: str, claims: Sequence[Claim], seconds: int) -> Op[list[int]]:
     """Extend live claims to `seconds` from now; return their job ids."""
     if len(claims) == 1:
-        return (yield from queues.extend(queue, claims, seconds))
-    row = {"queue": queue, "claims": as_json(claims), "seconds": seconds}
+        result = yield EXTEND, {**one_claim(queue, claims[0]), "seconds": seconds}
+        return [claims[0].id] if result.count else []
+    row = {**many_claims(queue, claims), "seconds": seconds}
     return sorted(id_ for (id_,) in (yield EXTEND_MANY, row).rows)
 
 
 @notifying
 def release(queue: str, claims: Sequence[Claim], unseen: bool) -> Op[int]:
     """Undo claims; return how many. Claims that no caller has seen may already have expired."""
-    row = {"queue": queue, "claims": as_json(claims)}
+    row = many_claims(queue, claims)
     return (yield RELEASE_UNSEEN if unseen else RELEASE, row).count
 
 
-def _given_as_arrays(queue: str, claims: Sequence[Claim]) -> dict[str, Any]:
-    ids, attempts = map(list, zip(*claims, strict=True))
-    return {"queue": queue, "claim_ids": ids, "claim_attempts": attempts}
+@notifying
+def snooze(queue: str, claims: Sequence[Claim], delay: int) -> Op[int]:
+    """Release live claims and delay their jobs; return how many."""
+    return (yield SNOOZE, {**many_claims(queue, claims), "delay": delay}).count
+
+
+@notifying
+def requeue(queue: str, claim: Claim, delay: int, error: str | None) -> Op[bool]:
+    """Make a live claim's job pending again, due in `delay` seconds."""
+    row = {**one_claim(queue, claim), "delay": delay, "last_error": error}
+    return (yield REQUEUE, row).count == 1
