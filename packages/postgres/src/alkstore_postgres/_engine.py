@@ -29,7 +29,7 @@ from alkstore_postgres._notify.rechecks import Rechecks
 from alkstore_postgres._notify.signals import PostgresSignals
 from alkstore_postgres._ops.batches import BATCHING
 from alkstore_postgres._schema import ensure_schema, records_gate
-from alkstore_postgres._session import STEPWISE, PostgresSession
+from alkstore_postgres._session import STEPWISE, JoinedSession, PostgresSession
 from alkstore_postgres._transactions import Transactions
 
 if TYPE_CHECKING:
@@ -164,7 +164,7 @@ class PostgresEngine(SqlEngine):
 
     def joined_session(self, driver: Driver) -> PostgresSession:
         """Return a session whose wakes are sent with or after the caller's commit."""
-        session = PostgresSession(self.schema, driver, _wake_nobody, defer=self._notifier.defer)
+        session = JoinedSession(self.schema, driver, _wake_nobody, defer=self._notifier.defer)
         session.records_gate = self._records_gate
         return session
 
@@ -196,12 +196,14 @@ class PostgresEngine(SqlEngine):
         if opts.migrate and self._records_gate is None:
             await self._start_index_build()
         self._notifier = Notifier(partial(self._driver.run_inline, notify_committed))
+        signals = self.signals
         self.auto = PostgresSession(
             opts.schema,
             self._driver,
             self.signals.fire,
             in_transaction=False,
             on_cut=self._rechecks.after_cut,
+            on_claim=signals.cooldown.claimed if isinstance(signals, PostgresSignals) else None,
             defer=self._notifier.defer,
         )
         self.auto.records_gate = self._records_gate

@@ -17,7 +17,7 @@ from sqlalchemy import Text, bindparam, column, func, select, table
 from alkstore_core import DatabaseError
 from alkstore_postgres._connection.dedicated import make_lasting
 from alkstore_postgres._schema import lock_key, told, upgrade_command
-from alkstore_postgres.migrations import added_indexes, concurrent_build, qualified, scripts
+from alkstore_postgres.migrations import added_indexes, concurrent_build, qualified
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -45,7 +45,7 @@ _IS_VALID_SQL: Final = "SELECT indisvalid FROM pg_index WHERE indexrelid = to_re
 def missing_indexes(schema: str) -> Op[list[str]]:
     """Return the names of the indexes that are absent or whose build has not finished."""
     missing = []
-    for name in added_indexes(scripts()):
+    for name in added_indexes():
         rows = (yield IS_VALID, {"name": qualified(schema, name)}).rows
         if not (rows and rows[0][0]):
             missing.append(name)
@@ -54,7 +54,7 @@ def missing_indexes(schema: str) -> Op[list[str]]:
 
 async def has_all_indexes(engine: AsyncEngine, schema: str, patience: float) -> bool:
     """Check the indexes without opening a store."""
-    names = [qualified(schema, name) for name in added_indexes(scripts())]
+    names = [qualified(schema, name) for name in added_indexes()]
     with told(f"cannot read schema {schema!r}"):
         async with asyncio.timeout(patience), engine.connect() as connection:
             return all([await connection.scalar(IS_VALID, {"name": name}) for name in names])
@@ -83,7 +83,7 @@ async def build_indexes(
                 if lock_timeout and time.monotonic() > deadline:
                     raise DatabaseError(f"{failed}: another process is still building them")
                 await asyncio.sleep(_POLL_S)
-            for name, definition in added_indexes(scripts()).items():
+            for name, definition in added_indexes().items():
                 if not await connection.fetchval(_IS_VALID_SQL, qualified(schema, name)):
                     for statement in concurrent_build(schema, name, definition):
                         await connection.execute(statement, timeout=_NO_TIMEOUT)

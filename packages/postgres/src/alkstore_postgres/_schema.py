@@ -21,6 +21,7 @@ from alkstore_postgres.migrations import (
     FIRST,
     VERSION_TABLE,
     head,
+    is_current,
     qualified,
     run,
     scripts,
@@ -83,8 +84,11 @@ async def ensure_schema(
             migration failed.
 
     """
-    known = scripts() if known is None else known
     revision = await revision_of(engine, schema, patience)
+    if known is None:
+        if revision is not None and is_current(revision):
+            return revision
+        known = scripts()
     if revision is not None and not is_known(revision, known):
         needed = await revision_of(engine, schema, patience, VERSION_TABLE)
         if not is_known(needed, known):

@@ -109,8 +109,11 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
 class PostgresSession(ConsumingSession):
     """The operations whose SQL differs on Postgres, or that wake other processes.
 
-    `on_cut` is called with each stream whose read had to hold events back.
+    `on_cut` is called with each stream whose read had to hold events back, and `on_claim` with
+    each claim's queue and number of jobs.
     """
+
+    _insert = staticmethod(my_queues.insert_jobs)
 
     def __init__(
         self,
@@ -120,12 +123,14 @@ class PostgresSession(ConsumingSession):
         *rest: Any,
         in_transaction: bool = True,
         on_cut: Callable[[str], None] | None = None,
+        on_claim: Callable[[str, int], None] | None = None,
         defer: Defer | None = None,
     ) -> None:
         super().__init__(driver, fire, *rest)
         self._schema = schema
         self._in_transaction = in_transaction
         self._on_cut = on_cut
+        self._on_claim = on_claim
         self._fronts = Fronts()
         self.defer = defer
         """Takes the wakes that are sent after the commit. Without it every write notifies."""
@@ -161,8 +166,10 @@ class PostgresSession(ConsumingSession):
         self, queue: str, payloads: Sequence[bytes], spec: JobSpec, *, wake: Sequence[Topic] = ()
     ) -> list[int]:
         if len(payloads) > 1 and sum(map(len, payloads)) > MAX_BYTES:
-            return await self._write(wake, _batches.insert_in_parts, queue, payloads, spec)
-        return await self._write(wake, my_queues.insert_jobs, queue, payloads, spec)
+            return await self._write(
+                wake, _batches.insert_in_parts, self._insert, queue, payloads, spec
+            )
+        return await self._write(wake, self._insert, queue, payloads, spec)
 
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
         found: list[Job] = []
@@ -178,6 +185,8 @@ class PostgresSession(ConsumingSession):
             return sorted(taken, key=my_claims.claim_order_of)
         if self.defer is not None and my_claims.stopped_at_byte_limit(claimed, limit):
             self.defer(ALREADY_COMMITTED, [channel_of(self._schema, Topic("queue", queue))])
+        if self._on_claim is not None:
+            self._on_claim(queue, len(claimed))
         return claimed
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
@@ -253,6 +262,12 @@ class PostgresSession(ConsumingSession):
 
     async def delete_schedule(self, name: str, *, wake: Sequence[Topic] = ()) -> bool:
         return await self._write(wake, _delete_schedule, name)
+
+
+class JoinedSession(PostgresSession):
+    """A session in the application's transaction, on any supported driver."""
+
+    _insert = staticmethod(my_queues.insert_as_json)
 
 
 class PostgresTxSession(PostgresSession, SqlTxSession):

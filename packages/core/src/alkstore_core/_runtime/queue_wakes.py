@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 from typing import TYPE_CHECKING, Final, Protocol
 
 from alkstore_core.errors import AlkstoreError, Closed
@@ -22,6 +23,10 @@ ASK_AGAIN: Final = 1.0
 ASK_AT_MOST: Final = 0.02
 """Seconds after a wake until we ask. Due times are whole seconds: a burst of wakes need not ask the
 database for each of them."""
+
+ASK_SUSTAINED: Final = 0.25
+ASK_BURST: Final = 8
+"""After this many checks in quick succession, wakes cause one per `ASK_SUSTAINED` seconds."""
 
 
 class _Runtime(Protocol):
@@ -124,8 +129,10 @@ class QueueWakes(Hub):
     async def _run_timer(self) -> None:
         failed = False
         loop = asyncio.get_running_loop()
+        allowed = -math.inf
         while True:
             asked, mark = loop.time(), self._runtime.mark()
+            allowed = min(max(allowed, asked - ASK_BURST * ASK_SUSTAINED), asked) + ASK_SUSTAINED
             self._nudged = False
             pause: int | None = None
             try:
@@ -140,6 +147,9 @@ class QueueWakes(Hub):
             await self._pause(mark, pause)
             # Whoever was woken is about to claim, and would have to share the database with us.
             awaited = ASK_AT_MOST if self._nudged else asked + ASK_AT_MOST - loop.time()
+            # A job that is about to come due must not wait, nor must a test's injected clock.
+            if self._nudged and pause != 1 and self._runtime.engine.clock is None:
+                awaited = max(awaited, allowed - loop.time())
             await asyncio.sleep(awaited)
 
     async def _ask(self) -> int | None:

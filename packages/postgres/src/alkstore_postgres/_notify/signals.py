@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired
 from alkstore_postgres._notify.channels import channel_of
+from alkstore_postgres._notify.cooldown import Cooldown
 from alkstore_postgres._notify.listener import Listener
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ class PostgresSignals(Hub):
         self._schema = schema
         self._catch_up = catch_up
         self._by_channel: dict[str, Topic] = {}
+        self.cooldown = Cooldown(self)
         self._listener = Listener(
             connect,
             self._wanted,
@@ -67,6 +69,7 @@ class PostgresSignals(Hub):
 
     def changed(self) -> None:
         """Topics have come or gone: channels as well."""
+        self.cooldown.prune()
         self._listener.look()
 
     async def end(self) -> None:
@@ -81,7 +84,7 @@ class PostgresSignals(Hub):
     def _on_notified(self, channel: str) -> None:
         topic = self._by_channel.get(channel)
         if topic is not None:
-            self.fire(topic)
+            self.cooldown.notified(topic)
 
     async def _poll(self, connection: asyncpg.Connection) -> None:
         if self._catch_up is not None:

@@ -30,12 +30,16 @@ def entry_size(entry: Entry) -> int:
 
 
 def insert_in_parts(
-    wake: Wake, queue: str, payloads: Sequence[bytes], spec: JobSpec
+    wake: Wake,
+    insert: Callable[..., Op[list[int]]],
+    queue: str,
+    payloads: Sequence[bytes],
+    spec: JobSpec,
 ) -> Op[list[int]]:
     """Insert jobs that are too large for one statement. Needs a transaction."""
     ids: list[int] = []
     for part in by_size(payloads, len):
-        ids += yield from queues.insert_jobs(wake, queue, part, spec)
+        ids += yield from insert(wake, queue, part, spec)
     return ids
 
 

@@ -28,6 +28,7 @@ from sqlalchemy import (
     case,
     literal_column,
     or_,
+    select,
     tuple_,
 )
 
@@ -66,7 +67,10 @@ MARK: ColumnElement[int] = case((_seen, OLDEST))
 """What a front made of the claimed row would be `since`. None of a row that became ready
 meanwhile: where that stood when the claim looked is not known."""
 
-MARK_IF_SLOW: ColumnElement[int] = case((_searched > bindparam("slow", type_=Double), MARK))
+# As a subquery, the clock is read only once.
+_slow = select(_searched > bindparam("slow", type_=Double)).scalar_subquery()
+
+MARK_IF_SLOW: ColumnElement[int] = case((_slow, MARK))
 """In the first row that a claim returns: behind it lies the search, before it the changes."""
 
 _priority = argument("priority")

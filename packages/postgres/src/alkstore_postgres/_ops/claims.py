@@ -2,7 +2,7 @@
 
 It takes from the ready jobs only and passes over rows that another claim is just taking. What
 came due meanwhile has to be made ready before, or the order would not hold; so the statement
-takes nothing when there is any, and the answer "nothing" makes us look. Each step is a
+takes nothing when there is any, and returns a row of nulls to say so. Each step is a
 transaction of its own, holding its locks for one statement, in the order of ids: workers of one
 queue wait for each other's steps, never in a circle.
 """
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import case, delete, func, insert, not_, null, or_, select, update
+from sqlalchemy import and_, case, delete, func, insert, not_, null, or_, select, update
 
 from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, later, unindexed
@@ -22,14 +22,13 @@ from alkstore_core.sql.expressions import (
     as_json,
     claim_order,
     expired,
-    job_columns,
     of_queue,
     unclaimed,
     up_to,
 )
 from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED
 from alkstore_core.sql.ops.dead_letters import as_dead
-from alkstore_core.sql.rows import job_from_row
+from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, dead_jobs, jobs
 from alkstore_postgres._ops.claim_cursor import (
     MADE_READY,
@@ -44,7 +43,7 @@ from alkstore_postgres._ops.expressions import among, locked, materialized
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
-    from sqlalchemy import CTE, Insert, ScalarSelect, Update
+    from sqlalchemy import CTE, CompoundSelect, Insert, ScalarSelect, Update
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
@@ -89,6 +88,9 @@ _claimed: dict[str, ColumnElement[Any]] = {
 }
 
 
+_returned = [column for column in jobs.c if column.name not in {"queue", "state", "worker_id"}]
+
+
 def _take(
     *conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False
 ) -> Update:
@@ -110,7 +112,10 @@ def _take(
     # Materialised: joined into the change, the choice could be made again and take more.
     taken = materialized(best, "best")
     return (
-        update(jobs).where(among(jobs.c.id, taken)).values(_claimed).returning(*job_columns, mark)
+        update(jobs)
+        .where(among(jobs.c.id, taken))
+        .values(_claimed)
+        .returning(*_returned, mark.label("mark"))
     )
 
 
@@ -130,11 +135,22 @@ _newcomer = (
     .scalar_subquery()
 )
 
-CLAIM = _take(*_nothing_due, mark=MARK_IF_SLOW)
+
+def _take_unless_due(*, sized: bool = False) -> CompoundSelect[Any]:
+    """Claim jobs, or return one row of nulls if some must be made ready or set aside first."""
+    checked = materialized(select(and_(*_nothing_due).label("clear")), "checked")
+    taken = _take(select(checked.c.clear).scalar_subquery(), mark=MARK_IF_SLOW, sized=sized).cte(
+        "taken"
+    )
+    nulls = select(*(null().label(f"no_{n}") for n in range(len(taken.c))))
+    return select(taken).union_all(nulls.where(not_(checked.c.clear)))
+
+
+CLAIM = _take_unless_due()
 CLAIM_ANYWAY = _take(mark=null())
 CLAIM_BEHIND = _take(*_nothing_due, _newcomer.is_(None), behind, mark=MARK)
 
-CLAIM_SIZED = _take(*_nothing_due, mark=MARK_IF_SLOW, sized=True)
+CLAIM_SIZED = _take_unless_due(sized=True)
 CLAIM_ANYWAY_SIZED = _take(mark=null(), sized=True)
 CLAIM_BEHIND_SIZED = _take(*_nothing_due, _newcomer.is_(None), behind, mark=MARK, sized=True)
 
@@ -239,7 +255,7 @@ def _claim_behind(fronts: Fronts, row: Mapping[str, Any]) -> Op[list[Job]]:
         return []
     statement = CLAIM_BEHIND_SIZED if "max_bytes" in row else CLAIM_BEHIND
     rows = (yield statement, {**row, **front.parameters}).rows
-    marked = _marked(rows)
+    marked = _marked(rows, row["queue"], row["worker_id"])
     if len(marked) == row["limit"]:
         fronts.put(row["queue"], marked, moved=front)
     else:
@@ -251,10 +267,12 @@ def _claim_from_the_beginning(fronts: Fronts, row: Mapping[str, Any]) -> Op[list
     queue: str = row["queue"]
     statement = CLAIM_SIZED if "max_bytes" in row else CLAIM
     rows = (yield statement, {**row, "slow": SLOW_SECONDS}).rows
-    if rows:
+    if not rows:
+        return []
+    if rows[0][0] is not None:
         if rows[0][-1] is None:
-            return _jobs(rows)
-        marked = _marked(rows)
+            return _jobs(rows, queue, row["worker_id"])
+        marked = _marked(rows, row["queue"], row["worker_id"])
         fronts.put(queue, marked)
         return [job for job, _ in marked]
     flags = (yield PROBE, {"queue": queue}).rows[0]
@@ -266,17 +284,19 @@ def _claim_from_the_beginning(fronts: Fronts, row: Mapping[str, Any]) -> Op[list
 
 def _claim_anyway(row: Mapping[str, Any]) -> Op[list[Job]]:
     statement = CLAIM_ANYWAY_SIZED if "max_bytes" in row else CLAIM_ANYWAY
-    return _jobs((yield statement, row).rows)
+    return _jobs((yield statement, row).rows, row["queue"], row["worker_id"])
 
 
-def _jobs(rows: Sequence[Sequence[Any]]) -> list[Job]:
+def _jobs(rows: Sequence[Sequence[Any]], queue: str, worker_id: str) -> list[Job]:
     """Claimed jobs, in whatever order; their last column is the mark."""
-    return [job_from_row(row[:-1]) for row in rows]
+    return [claimed_from_row(row[:-1], queue, worker_id) for row in rows]
 
 
-def _marked(rows: Sequence[Sequence[Any]]) -> list[tuple[Job, int | None]]:
+def _marked(
+    rows: Sequence[Sequence[Any]], queue: str, worker_id: str
+) -> list[tuple[Job, int | None]]:
     """Claimed jobs in claim order, each with its mark."""
-    marked = [(job_from_row(row[:-1]), row[-1]) for row in rows]
+    marked = [(claimed_from_row(row[:-1], queue, worker_id), row[-1]) for row in rows]
     return sorted(marked, key=lambda each: claim_order_of(each[0]))
 
 

@@ -27,7 +27,7 @@ from alkstore_postgres._ops.expressions import among, locked
 from alkstore_postgres._ops.fence import many_claims, one_claim, same_time, time_of, under_claims
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from sqlalchemy import CTE, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -82,21 +82,44 @@ _new = (
     .table_valued(*_fields, with_ordinality="ordinal")
     .render_derived(name="given")
 ).c
-_new_job: dict[str, ColumnElement[Any]] = {
-    **{name: _new[name] for name in ("queue", "payload", *_COPIED)},
-    "state": case((_new.delay > ZERO, DELAYED), (_new.run_at > NOW, DELAYED), else_=READY),
-    "run_at": func.coalesce(later(_new.delay), _new.run_at, NOW),
-    "created_at": NOW,
-    "expires_at": later(_new.expires),
-    "attempts": ZERO,
-}
+
+
+def _new_job(given: Mapping[str, ColumnElement[Any]]) -> dict[str, ColumnElement[Any]]:
+    delay, run_at, expires = (given[name] for name in _TIMING)
+    return {
+        **{name: given[name] for name in ("queue", "payload", *_COPIED)},
+        "state": case((delay > ZERO, DELAYED), (run_at > NOW, DELAYED), else_=READY),
+        "run_at": func.coalesce(later(delay), run_at, NOW),
+        "created_at": NOW,
+        "expires_at": later(expires),
+        "attempts": ZERO,
+    }
+
+
+_mixed = _new_job(dict(_new.items()))
 INSERT_MIXED = (
     insert(jobs)
-    .from_select(list(_new_job), select(*_new_job.values()).order_by(_new.ordinal))
+    .from_select(list(_mixed), select(*_mixed.values()).order_by(_new.ordinal))
     .returning(jobs.c.id)
 )
 
-insert_jobs = notifying(queues.insert_jobs)
+_alike = _new_job({field.name: argument(field.name) for field in _fields})
+# In the select list, unnest streams the array in order. In FROM it would copy it first.
+_alike["payload"] = func.unnest(bindparam("payloads", type_=ARRAY(jobs.c.payload.type)))
+INSERT_ALIKE = insert(jobs).from_select(list(_alike), select(*_alike.values())).returning(jobs.c.id)
+
+insert_as_json = notifying(queues.insert_jobs)
+"""For the application's connections, which may be configured to send lists as JSON."""
+
+
+@notifying
+def insert_jobs(queue: str, payloads: Sequence[bytes], spec: JobSpec) -> Op[list[int]]:
+    """Insert jobs with the same options as a binary array; return their ids in order."""
+    if len(payloads) <= 1:
+        return (yield from queues.insert_jobs(queue, payloads, spec))
+    given = {name: getattr(spec, name) for name in (*_COPIED, *_TIMING)}
+    result = yield INSERT_ALIKE, {**given, "queue": queue, "payloads": payloads}
+    return ascending(result, len(payloads))
 
 
 @notifying

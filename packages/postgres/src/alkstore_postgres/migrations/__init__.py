@@ -7,16 +7,16 @@ A revision lists new indexes on existing tables in a dict named `indexes`, so th
 built concurrently. One that older releases cannot work with writes its id to `VERSION_TABLE`.
 """
 
+# ruff: noqa: PLC0415 - Alembic is slow to import, and a current schema does not need it.
 from __future__ import annotations
 
 import functools
 import io
+import pkgutil
+from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
-from alembic.operations import Operations
-from alembic.runtime.migration import MigrationContext, MigrationStep
-from alembic.script import ScriptDirectory
 from sqlalchemy import Column, String, text
 from sqlalchemy.schema import CreateSchema
 
@@ -24,7 +24,10 @@ from alkstore_postgres.migrations._grants import grant_like
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
+    from types import ModuleType
 
+    from alembic.runtime.migration import MigrationContext
+    from alembic.script import ScriptDirectory
     from sqlalchemy import Connection
 
 HERE: Final = Path(__file__).parent
@@ -46,7 +49,20 @@ _EXISTS: Final = text(
 @functools.cache
 def scripts(versions: str = str(HERE / "versions")) -> ScriptDirectory:
     """Return all revisions."""
+    from alembic.script import ScriptDirectory
+
     return ScriptDirectory(str(HERE), version_locations=[versions])
+
+
+@functools.cache
+def _packaged() -> list[ModuleType]:
+    names = sorted(module.name for module in pkgutil.iter_modules([str(HERE / "versions")]))
+    return [import_module(f"{__name__}.versions.{name}") for name in names]
+
+
+def is_current(revision: str) -> bool:
+    """Return whether a revision is this release's newest, without loading Alembic."""
+    return any(module.revision == revision for module in _packaged()[-1:])
 
 
 def head(known: ScriptDirectory) -> str:
@@ -72,9 +88,16 @@ def stored_revision(connection: Connection, schema: str, *tables: str) -> str | 
     return None
 
 
-def added_indexes(known: ScriptDirectory, since: str = "base", to: str = "head") -> dict[str, str]:
-    """Return the names and definitions of the indexes that revisions add to existing tables."""
-    modules = (script.module for script in known.iterate_revisions(to, since))
+def added_indexes(
+    known: ScriptDirectory | None = None, since: str = "base", to: str = "head"
+) -> dict[str, str]:
+    """Return the names and definitions of the indexes that revisions add to existing tables.
+
+    Without `known`, return those of all revisions of this release.
+    """
+    modules = (
+        _packaged() if known is None else [s.module for s in known.iterate_revisions(to, since)]
+    )
     return dict(index for module in modules for index in getattr(module, "indexes", {}).items())
 
 
@@ -97,6 +120,8 @@ def run(connection: Connection, schema: str, known: ScriptDirectory, *, to: str 
 
 def as_sql(schema: str, known: ScriptDirectory, *, since: str = "base") -> str:
     """Return a `psql` script that upgrades a schema from the revision `since`."""
+    from alembic.operations import Operations
+
     out = io.StringIO()
     offline: dict[str, Any] = {
         "dialect_name": "postgresql",
@@ -116,6 +141,8 @@ def as_sql(schema: str, known: ScriptDirectory, *, since: str = "base") -> str:
 
 
 def _migrate(schema: str, known: ScriptDirectory, since: str | None, to: str, **how: Any) -> None:
+    from alembic.operations import Operations
+
     if since is None:
         context = _context(schema, known, FIRST, VERSION_TABLE, **how)
         context.run_migrations(operations=Operations(context), schema=schema)
@@ -158,6 +185,8 @@ def _context(
     dialect_name: str | None = None,
     **options: Any,
 ) -> MigrationContext:
+    from alembic.runtime.migration import MigrationContext, MigrationStep
+
     def steps(current: Any, _: MigrationContext) -> Iterable[Any]:
         missing = list(known.iterate_revisions(to, current, implicit_base=True))
         return [MigrationStep.upgrade_from_script(known.revision_map, s) for s in reversed(missing)]

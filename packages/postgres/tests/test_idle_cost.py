@@ -1,0 +1,87 @@
+"""Idle workers and starting processes do little work, and miss nothing because of it."""
+
+import asyncio
+import sys
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+from waiting import until
+
+from alkstore_core.spi import Topic
+from alkstore_postgres import migrations
+from alkstore_postgres._connection import driver
+from alkstore_postgres._notify import cooldown
+
+TOPIC = Topic("queue", "q")
+
+
+class RecordingHub:
+    """A hub with one subscribed queue."""
+
+    def __init__(self):
+        self.topics, self.fired = {TOPIC}, []
+        self.fire = self.fired.append
+
+
+@pytest.fixture
+def cooling(monkeypatch):
+    """A hub and its cooldown, which always draws the longest time."""
+    monkeypatch.setattr(cooldown.random, "random", lambda: 1.0)
+    monkeypatch.setattr(cooldown, "time", SimpleNamespace(monotonic=lambda: 0.0))
+    hub = RecordingHub()
+    return hub, cooldown.Cooldown(hub)
+
+
+async def test_repeated_misses_merge_notifications(cooling):
+    """The first few misses delay nothing, and a held notification is still delivered."""
+    hub, wakes = cooling
+    for _ in range(cooldown.FREE_MISSES + 10):
+        wakes.claimed("q", 0)
+        wakes.notified(TOPIC)
+    assert len(hub.fired) == cooldown.FREE_MISSES
+    await until(lambda: len(hub.fired) == cooldown.FREE_MISSES + 1)
+
+
+async def test_a_successful_claim_ends_the_cooldown(cooling):
+    """The held notification and the next one arrive at once."""
+    hub, wakes = cooling
+    for _ in range(100):
+        wakes.claimed("q", 0)
+    wakes.notified(TOPIC)
+    assert hub.fired == []
+    wakes.claimed("q", 1)
+    wakes.notified(TOPIC)
+    assert hub.fired == [TOPIC, TOPIC]
+
+
+async def test_an_empty_claim_is_one_statement(store, sql, monkeypatch):
+    """That includes losing the only job to a claim that has not committed yet."""
+    queue, execute = store.queue("q"), Mock(wraps=driver.execute)
+    await queue.enqueue(1)
+    monkeypatch.setattr(driver, "execute", execute)
+    async with sql.transaction():
+        await sql.execute("SELECT FROM alkstore.__alkstore_jobs FOR UPDATE")
+        assert await queue.claim_one("w") is None
+    assert execute.call_count == 1
+
+
+async def test_opening_a_current_schema_does_not_import_alembic(store, postgres_url):
+    """Only a migration needs it."""
+    script = f"""
+import sys
+from alkstore_core.sync import SyncStore
+from alkstore_postgres import PostgresStore
+with SyncStore(PostgresStore({postgres_url!r})):
+    sys.exit("alembic" in sys.modules)
+"""
+    child = await asyncio.create_subprocess_exec(sys.executable, "-c", script)
+    assert await child.wait() == 0
+
+
+def test_the_shortcut_agrees_with_alembic():
+    """Revision files must sort in the order of their revisions."""
+    known = migrations.scripts()
+    current = [s.revision for s in known.walk_revisions() if migrations.is_current(s.revision)]
+    assert current == [migrations.head(known)]
+    assert migrations.added_indexes() == migrations.added_indexes(known)
