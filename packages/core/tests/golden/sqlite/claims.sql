@@ -50,10 +50,17 @@ WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__
  LIMIT :limit OFFSET 0;
 
 -- SIZES
-SELECT length(__alkstore_jobs.payload) AS length_1
+SELECT length(__alkstore_jobs.payload) AS size
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.priority DESC, __alkstore_jobs.run_at, __alkstore_jobs.id
  LIMIT :limit OFFSET 0;
+
+-- TOTAL_SIZE
+SELECT sum(anon_1.size) AS sum_1
+FROM (SELECT length(__alkstore_jobs.payload) AS size
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.priority DESC, __alkstore_jobs.run_at, __alkstore_jobs.id
+ LIMIT :limit OFFSET 0) AS anon_1;
 
 -- CLAIM
 UPDATE __alkstore_jobs SET state='processing', attempts=(__alkstore_jobs.attempts + 1), worker_id=:worker_id, claimed_at=:now, claim_expires_at=CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END WHERE __alkstore_jobs.id = :id;

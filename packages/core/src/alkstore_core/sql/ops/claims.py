@@ -24,6 +24,7 @@ from alkstore_core.sql.expressions import (
     as_json,
     claim_order,
     expired,
+    id_batches,
     job_ids,
     lapsed,
     of_queue,
@@ -110,7 +111,9 @@ BEST = up_to(
     .order_by(*claim_order),
 )
 # SQLite takes the length of a blob from the row header, without reading the blob.
-SIZES = BEST.with_only_columns(func.length(jobs.c.payload))
+SIZES = BEST.with_only_columns(func.length(jobs.c.payload).label("size"))
+# One row instead of many: the driver releases and retakes the GIL for each.
+TOTAL_SIZE = select(func.sum(SIZES.subquery().c.size))
 CLAIM = update(jobs).where(jobs.c.id == argument("id")).values(_claimed)
 CLAIM_MANY = update(jobs).where(jobs.c.id.in_(select(Elements("ids").integer))).values(_claimed)
 
@@ -131,11 +134,9 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
     while True:
         count = limit
         if max_bytes is not None and limit > 1:
-            sizes = (yield SIZES, {"queue": queue, "limit": limit}).rows
-            if not sizes:
+            count = yield from _count_within(queue, limit, max_bytes)
+            if not count:
                 return []
-            totals = list(accumulate([size for (size,) in sizes]))
-            count = min(limit, bisect_left(totals, max_bytes) + 1)
         rows = (yield BEST, {"queue": queue, "limit": count}).rows
         found = [claimed_from_row(row, queue, worker_id) for row in rows]
         spent = [job.id for job in found if job.attempts > job.max_attempts]
@@ -145,10 +146,22 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
         yield from bury_ids(spent, EXHAUSTED)
     if len(found) == 1:
         yield CLAIM, {"id": found[0].id, "worker_id": worker_id}
-    elif found:
-        ids = as_json(job.id for job in found)
-        yield CLAIM_MANY, {"ids": ids, "worker_id": worker_id}
+    else:
+        for ids in id_batches([job.id for job in found]):
+            yield CLAIM_MANY, {"ids": ids, "worker_id": worker_id}
     return found
+
+
+def _count_within(queue: str, limit: int, max_bytes: int) -> Op[int]:
+    """Return the limit that keeps a claim to `max_bytes`, or 0 if no job is ready."""
+    best = {"queue": queue, "limit": limit}
+    ((total,),) = (yield TOTAL_SIZE, best).rows
+    if total is None:
+        return 0
+    if total < max_bytes:
+        return limit
+    sizes = (yield SIZES, best).rows
+    return bisect_left(list(accumulate(size for (size,) in sizes)), max_bytes) + 1
 
 
 def _turn_back(chunk: dict[str, Any]) -> Op[None]:
