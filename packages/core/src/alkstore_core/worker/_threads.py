@@ -8,6 +8,7 @@ import contextvars
 import logging
 import queue
 import threading
+from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.support.native_threads import SPAWN
@@ -40,6 +41,8 @@ class Threads:
         self._calls: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._started = 0
         self._busy = 0
+        self._answers: deque[tuple[asyncio.Future[Any], Any, BaseException | None]] = deque()
+        self._loop_woken = False
 
     @property
     def busy(self) -> int:
@@ -97,10 +100,19 @@ class Threads:
             error.__cause__ = caught
         except BaseException as caught:  # noqa: BLE001 - it is the waiter's to judge.
             error = caught
-        # The loop may be gone; then nobody waits for the answer.
-        with contextlib.suppress(RuntimeError):
-            loop.call_soon_threadsafe(self._answer, future, value, error)
+        self._answers.append((future, value, error))
         del call, future, work, value, error
+        # Waking the loop releases the GIL, so calls that end together share one wake.
+        if not self._loop_woken:
+            self._loop_woken = True
+            # The loop may be gone; then nobody waits for the answer.
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._deliver)
+
+    def _deliver(self) -> None:
+        self._loop_woken = False
+        while self._answers:
+            self._answer(*self._answers.popleft())
 
     def _answer(self, future: asyncio.Future[Any], value: Any, error: BaseException | None) -> None:
         self._busy -= 1
