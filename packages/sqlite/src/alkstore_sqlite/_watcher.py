@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_sqlite._connections import judge, open_plain, patiently
+from alkstore_sqlite._log_monitor import LogMonitor
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -129,10 +130,9 @@ class Watcher:
         failure: BaseException | None = None
         try:
             connection = patiently(lambda: open_plain(self._path), self._busy_timeout)
-            try:
+            self._monitor = LogMonitor(self._path, self._poll_interval)
+            with contextlib.closing(connection), contextlib.closing(self._monitor):
                 self._poll(connection)
-            finally:
-                connection.close()
         except BaseException as error:  # noqa: BLE001 - receivers must not wait for a dead thread
             failure = error
         self._post(self._end, failure)
@@ -159,6 +159,7 @@ class Watcher:
                     if max(map(operator.sub, _clocks(), looked)) > AWAY_SECONDS:
                         news = [(topic, None) for topic in self._topics]
                     version = found
+                    self._monitor.committed()
                     if news:
                         self._post(self._on_news, news)
                 looked = began
@@ -176,7 +177,7 @@ class Watcher:
         """Sleep for the poll interval, a long one in slices: the end must not wait for it."""
         left = self._poll_interval
         if left <= NAP_SECONDS:
-            time.sleep(left)
+            self._monitor.sleep()
             return
         while left > 0 and not self._ending and not self._asked:
             time.sleep(min(left, NAP_SECONDS))

@@ -47,7 +47,8 @@ class SqliteOpts:
     poll_interval: float = attrs.field(default=0.001, converter=to_seconds, validator=_positive)
     """Seconds between checks for other processes' commits while a receiver is waiting.
 
-    A longer interval uses less CPU but delays wakes.
+    A longer interval uses less CPU but delays wakes. On Linux, an idle store checks less often and
+    resumes as soon as the database is written to.
     """
 
     synchronous: Synchronous = attrs.field(
