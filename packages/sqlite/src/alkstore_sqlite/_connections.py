@@ -123,13 +123,15 @@ def other_link(path: str, other: str) -> bool:
     return os.path.realpath(path) != os.path.realpath(other)
 
 
-def connect(path: str, synchronous: Synchronous, busy_timeout: float) -> sqlite3.Connection:
+def connect(
+    path: str, synchronous: Synchronous, busy_timeout: float, *, any_thread: bool = False
+) -> sqlite3.Connection:
     """Connect in WAL mode and autocommit. `path` is absolute, so never taken for a URI.
 
     SQLite's own busy handler is off: it is not fair, and it is not asked when a file is
     switched to WAL, so every wait is ours.
     """
-    connection = open_plain(path)
+    connection = open_plain(path, any_thread=any_thread)
     try:
         patiently(lambda: _use_wal(connection), busy_timeout)
         for setting in pragmas(synchronous):
@@ -140,9 +142,15 @@ def connect(path: str, synchronous: Synchronous, busy_timeout: float) -> sqlite3
     return connection
 
 
-def open_plain(path: str) -> sqlite3.Connection:
+def open_plain(path: str, *, any_thread: bool = False) -> sqlite3.Connection:
     """Connect without changing anything in the file."""
-    return sqlite3.connect(path, timeout=0, isolation_level=None, cached_statements=256)
+    return sqlite3.connect(
+        path,
+        timeout=0,
+        isolation_level=None,
+        cached_statements=256,
+        check_same_thread=not any_thread,
+    )
 
 
 def _use_wal(connection: sqlite3.Connection) -> None:

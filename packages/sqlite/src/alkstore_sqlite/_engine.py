@@ -18,6 +18,7 @@ from alkstore_core.sql.session import SqlSession
 from alkstore_sqlite._cleanup import AutoSession
 from alkstore_sqlite._connections import FileIdentity, connect, judge
 from alkstore_sqlite._diagnosis import diagnose
+from alkstore_sqlite._direct import DirectWriter
 from alkstore_sqlite._forks import Key, closed, opened, refuse_inherited
 from alkstore_sqlite._joining import adapt, check_file
 from alkstore_sqlite._prepare import FILE, is_autocommit
@@ -58,13 +59,15 @@ class SqliteEngine(SqlEngine):
         self._identity: FileIdentity
         self._records_gate: RecordsGate | None = None
         self._fork_key: Key | None = None
-        checkpointer = Checkpointer(self.path)
+        self.direct_writer: DirectWriter | None = None
+        checkpointer = self._checkpointer = Checkpointer(self.path)
         self._writer = self._runner(
             self._connect_first,
             "BEGIN IMMEDIATE",
             merges=MERGES,
             gives_way=True,
             checkpoint=checkpointer.run_if_due,
+            on_close=self._close_direct_writer,
         )
         self._reader = self._runner(self._connect, "BEGIN")
         self.signals: SqliteSignals = SqliteSignals(
@@ -114,12 +117,25 @@ class SqliteEngine(SqlEngine):
                 message = f"the database file {self.path} vanished while it was being opened"
                 raise DatabaseError(message) from error
             raise
+        if self.clock is None:
+            self.direct_writer = DirectWriter(
+                self._identity,
+                lambda: connect(self.path, self._opts.synchronous, 0, any_thread=True),
+                self._compiler,
+                self._writer,
+                self._checkpointer,
+                self.signals,
+            )
 
     async def close(self) -> None:
         """Finish accepted calls, then give up every thread and connection. Idempotent."""
         await self.signals.end()
         await self._transactions.close()
         await self._end_runners()
+
+    def _close_direct_writer(self) -> None:
+        if self.direct_writer is not None:
+            self.direct_writer.close()
 
     async def _end_runners(self) -> None:
         await self._reader.close()

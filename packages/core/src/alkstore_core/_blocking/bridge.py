@@ -5,21 +5,33 @@ from __future__ import annotations
 import functools
 import warnings
 import weakref
-from typing import TYPE_CHECKING, ParamSpec, TypeVar
+from typing import TYPE_CHECKING, Any, ParamSpec, Protocol, TypeVar
 
 from alkstore_core._blocking.calls import Call
 from alkstore_core._blocking.portal import Portal, attach, detach, exclusively
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.payload import encode_stored
+from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.queues import Queue
     from alkstore_core.store import Store
+    from alkstore_core.values import EnqueueOpts
 
 P = ParamSpec("P")
 T = TypeVar("T")
 W = TypeVar("W")
+
+
+class _DirectWriter(Protocol):
+    """The SQLite engine's way to commit a job in the calling thread."""
+
+    def available(self) -> bool: ...
+    def insert_job(self, queue: str, payload: bytes, spec: JobSpec) -> int | None: ...
 
 
 class Bridge:
@@ -44,6 +56,24 @@ class Bridge:
 
         """
         return self._reach().make(Call(functools.partial(function, *args, **kwargs)))
+
+    def enqueue(self, queue: Queue, payload: Any, opts: EnqueueOpts | None) -> int:
+        """Enqueue in the calling thread if the engine can do so now, otherwise on the loop."""
+        portal = self._reach()
+        runtime = self._store._runtime  # noqa: SLF001 # pyright: ignore[reportPrivateUsage]
+        writer: _DirectWriter | None = getattr(runtime.engine, "direct_writer", None)
+        if (
+            writer is not None
+            and runtime.allows_direct_writes
+            # Disk I/O would block the event loop, or every greenlet.
+            and not (portal.is_current_thread or is_patched())
+            and writer.available()
+        ):
+            data = encode_stored(payload)
+            job_id = writer.insert_job(queue.name, data, queue.spec(opts, runtime))
+            if job_id is not None:
+                return job_id
+        return self.call(queue.enqueue, payload, opts)
 
     def take(
         self,

@@ -57,6 +57,11 @@ class Portal:
         if self._failure is not None:
             raise self._failure
 
+    @property
+    def is_current_thread(self) -> bool:
+        """Whether the caller runs on the portal's event loop."""
+        return self._get_ident() == self._ident
+
     def make(self, call: Call[T]) -> T:
         """Have a call's work done on the loop and wait for its end; see `Call`.
 
@@ -65,7 +70,7 @@ class Portal:
             DatabaseError: called on the loop itself, which would wait for ever.
 
         """
-        if self._get_ident() == self._ident:
+        if self.is_current_thread:
             raise DatabaseError(
                 "this blocking call would deadlock, because it was made on the event loop that "
                 "must run it; await the async store's methods instead, or call it from another "

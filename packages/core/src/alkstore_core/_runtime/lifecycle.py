@@ -68,6 +68,11 @@ class Runtime:
         """Whether calls are accepted."""
         return self._state == "open"
 
+    @property
+    def allows_direct_writes(self) -> bool:
+        """Whether a write may bypass `session`: there is no tracing and no open transaction."""
+        return self._state == "open" and self._tap is None and not self.slot.taken
+
     def session(self) -> Session:
         """The auto-commit session.
 

@@ -127,7 +127,7 @@ class SyncQueue(SyncJobSource):
 
     def enqueue(self, payload: Any, opts: EnqueueOpts | None = None) -> int:
         """Enqueue a job, commit it and return its id."""
-        return self._bridge.call(self._queue.enqueue, payload, opts)
+        return self._bridge.enqueue(self._queue, payload, opts)
 
     def enqueue_many(self, payloads: Iterable[Any], opts: EnqueueOpts | None = None) -> list[int]:
         """Enqueue jobs atomically in one round trip, and return their ids in input order."""

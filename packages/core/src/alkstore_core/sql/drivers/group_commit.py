@@ -108,6 +108,7 @@ class Runner(Driver):
         merges: Mapping[Callable[..., Op[Any]], Merge] = MappingProxyType({}),
         gives_way: bool = False,
         checkpoint: Callable[[], None] = lambda: None,
+        on_close: Callable[[], None] = lambda: None,
     ) -> None:
         """Prepare; nothing is opened before `start`.
 
@@ -115,7 +116,7 @@ class Runner(Driver):
         longer what was opened, `judge` tells what an error of the driver means, `describe`
         names the database in errors. `merges` says which calls can be one op. A runner whose
         groups hold a lock that other processes want `gives_way` after a long streak.
-        `checkpoint` runs before each group, outside any transaction.
+        `checkpoint` runs before each group, outside any transaction, and `on_close` after the last.
         """
         self._connect = connect
         self._compiler = compiler
@@ -125,6 +126,7 @@ class Runner(Driver):
         self._gives_way = gives_way
         self._check = check
         self._checkpoint = checkpoint
+        self._on_close = on_close
         self._busy_timeout = busy_timeout
         self._judge = judge
         self._describe = describe
@@ -132,7 +134,13 @@ class Runner(Driver):
         self._thread: threading.Thread | None = None
         self._connection: Connection | None = None
         self._deadline = 0.0
-        self._streak = Streak()
+        self._working = False
+        self.streak: Streak = Streak()
+
+    @property
+    def idle(self) -> bool:
+        """Whether a started runner has no calls. From another thread this is only a hint."""
+        return not self._working and not self._gathered and self._handed.empty()
 
     async def start(self) -> None:
         """Connect in the runner's thread and begin to serve the running loop.
@@ -206,6 +214,7 @@ class Runner(Driver):
         else:
             self._post(_answer, started, None)
             self._work()
+            self._on_close()
             self._discard_connection()
         finally:
             self._post(_answer, self._ended, None)
@@ -236,14 +245,16 @@ class Runner(Driver):
 
     def _give_way(self) -> None:
         """Leave the lock alone for a moment after a long streak: other processes wait for it."""
-        if self._gives_way and (pause := self._streak.pause(time.monotonic())):
+        if self._gives_way and (pause := self.streak.pause(time.monotonic())):
             time.sleep(pause)
 
     def _run_group(self, calls: list[_Call]) -> list[_Call]:
         """Run as many calls as fit into one group; return those that did not."""
+        self._working = True
         self._give_way()
         ended, rest = self._attempt(calls)
-        self._streak.give(time.monotonic())
+        self.streak.give(time.monotonic())
+        self._working = bool(rest)
         if ended:
             self._post(_deliver, ended)
         return rest
@@ -281,7 +292,7 @@ class Runner(Driver):
 
     def _one_by_one(self, calls: list[_Call]) -> None:
         """Each as a group of its own, with the lock left to others between them as ever."""
-        self._streak.give(time.monotonic())
+        self.streak.give(time.monotonic())
         for call in calls:
             self._run_group([call])
 
@@ -294,7 +305,7 @@ class Runner(Driver):
             self._connection.execute(self._begin)
         except Exception as error:
             raise self._failure(error) from error
-        self._streak.take(time.monotonic())
+        self.streak.take(time.monotonic())
         return self._connection
 
     def _execute(

@@ -121,6 +121,12 @@ class Checkpointer:
         self._next_check = time.monotonic() + _CHECK_SECONDS
         return due
 
+    def peek(self) -> bool:
+        """Return whether a checkpoint is due, and leave it to the next caller of `due`."""
+        if due := self.due():
+            self._next_check = 0.0
+        return due
+
     def run_if_due(self) -> None:
         """Checkpoint if the log has grown enough."""
         if self.due():

@@ -1,0 +1,120 @@
+"""A synchronous enqueue that runs in the caller's thread keeps every guarantee."""
+
+import itertools
+import sqlite3
+import sys
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from alkstore_core import Closed, DatabaseError, EnqueueOpts
+from alkstore_core.sql.drivers import fairness, sqlite_wal
+from alkstore_core.sync import SyncStore
+from alkstore_sqlite import SqliteStore, _direct
+
+
+@pytest.fixture
+def store(path, monkeypatch):
+    """A store that takes the direct path regardless of timing."""
+    monkeypatch.setattr(_direct, "CONTENDED_SECONDS", 0)
+    monkeypatch.setattr(fairness, "FREE_SHARE", -1)
+    with SyncStore(SqliteStore(path)) as store:
+        store.queue("warm-up").enqueue(0)
+        yield store
+
+
+def connection_of(store):
+    """Return the direct writer's connection."""
+    return store.wrapped._runtime.engine.direct_writer._connection
+
+
+def test_job_is_committed_durably_in_the_calling_thread(store):
+    """One statement stores the job with its options, at synchronous=FULL."""
+    assert (2,) == connection_of(store).execute("PRAGMA synchronous").fetchone()
+    threads, queue = [], store.queue("q")
+    connection_of(store).set_trace_callback(lambda _: threads.append(threading.get_ident()))
+    job = queue.get_job(queue.enqueue("tea", EnqueueOpts(delay=60, priority=3)))
+
+    assert [threading.get_ident()] == threads
+    assert ("tea", 3, 60) == (job.payload_as(str), job.priority, job.run_at - job.created_at)
+
+
+def test_concurrent_callers_get_their_own_ids(store):
+    """Every job is stored once, whichever path it takes."""
+    queue = store.queue("q")
+    with ThreadPoolExecutor(8) as threads:
+        ids = list(threads.map(queue.enqueue, range(80)))
+
+    assert dict(enumerate(ids)) == {job.payload_as(int): job.id for job in queue.jobs()}
+    assert 80 == len(queue.jobs())
+
+
+def test_locked_database_is_waited_for(path, store):
+    """Another connection's transaction delays the call without failing it."""
+    with closing(sqlite3.connect(path, check_same_thread=False)) as other:
+        other.execute("BEGIN IMMEDIATE")
+        timer = threading.Timer(0.05, other.rollback)
+        timer.start()
+        job_id = store.queue("q").enqueue(1)
+        timer.join()
+
+    assert [job_id] == [job.id for job in store.queue("q").jobs()]
+
+
+def test_interruption_never_leaves_a_lock_held(path, store):
+    """At every function call of an enqueue, a signal handler can write and then raise."""
+    queue, before = store.queue("q"), sys.gettrace()
+
+    def interrupt(*_):
+        if next(calls) == point:
+            store.queue("handler").enqueue(point)
+            raise KeyboardInterrupt
+
+    for point in itertools.count():
+        calls = itertools.count()
+        sys.settrace(interrupt)
+        try:
+            queue.enqueue(point)
+            break
+        except KeyboardInterrupt:
+            with closing(sqlite3.connect(path, timeout=0)) as other:
+                other.execute("BEGIN IMMEDIATE")
+        finally:
+            sys.settrace(before)
+
+    stored = [job.payload_as(int) for job in queue.jobs()]
+    assert sorted(set(stored)) == stored
+    assert point == stored[-1] > 10
+    assert store.wrapped._runtime.engine.direct_writer.available()
+
+
+@pytest.mark.parametrize("action", ["IGNORE", "ABORT, 'no'"])
+def test_rejected_insert_raises(store, sql, action):
+    """The id of an earlier job is never returned for a row that was not stored."""
+    sql(f"CREATE TRIGGER t BEFORE INSERT ON __alkstore_jobs BEGIN SELECT RAISE({action}); END")
+    with pytest.raises(DatabaseError):
+        store.queue("q").enqueue(1)
+
+
+def test_deleted_file_is_detected(path, store):
+    """No job is committed to a file that nobody can open again."""
+    Path(path).unlink()
+    with pytest.raises(DatabaseError, match="deleted or replaced"):
+        store.queue("q").enqueue(1)
+
+
+def test_log_is_checkpointed_and_removed_on_close(path, store, monkeypatch):
+    """Direct inserts neither grow the log without bound nor leak their connection."""
+    monkeypatch.setattr(sqlite_wal, "_CHECK_SECONDS", 0)
+    queue, log = store.queue("q"), Path(f"{path}-wal")
+    for _ in range(14):
+        queue.enqueue("x" * 1_000_000)
+    assert log.stat().st_size < 10_000_000
+
+    store.close()
+    assert not log.exists()
+    with pytest.raises(Closed):
+        queue.enqueue(1)
