@@ -65,22 +65,27 @@ class Activity:
         """Return when nothing is running and no job or event is ready."""
         while True:
             await asyncio.sleep(POLL_S)
-            left = self.budget.left
+            claimed = self._claimed()
             try:
-                # A job that started during the check may have enqueued another.
-                if self._quiet() and not await self._backlog() and self._quiet(left):
+                # A job claimed during the check may have been released, or enqueued another.
+                if self._quiet() and not await self._backlog() and self._quiet(claimed):
                     _log.info("no job is ready; exiting", extra=event("burst.done"))
                     return
             except DatabaseError as error:
                 _log.warning("cannot check for ready jobs: %s", error, extra=event("burst.failed"))
                 await asyncio.sleep(1)
 
-    def _quiet(self, left: int | None = None) -> bool:
+    def _claimed(self) -> int:
+        return sum(worker._intake.claimed for worker in self._workers)
+
+    def _quiet(self, claimed: int | None = None) -> bool:
         return (
-            left in {None, self.budget.left}
+            claimed in {None, self._claimed()}
             and self.held() == len(self.stuck())
             and all(
-                worker._isolation.not_claiming.is_set() and not worker._settling.waiting
+                worker._isolation.not_claiming.is_set()
+                and not worker._intake.admitting
+                and not worker._settling.waiting
                 for worker in self._workers
             )
         )

@@ -43,6 +43,10 @@ class Intake:
         self._backoff = Backoff()
         # Jobs that are already queued need not wait for the first wake.
         self._maybe = True
+        self.claimed = 0
+        """The number of jobs claimed so far."""
+        self.admitting = False
+        """Whether claimed jobs are waiting for permission to start."""
         self.paused: bool | None = None
         """`None` until the reporter has read the pauses. Nothing is claimed before then."""
 
@@ -97,7 +101,11 @@ class Intake:
                 await self._settling.release_now([Run(each, mark, None) for each in suspects])
         finally:
             isolation.not_claiming.set()
-        await isolation.before_start(handles)
+        self.admitting = True
+        try:
+            await isolation.before_start(handles)
+        finally:
+            self.admitting = False
         return handles
 
     async def _fetch(self, count: int) -> list[JobHandle]:
@@ -113,6 +121,7 @@ class Intake:
             asyncio.get_running_loop().call_later(self._backoff.take(), self.poll)
             return []
         self._backoff.reset()
+        self.claimed += len(handles)
         if len(handles) == count or sum(len(each.job.payload) for each in handles) >= max_bytes:
             self._maybe = True
         return handles

@@ -74,6 +74,7 @@ class TaskIntake(Intake):
         handles: list[JobHandle] = []
         try:
             handles = await super().claim(mark)
+            self.admitting = True
             admitted = await self._admit(handles)
         except NotSupported:
             raise
@@ -84,6 +85,7 @@ class TaskIntake(Intake):
             admitted = []
         finally:
             self._reserved = 0
+            self.admitting = False
         if len(admitted) < len(handles):
             for handle in set(handles).difference(admitted):
                 if not handle.settled:
