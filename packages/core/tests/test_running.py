@@ -510,7 +510,11 @@ async def test_runners_with_another_concurrency(store):
 @pytest.mark.parametrize(
     ("chosen", "error", "told"),
     [
-        ({"queues": ["b"]}, ValueError, "for queue 'b'; the App handles consumer 'billing', outbox 'a', q"),
+        (
+            {"queues": ["b"]},
+            ValueError,
+            "for queue 'b'; the App handles consumer 'billing', outbox 'a', q",
+        ),
         ({"consumers": ["c", "a"]}, ValueError, "no handler for consumer 'a', consumer 'c'; the"),
         ({"queues": "a"}, TypeError, "must be a list, not 'a'"),
         ({"queues": b"a"}, TypeError, "must be a list, not b'a'"),

@@ -186,7 +186,8 @@ async def test_cron_year(fleet):
             fleet.set_time(night + late)
             if str(night) in dict(fleet.notes("nightly")).values():
                 break
-            await asyncio.sleep(0.02)
+            # Ever more slowly, or on a busy machine every lease would expire before its commit.
+            await asyncio.sleep(0.02 + late / 1000)
         fleet.set_time(night + late + 3600)
         await asyncio.sleep(0.04)
     assert sorted(map(int, dict(fleet.notes("nightly")).values())) == nights

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from alkstore_core.errors import CodecError
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 MAX_HEADERS_BYTES = 4096
 
 REF_HEADER = "alkstore-ref"
 """Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
 
-is_ref = re.compile(r"[0-9a-f]{32}").fullmatch
+is_ref: Callable[[str], object] = re.compile(r"[0-9a-f]{32}").fullmatch
 _only_ref = re.compile(rf'\{{"{REF_HEADER}":"([0-9a-f]{{32}})"\}}').fullmatch
 
 _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode

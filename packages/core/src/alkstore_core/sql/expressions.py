@@ -38,7 +38,7 @@ job_columns: tuple[ColumnElement[Any], ...] = (
 )
 """What `job_from_row` wants, of a live job."""
 
-claim_order = (jobs.c.priority.desc(), jobs.c.run_at, jobs.c.id)
+claim_order: tuple[ColumnElement[Any], ...] = (jobs.c.priority.desc(), jobs.c.run_at, jobs.c.id)
 
 unclaimed: dict[str, ColumnElement[Any]] = {
     "worker_id": null(),
@@ -56,17 +56,19 @@ def argument(name: str) -> ColumnElement[Any]:
     return bindparam(name, type_=jobs.c[name].type if name in jobs.c else BigInteger())
 
 
-of_queue = jobs.c.queue == bindparam("queue", type_=Text)
+of_queue: ColumnElement[bool] = jobs.c.queue == bindparam("queue", type_=Text)
 
-unexpired = or_(jobs.c.expires_at.is_(None), jobs.c.expires_at > NOW)
-expired = jobs.c.expires_at <= NOW
+unexpired: ColumnElement[bool] = or_(jobs.c.expires_at.is_(None), jobs.c.expires_at > NOW)
+expired: ColumnElement[bool] = jobs.c.expires_at <= NOW
 
-lapsed = and_(jobs.c.state == PROCESSING, of_queue, jobs.c.claim_expires_at < NOW)
+lapsed: ColumnElement[bool] = and_(
+    jobs.c.state == PROCESSING, of_queue, jobs.c.claim_expires_at < NOW
+)
 
-unlapsed = jobs.c.claim_expires_at >= NOW
+unlapsed: ColumnElement[bool] = jobs.c.claim_expires_at >= NOW
 """A claim lasts through the second of its deadline."""
 
-live_claim = and_(
+live_claim: ColumnElement[bool] = and_(
     jobs.c.id == bindparam("id", type_=BigInteger),
     jobs.c.attempts == bindparam("attempt", type_=BigInteger),
     of_queue,

@@ -26,8 +26,8 @@ class ConnectionState:
 
     def __init__(self) -> None:
         self.cache: dict[str, Any] = {}
-        self.thread_lock = threading.Lock()
-        self.task_lock = asyncio.Lock()
+        self.thread_lock: threading.Lock = threading.Lock()
+        self.task_lock: asyncio.Lock = asyncio.Lock()
         self.in_own_transaction = False
 
     def __call__(self, *_: object) -> None:
@@ -98,7 +98,7 @@ class SqlAlchemyAdapter(Adapter):
     def __init__(self, connection: Connection, check: Callable[[Connection], None]) -> None:
         self._connection = connection
         self._check = check
-        self.dialect = connection.dialect
+        self.dialect: Dialect = connection.dialect
 
     @property
     def in_transaction(self) -> bool:

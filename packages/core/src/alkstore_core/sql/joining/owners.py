@@ -80,7 +80,7 @@ class DriverOwner(Owner):
     def __init__(self, adapter: Adapter) -> None:
         self._adapter = adapter
         self._state = adapter.state
-        self.is_async = adapter.is_async
+        self.is_async: bool = adapter.is_async
 
     @property
     def in_transaction(self) -> bool:
@@ -107,7 +107,7 @@ class SqlAlchemyOwner(Owner):
     def __init__(
         self, target: Connection | Session | AsyncConnection | AsyncSession, engine: SqlEngine
     ) -> None:
-        self.is_async = not isinstance(target, (Connection, Session))
+        self.is_async: bool = not isinstance(target, (Connection, Session))
         self._target = target
         self._engine = engine
         self._root: object = None
