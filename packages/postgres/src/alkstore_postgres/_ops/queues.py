@@ -149,7 +149,8 @@ def ack_together(calls: Sequence[tuple[str, Sequence[Claim]]]) -> Op[list[int]]:
     for _, claims in calls:
         before = len(acked)
         for claim in claims:
-            if claim in acked and time_of(claim) in {None, acked[claim]}:
+            time = time_of(claim)
+            if claim in acked and time in {None, acked[claim]}:
                 del acked[claim]
         counts.append(before - len(acked))
     return counts
