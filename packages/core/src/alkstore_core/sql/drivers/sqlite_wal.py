@@ -93,8 +93,12 @@ class Checkpointer:
     @property
     def log(self) -> Path:
         """The log file, which SQLite keeps beside the target of a symbolic link."""
-        path = Path(self._path)
-        return Path(f"{path.resolve() if path.is_symlink() else path}-wal")
+        return Path(self._log_name())
+
+    def _log_name(self) -> str:
+        # Called a hundred times a second, and pathlib costs more than the system calls.
+        path = self._path
+        return f"{os.path.realpath(path) if os.path.islink(path) else path}-wal"  # noqa: PTH114
 
     def log_exceeds(self, size: int) -> bool:
         """Return whether more than `size` bytes of the log file are in use.
@@ -104,7 +108,7 @@ class Checkpointer:
         files, the log holds no POSIX locks that closing it would drop.
         """
         try:
-            with self.log.open("rb", buffering=0) as file:
+            with open(self._log_name(), "rb", buffering=0) as file:  # noqa: PTH123
                 header = file.read(_WAL_HEADER)
                 frame = _FRAME_HEADER + int.from_bytes(header[8:12])
                 offset = _WAL_HEADER + size // frame * frame
