@@ -1,5 +1,6 @@
 """The fleet commands and `SyncFleet`."""
 
+import dataclasses
 import json
 import threading
 import time
@@ -74,6 +75,10 @@ def test_live_worker(store, monkeypatch):
         finish.wait()
         raise Fail("\x1b[2J")
 
+    @app.outbox("hooks")
+    def deliver():
+        pass
+
     @app.task(name="nightly", every=86_400)
     def nightly():
         pass
@@ -85,6 +90,7 @@ def test_live_worker(store, monkeypatch):
     thread.start()
     try:
         wait_for("q (1/1)", "workers")
+        wait_for("outbox hooks (0/10)", "workers")
         assert cli("workers --json")["workers"][0]["jobs"][0]["id"] == 1
         assert "queue.unserved" not in cli("doctor")
         wait_for("nightly", "schedules")
@@ -95,3 +101,21 @@ def test_live_worker(store, monkeypatch):
         finish.set()
         stop.stop()
         thread.join()
+    assert "removed from the list" in cli("schedules remove nightly")
+    assert "nightly" not in cli("schedules")
+
+
+def test_a_job_by_its_ref(store):
+    """The id that an application holds names its job, and the status is plain data."""
+
+    @App(store).task(name="t")
+    def task():
+        pass
+
+    ref = task.enqueue_sync()
+    assert cli(f"jobs t --id {ref.id} --json")["id"] == 1
+    assert "belongs to 't'" in cli(f"cancel other {ref.id}", 1)
+    assert "Invalid value for 'ID'" in cli("cancel t nonsense", 2)
+    assert cli(f"cancel t {ref.id} --json") == {"id": 1}
+    assert "has finished: cancelled" in cli(f"jobs t --id {ref.id}", 1)
+    assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._pauses import read_paused, set_paused
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._records import Records, ref_of, segment
+from alkstore_core._records import Records, ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.headers import is_ref
@@ -16,10 +16,11 @@ from alkstore_core.queues import JobSource
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
 from alkstore_core.support.names import check_name
-from alkstore_core.values import EnqueueOpts, ScheduleOpts
+from alkstore_core.values import ScheduleOpts
 from alkstore_core.worker._reporting.history import MINUTE, read_minutes
 from alkstore_core.worker._reporting.reporter import WORKERS
 from alkstore_core.worker._tasks import keys, status
+from alkstore_core.worker._tasks.periodic import enqueue_extra, is_listed, unlist
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -86,16 +87,17 @@ class Fleet:
         """Enqueue an extra run of a periodic task, without moving its next run.
 
         Returns:
-            The job's id, or `None` if no worker has declared such a task. The worker replaces
-            this job with one that has the task's options and a new id.
+            The job's id, or `None` if `periodic` does not list the task.
 
         """
-        queue = self._store.queue(name)
-        stored = await self._records.get(keys.PERIODIC + segment(name))
-        if stored is None:
-            return None
-        headers = {keys.SCHEDULED_HEADER: str(stored.read_at)}
-        return await queue.enqueue({}, EnqueueOpts(headers=headers))
+        return await enqueue_extra(self._records, check_name("queue", name))
+
+    async def forget_periodic(self, name: str) -> bool:
+        """Stop listing a periodic task that left the code. Return false if it is not listed.
+
+        A worker that still declares the task keeps running it, and lists it again within a minute.
+        """
+        return await unlist(self._records, check_name("queue", name))
 
     async def run_schedule(self, name: str) -> int | None:
         """Enqueue an extra job of a `Store.schedule`. Return its id, or `None` if unknown."""
@@ -122,8 +124,9 @@ class Fleet:
         return [reading.worker_info(stored) async for stored in self._records.scan(WORKERS)]
 
     async def periodic(self) -> list[PeriodicTask]:
-        """List the periodic tasks and their next runs, by name."""
-        tasks = [reading.periodic_task(each) async for each in self._records.scan(keys.PERIODIC)]
+        """List the periodic tasks and their next runs by name, except those a day overdue."""
+        stored = self._records.scan(keys.PERIODIC)
+        tasks = [reading.periodic_task(each) async for each in stored if is_listed(each)]
         return sorted(tasks, key=lambda task: task.name)
 
     async def history(

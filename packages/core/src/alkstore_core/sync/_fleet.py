@@ -48,6 +48,10 @@ class SyncFleet:
         """Enqueue an extra run of a periodic task, without moving its next run."""
         return self._store.call(self._fleet.run_periodic, name)
 
+    def forget_periodic(self, name: str) -> bool:
+        """Stop listing a periodic task that left the code. Return false if it is not listed."""
+        return self._store.call(self._fleet.forget_periodic, name)
+
     def run_schedule(self, name: str) -> int | None:
         """Enqueue an extra job of a `Store.schedule`. Return its id, or `None` if unknown."""
         return self._store.call(self._fleet.run_schedule, name)

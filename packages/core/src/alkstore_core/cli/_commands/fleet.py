@@ -9,6 +9,7 @@ import click
 from rich.text import Text
 
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, source_of
 from alkstore_core.cli._params import I64, json_option, outbox_option, url_option
 from alkstore_core.cli._prompts import mention_absence
@@ -16,6 +17,7 @@ from alkstore_core.cli._render.numbers import age, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.fleet import Fleet
+from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -49,17 +51,19 @@ def resume(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
 
 @click.command()
 @click.argument("queue")
-@click.argument("number", type=I64, metavar="ID")
+@click.argument("number", type=job_id, metavar="ID")
 @outbox_option
 @json_option
 @url_option
-def cancel(queue: str, number: int, url: str | None, *, outbox: bool, as_json: bool) -> None:
+def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_json: bool) -> None:
     """Cancel a waiting or running job.
+
+    ID is the job's number or a task's ref.id.
 
     A waiting job is deleted. A running async task is interrupted immediately, and an async queue
     handler at its next heartbeat. A function that runs in a thread cannot be interrupted.
     """
-    run(_cancel(url, queue, number, outbox=outbox))
+    number = run(_cancel(url, queue, number, outbox=outbox))
     _report(f"job {number} cancelled", {"id": number}, as_json=as_json)
 
 
@@ -125,11 +129,13 @@ async def _set_paused(
     return f"{kind} {name!r} {done if changed else unchanged}", fields
 
 
-async def _cancel(url: str | None, name: str, number: int, *, outbox: bool) -> None:
+async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
     async with opened(url) as store:
+        number = await job_number(store, name, given)
         if not await Fleet(store).cancel(source_of(store, name, outbox=outbox), number):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no waiting or running job {number}")
+    return number
 
 
 async def _promote(url: str | None, name: str, number: int, *, outbox: bool) -> None:
@@ -175,7 +181,13 @@ def _show_workers(found: Sequence[WorkerInfo], now: int) -> None:
     ]
     show(Sheet("Workers", columns, rows))
     jobs = [
-        (f"{w.host}:{w.pid}", job.queue, str(job.id), str(job.attempt), age(now - job.started_at))
+        (
+            f"{w.host}:{w.pid}",
+            _label(job.queue),
+            str(job.id),
+            str(job.attempt),
+            age(now - job.started_at),
+        )
         for w in found
         for job in w.jobs
     ]
@@ -185,6 +197,11 @@ def _show_workers(found: Sequence[WorkerInfo], now: int) -> None:
         show(Text(), Sheet("Running jobs", columns, jobs))
 
 
+def _label(queue: str) -> str:
+    outbox = outbox_behind(queue)
+    return queue if outbox is None else f"outbox {outbox}"
+
+
 def _load(queue: WorkerQueue) -> str:
     stopping = ", stopping" if queue.stopping else ""
-    return f"{queue.name} ({queue.running}/{queue.concurrency}{stopping})"
+    return f"{_label(queue.name)} ({queue.running}/{queue.concurrency}{stopping})"

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
+import dataclasses
 from typing import TYPE_CHECKING, Final
 
-import attrs
 import click
 from rich.table import Table
 from rich.text import Text
 
 from alkstore_core import JobState
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, source_of
 from alkstore_core.cli._params import (
-    I64,
     LIMIT,
     OFFSET,
     json_option,
@@ -56,9 +56,9 @@ _WORDS: Final = {"dead": "died", "delayed": "due", "processing": "claim expires"
 @click.option(
     "--id",
     "number",
-    type=I64,
+    type=job_id,
     metavar="ID",
-    help="Show this job with its payload, progress and tracebacks.",
+    help="Show this job with its payload, progress and tracebacks. Also takes a ref.id.",
 )
 @outbox_option
 @json_option
@@ -69,7 +69,7 @@ def jobs(
     state: str | None,
     limit: int,
     after: int,
-    number: int | None,
+    number: int | str | None,
     *,
     outbox: bool,
     as_json: bool,
@@ -135,7 +135,7 @@ async def show_page(
 
 
 async def show_one(
-    url: str | None, name: str, number: int, *, outbox: bool, as_json: bool, dead: bool
+    url: str | None, name: str, number: int | str, *, outbox: bool, as_json: bool, dead: bool
 ) -> None:
     """All about one job.
 
@@ -144,6 +144,7 @@ async def show_one(
 
     """
     async with opened(url) as store:
+        number = await job_number(store, name, number)
         details = await Fleet(store).job(source_of(store, name, outbox=outbox), number)
         if (
             details is None
@@ -156,7 +157,7 @@ async def show_one(
         now = await store.now()
     status = details.status
     if as_json:
-        errors = [attrs.asdict(error) for error in status.errors]
+        errors = [dataclasses.asdict(error) for error in status.errors]
         extra = {"progress": status.progress, "message": status.message, "errors": errors}
         emit(job_fields(job, now, name, outbox=outbox) | extra)
         return

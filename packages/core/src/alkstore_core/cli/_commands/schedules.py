@@ -97,7 +97,10 @@ def add(
 @click.argument("name")
 @url_option
 def remove(name: str, url: str | None) -> None:
-    """Remove a schedule. Jobs that it has enqueued are kept."""
+    """Remove a schedule. Jobs that it has enqueued are kept.
+
+    Also takes a periodic task off the list after you have deleted it from the code.
+    """
     run(_remove(url, name))
 
 
@@ -154,6 +157,11 @@ async def _add(
 async def _remove(url: str | None, name: str) -> None:
     async with opened(url) as store:
         if not await store.unschedule(name):
+            with contextlib.suppress(NotSupported):
+                if await Fleet(store).forget_periodic(name):
+                    click.echo("removed from the list")
+                    say(f"workers that still declare the task {name!r} will keep running it")
+                    return
             known = ", ".join(repr(schedule.name) for schedule in await store.schedules())
             raise Refused(f"there is no schedule {name!r}; existing schedules: {known or 'none'}")
     click.echo("removed")

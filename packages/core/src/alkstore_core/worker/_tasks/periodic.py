@@ -6,10 +6,14 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._policy.options import OptionResolver
 from alkstore_core._records import new_id, record, segment
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.spi import Topic
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_core.values import EnqueueOpts, QueueOpts
 from alkstore_core.worker._tasks import keys
 from alkstore_core.worker._tasks.producer import NewJob
 
@@ -17,13 +21,15 @@ if TYPE_CHECKING:
     from collections.abc import AsyncGenerator
 
     from alkstore_core._records import Records
-    from alkstore_core.spi import Session
+    from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.worker._tasks.definition import Definition
     from alkstore_core.worker._tasks.timetable import Timetable
 
 LEASE_S: Final = 15
 KEEP_S: Final = 366 * 86_400
 """How long after its next run the position of a task that no worker declares is kept."""
+LISTED_S: Final = 86_400
+"""How long an overdue task stays listed. A removed task looks like one whose workers are down."""
 
 
 async def enqueue_due(records: Records, task: Definition, timetable: Timetable, now: int) -> int:
@@ -34,18 +40,16 @@ async def enqueue_due(records: Records, task: Definition, timetable: Timetable, 
     # A new schedule starts now instead of catching up. The previous one stays known, because
     # workers with both run side by side during a deploy.
     since = state["since"]
-    is_new = timetable.spec not in since
-    if is_new:
+    if timetable.spec not in since:
         since = dict([*since.items(), (timetable.spec, now)][-2:])
     last = max(state["last"], since[timetable.spec])
     upcoming = timetable.next_after(max(last, now))
-    if not is_new and timetable.next_after(last) > now:
+    declared = _declaration(task, timetable)
+    if declared.items() <= state.items() and timetable.next_after(last) > now:
         return upcoming
     due = timetable.due(last, now)
     state = {"last": max([state["last"], *due]), "since": since}
-    write = record(
-        key, {**state, "spec": timetable.spec, "next": upcoming}, upcoming - now + KEEP_S
-    )
+    write = record(key, {**state, **declared, "next": upcoming}, upcoming - now + KEEP_S)
     if stored is None or not due:
         return upcoming if await records.replace(stored, write) else now
     async with _leased(records, f"{RESERVED_PREFIX}periodic:{keys.digest(task.name)}") as session:
@@ -55,6 +59,48 @@ async def enqueue_due(records: Records, task: Definition, timetable: Timetable, 
             headers = {keys.SCHEDULED_HEADER: str(time)}
             await NewJob(task, b"{}", {"headers": headers}).write(session)
     return upcoming
+
+
+def is_listed(stored: StoredRecord) -> bool:
+    """Return whether operators see the task of a stored position."""
+    state = json.loads(stored.value)
+    return bool(state.get("listed") and stored.read_at < state["next"] + LISTED_S)
+
+
+async def unlist(records: Records, name: str) -> bool:
+    """Hide a task until a worker declares it again. Return false if it is not listed."""
+    key = keys.PERIODIC + segment(name)
+    while (stored := await records.get(key)) and is_listed(stored):
+        # Deleting the position would make a worker that still has the task skip a run.
+        state = {**json.loads(stored.value), "listed": False}
+        ttl = state["next"] - stored.read_at + KEEP_S
+        if await records.replace(stored, record(key, state, ttl)):
+            return True
+    return False
+
+
+async def enqueue_extra(records: Records, name: str) -> int | None:
+    """Enqueue a run of a listed task with the options that its workers declared."""
+    stored = await records.get(keys.PERIODIC + segment(name))
+    if stored is None or not is_listed(stored):
+        return None
+    state = json.loads(stored.value)
+    headers = {keys.SCHEDULED_HEADER: str(stored.read_at), REF_HEADER: new_id()}
+    resolver = OptionResolver(QueueOpts(**state["options"]))
+    spec = resolver.resolve(EnqueueOpts(priority=state["priority"], headers=headers))
+    session = await records.writer()
+    return (await session.insert_jobs(name, (b"{}",), spec, wake=(Topic("queue", name),)))[0]
+
+
+def _declaration(task: Definition, timetable: Timetable) -> dict[str, Any]:
+    job = task.resolver.resolve()
+    options = {
+        "max_attempts": job.max_attempts,
+        "visibility_timeout_s": job.visibility_timeout_s,
+        "backoff_base_s": job.backoff_base_s,
+        "dead_letter_retention_s": job.dead_letter_retention_s,
+    }
+    return {"spec": timetable.spec, "priority": task.priority, "options": options, "listed": True}
 
 
 @contextlib.asynccontextmanager

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
-
-from attrs import frozen
 
 from alkstore_core._records import record, ref_of
 from alkstore_core.values import JobState
@@ -20,7 +19,8 @@ State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unkno
 _STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
 
 
-@frozen(kw_only=True)
+# These are dataclasses because web frameworks can serialize those.
+@dataclass(frozen=True, slots=True, kw_only=True)
 class AttemptError:
     """One failed attempt. `at` is the worker's Unix time."""
 
@@ -30,7 +30,7 @@ class AttemptError:
     traceback: str
 
 
-@frozen(kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class TaskStatus:
     """A snapshot of one job."""
 
