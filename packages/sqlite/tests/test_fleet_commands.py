@@ -8,11 +8,12 @@ import time
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core import EnqueueOpts, StopToken, open_store
+from alkstore_core import EnqueueOpts, ManualClock, StopToken, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App, Fail
 from alkstore_core.worker._reporting import reporter
+from alkstore_sqlite import SqliteStore
 
 
 @pytest.fixture
@@ -103,6 +104,25 @@ def test_live_worker(store, monkeypatch):
         thread.join()
     assert "removed from the list" in cli("schedules remove nightly")
     assert "nightly" not in cli("schedules")
+
+
+@pytest.mark.usefixtures("store")
+def test_doctor_reports_a_late_periodic_task(tmp_path):
+    """A task whose worker stopped an hour ago is a warning until it is removed."""
+    app, stop = App(), StopToken()
+    app.task(name="tick", every=60)(lambda: None)
+    clock = ManualClock(int(time.time()) - 3600)
+    with SyncStore(SqliteStore(tmp_path / "app.db", clock=clock)) as past:
+        thread = threading.Thread(target=lambda: past.run(app, stop=stop, signals=False))
+        thread.start()
+        try:
+            wait_for("tick", "schedules")
+        finally:
+            stop.stop()
+            thread.join()
+    assert "periodic task 'tick' was due" in cli("doctor --strict", 1)
+    cli("schedules remove tick")
+    assert "schedule.late" not in cli("doctor")
 
 
 def test_a_job_by_its_ref(store):

@@ -18,9 +18,10 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Container, Iterator
+    from collections.abc import AsyncIterator, Container, Iterable, Iterator
 
     from alkstore_core import Store
+    from alkstore_core.fleet import PeriodicTask
     from alkstore_core.overview import Overview, QueueOverview
 
 Severity = Literal["ok", "info", "warning", "error"]
@@ -77,11 +78,19 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
             await asyncio.sleep(SERVED_WITHIN_S)
             seen = await overview(store)
         unserved = await _unserved(store, seen)
+        rest = judge_rest(seen, bounds, await _periodic(store))
     except DatabaseError as error:
         yield Result("overview", "error", str(error))
         return
-    for result in (*judge_queues(seen, bounds, lapsed), *unserved, *judge_rest(seen, bounds)):
+    for result in (*judge_queues(seen, bounds, lapsed), *unserved, *rest):
         yield result
+
+
+async def _periodic(store: Store) -> list[PeriodicTask]:
+    try:
+        return await Fleet(store).periodic()
+    except NotSupported:
+        return []
 
 
 async def _unserved(store: Store, seen: Overview) -> list[Result]:
@@ -202,7 +211,9 @@ def _judge(
         yield Result("queue.dead", "info", text)
 
 
-def judge_rest(seen: Overview, bounds: Bounds) -> Iterator[Result]:
+def judge_rest(
+    seen: Overview, bounds: Bounds, periodic: Iterable[PeriodicTask] = ()
+) -> Iterator[Result]:
     """What streams and schedules tell."""
     behind = [
         Result(
@@ -227,6 +238,16 @@ def judge_rest(seen: Overview, bounds: Bounds) -> Iterator[Result]:
         )
         for schedule in seen.schedules
         if seen.at - schedule.next_fire_at > LATE_S
+    ]
+    late += [
+        Result(
+            "schedule.late",
+            "warning",
+            f"periodic task {task.name!r} was due {age(seen.at - task.next_run_at)} ago; start "
+            f"its worker, or if you deleted it: alkstore schedules remove {_operand(task.name)}",
+        )
+        for task in periodic
+        if seen.at - task.next_run_at > LATE_S
     ]
     yield from late or [Result("schedules", "ok", f"no schedule is more than {LATE_S} s late")]
 
