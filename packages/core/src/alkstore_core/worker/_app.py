@@ -19,7 +19,7 @@ from alkstore_core.worker._streams.consumer import Consumer
 from alkstore_core.worker._tasks.coordinator import Coordinator
 from alkstore_core.worker._tasks.definition import Definition, TaskOptions
 from alkstore_core.worker._tasks.pool import SlotPool
-from alkstore_core.worker._tasks.stores import StoreSource, WrapsStore, call, is_local
+from alkstore_core.worker._tasks.stores import RendersURL, StoreSource, WrapsStore, call, is_local
 from alkstore_core.worker._tasks.task import Task, TaskDecorator
 from alkstore_core.worker._tasks.worker import Shared, TaskWorker
 from alkstore_core.worker._threads import Threads
@@ -64,7 +64,7 @@ class App:
 
     def __init__(
         self,
-        store: str | Store | WrapsStore | None = None,
+        store: str | RendersURL | Store | WrapsStore | None = None,
         *,
         concurrency: int = 10,
         timeout: float | timedelta | None = None,

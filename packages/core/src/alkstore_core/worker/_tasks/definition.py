@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import inspect
+import math
 import re
 import sys
 from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is introspected
@@ -42,17 +43,17 @@ class TaskOptions(TypedDict, total=False):
     """The name of the task and of its queue. Default: `module.function`."""
     max_attempts: int
     """Attempts before the job is dead. Default: 3."""
-    backoff: int | timedelta
+    backoff: float | timedelta
     """The base of the exponential retry delay. Default: 5 s."""
     priority: int
     """Higher runs first, among the jobs of this task. Default: 0."""
     timeout: float | timedelta | None
     """The time limit of one attempt. Default: the App's."""
-    visibility_timeout: int | timedelta
+    visibility_timeout: float | timedelta
     """How long a job stays claimed after its worker stops sending heartbeats. Default: 60 s."""
-    keep_result: int | timedelta | None
+    keep_result: float | timedelta | None
     """How long to keep the return value. Default: it is not stored."""
-    keep_dead: int | timedelta | None
+    keep_dead: float | timedelta | None
     """How long to keep a dead job; `None` keeps it forever. Default: 30 days."""
     concurrency: int | None
     """The most slots of the App that this task may use in one process. Default: all."""
@@ -64,7 +65,7 @@ class TaskOptions(TypedDict, total=False):
     """Enqueue the task at the times of this five-field cron expression."""
     timezone: str | ZoneInfo
     """The time zone of `cron`. Default: UTC."""
-    every: int | timedelta | None
+    every: float | timedelta | None
     """Enqueue the task at each multiple of this interval."""
     catch_up: int
     """How many missed occurrences to enqueue after downtime. Default: 1."""
@@ -144,10 +145,17 @@ class Definition:
             QueueOpts(
                 visibility_timeout_s=_duration(options, "visibility_timeout") or 60,
                 max_attempts=_count(options, "max_attempts") or 3,
-                backoff_base_s=check_i64("backoff", whole_seconds(options.get("backoff", 5))),
+                backoff_base_s=check_i64("backoff", round_up(options.get("backoff", 5))),
                 dead_letter_retention_s=_duration(options, "keep_dead", timedelta(days=30)),
             )
         )
+
+
+def round_up(value: Any) -> Any:
+    """Round a float or a `timedelta` up to whole seconds. The caller validates the result."""
+    if isinstance(value, float) and math.isfinite(value):
+        return math.ceil(value)
+    return whole_seconds(value)
 
 
 def _default_name(function: Callable[..., Any]) -> str:
@@ -164,7 +172,7 @@ def _duration(options: TaskOptions, name: str, default: object = None) -> int | 
     value = options.get(name, default)
     if isinstance(value, bool):
         raise TypeError(f"{name} is a duration, such as timedelta(days=1), not {value}")
-    return None if value is None else check_duration(name, value)
+    return None if value is None else check_duration(name, round_up(value))
 
 
 def _count(options: TaskOptions, name: str, least: int = 1) -> int | None:

@@ -10,6 +10,7 @@ from alkstore_core.headers import REF_HEADER, is_ref
 from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.values import EnqueueOpts
 from alkstore_core.worker._tasks import keys
+from alkstore_core.worker._tasks.definition import round_up
 
 if TYPE_CHECKING:
     from datetime import datetime, timedelta
@@ -26,11 +27,11 @@ class CallOptions(TypedDict, total=False):
 
     tx: object
     """Enqueue in this transaction: a transaction handle, or anything that `store.join` takes."""
-    delay: int | timedelta | None
+    delay: float | timedelta | None
     """Run no sooner than this from now."""
     run_at: int | datetime | None
     """Run no sooner than this Unix time or aware datetime."""
-    expires: int | timedelta | None
+    expires: float | timedelta | None
     """Do not start the job later than this from now."""
     priority: int
     """Override the task's priority."""
@@ -70,9 +71,9 @@ class NewJob:
             headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
         self._spec = task.resolver.resolve(
             EnqueueOpts(
-                delay=options.get("delay"),
+                delay=round_up(options.get("delay")),
                 run_at=options.get("run_at"),
-                expires=options.get("expires"),
+                expires=round_up(options.get("expires")),
                 priority=options.get("priority", task.priority),
                 max_attempts=options.get("max_attempts"),
                 headers=headers,

@@ -36,6 +36,13 @@ class WrapsStore(Protocol):
         """The asynchronous store."""
 
 
+class RendersURL(Protocol):
+    """A SQLAlchemy `URL`."""
+
+    def render_as_string(self, *, hide_password: bool) -> str:
+        """Return the URL as text."""
+
+
 class StoreSource:
     """The store that an App's tasks use.
 
@@ -47,6 +54,8 @@ class StoreSource:
     app: Any = None
 
     def __init__(self, given: object) -> None:
+        if hasattr(given, "render_as_string"):
+            given = given.render_as_string(hide_password=False)
         self.given: str | Store | None = (
             given if given is None or isinstance(given, str) else _unwrap(given)
         )
