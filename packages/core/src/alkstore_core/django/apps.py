@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import Any, Final
 
 from django.apps import AppConfig
 from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
+from django.core.signals import request_started
 from django.db import connections
 from django.db.models.signals import post_migrate
 
@@ -27,7 +29,20 @@ class AlkstoreConfig(AppConfig):
         """Connect the hooks. Nothing is opened here, because a server may fork afterwards."""
         project_app()
         post_migrate.connect(_after_migrate, sender=self)
+        request_started.connect(_before_request)
         checks.register(_check)
+
+
+def _before_request(**_: object) -> None:
+    """Open a SQLite store before a view can take the write lock.
+
+    Opening waits for another thread. Inside `atomic()`, gevent would switch to a request that
+    blocks the whole process on that lock, and then fails with "database is locked".
+    """
+    # A failure must not break other views. The first enqueue tries again and raises it.
+    with contextlib.suppress(Exception):
+        if connections[setting("DATABASE")].vendor == "sqlite" and not is_testing():
+            project_app().open_sync()
 
 
 def _check(**_: object) -> list[Any]:
