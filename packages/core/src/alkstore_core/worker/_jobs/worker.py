@@ -187,6 +187,13 @@ class Worker(Runner):
             # Alone it needs no task, which would begin a turn of the loop later.
             await self._claim()
             return
+        # Threads finish one after another. While they keep doing so, let them share this commit.
+        seen = 0
+        while not self._is_async and self._slots.running and seen < self._settling.waiting:
+            seen = self._settling.waiting
+            # One turn delivers a thread's result, and the next resumes its task.
+            await asyncio.sleep(0)
+            await asyncio.sleep(0)
         claiming = None
         if self._wants_jobs():
             claiming = asyncio.get_running_loop().create_task(self._claim())
