@@ -139,3 +139,14 @@ def test_a_job_by_its_ref(store):
     assert cli(f"cancel t {ref.id} --json") == {"id": 1}
     assert "has finished: cancelled" in cli(f"jobs t --id {ref.id}", 1)
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"
+
+
+def test_ref_id_in_run_now_and_dead(store):
+    """A ref.id names its job before and after a redrive."""
+    ref = App(store).task(lambda: None, name="t").using(delay=999).enqueue_sync().id
+    assert cli(f"run-now t {ref} --json") == {"id": 1}
+    assert "no dead job" in cli(f"dead redrive t {ref}", 1)
+    for number in (1, 2):
+        store.queue("t").claim_one("w").fail("broken")
+        assert cli(f"dead show t {ref} --json")["id"] == number
+        assert cli(f"dead redrive t {ref} --json") == {"id": number, "new_id": number + 1}

@@ -1,8 +1,10 @@
 """The options of `alkstore worker` and the supervisor's deadlines."""
 
+import asyncio
 import signal
 import socket
 import sys
+import time
 from unittest.mock import Mock
 
 import pytest
@@ -88,3 +90,28 @@ async def test_a_process_that_ignores_shutdown_is_killed(monkeypatch):
     async with process.spawn((sys.executable, "-c", script), None) as child:
         assert await child.wait(child.stop) == -signal.SIGKILL
     assert child.killed
+
+
+async def test_a_stopped_process_is_killed(monkeypatch, caplog):
+    """It is treated as a crash, so the supervisor recovers its jobs and replaces it."""
+    monkeypatch.setattr(process, "CHECK_S", 0.01)
+    script = "import signal; signal.raise_signal(signal.SIGSTOP)"
+    async with process.spawn((sys.executable, "-c", script), None) as child:
+        assert await child.wait(Mock()) == -signal.SIGKILL
+    assert not child.killed
+    assert f"process {child.pid} has been stopped" in caplog.text
+
+
+async def test_a_process_paused_with_its_supervisor_survives(monkeypatch):
+    """Only the time during which the supervisor runs counts."""
+    monkeypatch.setattr(process, "CHECK_S", 0.01)
+    script = """import os, sys; os.write(int(sys.argv[1]), b'{"ready": true}\\n'); """
+    script += "import time; time.sleep(0.5)"
+
+    def pause():
+        child.send_signal(signal.SIGSTOP)
+        time.sleep(0.3)
+        asyncio.get_running_loop().call_later(0.02, child.send_signal, signal.SIGCONT)
+
+    async with process.spawn((sys.executable, "-c", script), None) as child:
+        assert await child.wait(pause) == 0

@@ -13,6 +13,7 @@ from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, check_version
 from alkstore_core.sql.engine import SqlEngine
+from alkstore_core.sql.joining.owners import is_autocommit
 from alkstore_core.sql.ops.batching import MERGES
 from alkstore_core.sql.session import SqlSession
 from alkstore_sqlite._cleanup import AutoSession
@@ -21,7 +22,7 @@ from alkstore_sqlite._diagnosis import diagnose
 from alkstore_sqlite._direct import DirectWriter
 from alkstore_sqlite._forks import Key, closed, opened, refuse_inherited
 from alkstore_sqlite._joining import adapt, check_file
-from alkstore_sqlite._prepare import FILE, is_autocommit
+from alkstore_sqlite._prepare import FILE
 from alkstore_sqlite._probe import TableProbe
 from alkstore_sqlite._schema import ensure_schema
 from alkstore_sqlite._signals import SqliteSignals

@@ -16,6 +16,7 @@ from sqlalchemy.util import await_only
 from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.fairness import Streak
 from alkstore_core.sql.drivers.sqlite_wal import Checkpointer, pragmas
+from alkstore_core.sql.joining.owners import is_autocommit
 from alkstore_core.support.durations import to_seconds
 from alkstore_sqlite._connections import Patience, database_file
 from alkstore_sqlite._forks import check_unchanged, closed, opened, refuse_inherited
@@ -245,15 +246,6 @@ def check_in_transaction(connection: Connection) -> None:
     driver = connection.connection.driver_connection
     if not in_transaction(driver) and not is_autocommit(connection):
         raise no_transaction()
-
-
-def is_autocommit(connection: Connection) -> bool:
-    """Whether SQLAlchemy was told that each statement on this connection commits by itself."""
-    level = connection.get_execution_options().get("isolation_level")
-    if level is None:
-        # What `create_engine` was told has no other place.
-        level = getattr(connection.dialect, "_on_connect_isolation_level", None)
-    return level == "AUTOCOMMIT"
 
 
 def in_transaction(driver: Any) -> bool:

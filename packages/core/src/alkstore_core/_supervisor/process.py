@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import logging
 import math
 import os
 import signal
@@ -14,7 +15,10 @@ import time
 from asyncio.subprocess import DEVNULL, PIPE
 from typing import TYPE_CHECKING, Final
 
+import psutil
 from attrs import Factory, evolve, frozen
+
+from alkstore_core.worker._logs import event
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
@@ -29,6 +33,16 @@ EXIT_S: Final = 5.0
 
 ORPHAN_S: Final = 3.0
 """How long a process may outlive its supervisor."""
+
+CHECK_S: Final = 0.5
+
+STOPPED_CHECKS: Final = 10
+"""A process that is stopped at this many checks in a row is killed, to free its database locks.
+
+Counting checks instead of seconds ignores the time during which the supervisor was paused too.
+"""
+
+_log = logging.getLogger("alkstore_core.worker.supervisor")
 
 # A worker that is frozen or holds the GIL cannot notice that its supervisor was killed. A minimal
 # process therefore leads the worker's process group, and kills it when the supervisor is gone.
@@ -71,6 +85,7 @@ class WorkerProcess:
         self._channel = channel
         self._buffer = b""
         self._deadline = math.inf
+        self._stopped_checks = 0
 
     def send_signal(self, number: int) -> None:
         """Signal the process unless it has exited."""
@@ -97,7 +112,8 @@ class WorkerProcess:
         try:
             while (code := self._process.returncode) is None:
                 with contextlib.suppress(TimeoutError):
-                    await asyncio.wait_for(self._process.wait(), 0.5)
+                    await asyncio.wait_for(self._process.wait(), CHECK_S)
+                self._kill_if_frozen()
                 if self._process.returncode is None and time.monotonic() > self._deadline:
                     self.killed = True
                     self.send_signal(signal.SIGKILL)
@@ -106,10 +122,25 @@ class WorkerProcess:
         finally:
             loop.remove_reader(self._channel)
 
+    def _kill_if_frozen(self) -> None:
+        try:
+            stopped = psutil.Process(self.pid).status() == psutil.STATUS_STOPPED
+        except (psutil.Error, OSError):
+            stopped = False
+        self._stopped_checks = self._stopped_checks + 1 if stopped else 0
+        if self._stopped_checks == STOPPED_CHECKS:
+            _log.error(
+                "worker process %d has been stopped for %g s; killing it to free its locks",
+                *(self.pid, STOPPED_CHECKS * CHECK_S),
+                extra=event("process.frozen", pid=self.pid),
+            )
+            self.send_signal(signal.SIGKILL)
+
     def _read(self, on_heartbeat: Callable[[], None]) -> None:
         with contextlib.suppress(BlockingIOError, ConnectionError):
             while data := self._channel.recv(65_536):
                 self._buffer += data
+                self._stopped_checks = 0
             asyncio.get_running_loop().remove_reader(self._channel)
         *lines, self._buffer = self._buffer.split(b"\n")
         for line in filter(None, lines):

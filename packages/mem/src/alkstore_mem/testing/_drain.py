@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import operator
-from typing import TYPE_CHECKING, Any, TypeVar, overload
+from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from alkstore_core import Job, JobHandle, Store
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
@@ -15,7 +15,7 @@ from alkstore_core.worker import App, Task
 from alkstore_mem.testing._blocking import at_once
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Draining, Handled, Options, Target, raised
-from alkstore_mem.testing._subjects import store_of
+from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, store_of
 from alkstore_mem.testing._validation import check_number
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ T = TypeVar("T")
 
 @overload
 def drain(
-    store: App | Task[..., Any, Any],
+    store: App | Task[..., Any, Any] | DjangoTask,
     *,
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
@@ -39,7 +39,7 @@ def drain(
 @overload
 def drain(
     store: Store | JoinedTx,
-    queue: App | Task[..., Any, Any],
+    queue: App | Task[..., Any, Any] | DjangoTask,
     *,
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
@@ -48,7 +48,7 @@ def drain(
 @overload
 def drain(
     store: SyncStore[Any] | JoinedSyncTx,
-    queue: App | Task[..., Any, Any],
+    queue: App | Task[..., Any, Any] | DjangoTask,
     *,
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
@@ -95,8 +95,14 @@ def drain(
     limit: int = 1000,
 ) -> list[Handled]: ...
 def drain(
-    store: Store | SyncStore[Any] | JoinedTx | JoinedSyncTx | App | Task[..., Any, Any],
-    queue: str | App | Task[..., Any, Any] | None = None,
+    store: Store
+    | SyncStore[Any]
+    | JoinedTx
+    | JoinedSyncTx
+    | App
+    | Task[..., Any, Any]
+    | DjangoTask,
+    queue: str | App | Task[..., Any, Any] | DjangoTask | None = None,
     handler: Handler | None = None,
     *,
     outbox: str | None = None,
@@ -111,7 +117,7 @@ def drain(
     A call that blocks runs plain functions in the calling thread.
 
     Jobs are settled as by a worker, but without heartbeats, timeouts or rate limits. Periodic
-    tasks are enqueued only on a `ManualClock`.
+    tasks are enqueued only on a `ManualClock`. A task of `django.tasks` stands for its whole queue.
 
     Args:
         store: An App, a task, a store, or `store.join(connection)` to work in its transaction.
@@ -134,6 +140,10 @@ def drain(
     span = advance if isinstance(advance, bool) else whole_seconds(advance or 0)
     check_number("advance", 0 if isinstance(span, bool) else span)
     options = Options(span, collect_errors, limit)
+    if is_task(store):
+        store = TaskCalls(store).carrier
+    if is_task(queue):
+        queue = TaskCalls(queue).carrier
     blocks = isinstance(store, (SyncStore, JoinedSyncTx))
     if handler is None and outbox is None:
         if isinstance(store, (App, Task)) and queue is None:
@@ -149,7 +159,7 @@ def drain(
         )
     inner = store_of(store)
     if queue is not None:
-        source: JobSource = inner.queue(queue)
+        source: JobSource = inner.queue(cast("str", queue))
         where = f"queue {queue!r}"
     else:
         source = inner.outbox(str(outbox)).backing

@@ -40,7 +40,7 @@ class Cases:
         result = add.enqueue(1, b=2)
         assert_enqueued(add, {"a": 1, "b": 2})
         assert_enqueued(urgent, count=0)
-        drain(app)
+        drain(add)
         result = add.get_result(result.id)
         assert ([1], {"b": 2}, 3) == (result.args, result.kwargs, result.return_value)
         assert result.enqueued_at <= result.started_at <= result.finished_at

@@ -17,6 +17,9 @@ call_command("migrate", run_syncdb=True, verbosity=0)
 first = tasks.break_connection.enqueue_sync()
 call_command("alkstore", "status", "--json", stdout=(status := io.StringIO()))
 assert tasks.break_connection.name in status.getvalue()
+call_command("alkstore", "worker", "-h", stdout=(usage := io.StringIO()))
+assert "--processes" in usage.getvalue()
+assert "MODULE" not in usage.getvalue()
 
 with subprocess.Popen(
     [sys.executable, "-m", "django", "alkstore", "worker", *sys.argv[1:]]

@@ -8,9 +8,9 @@ import click
 
 from alkstore_core.cli._commands.jobs import show_one, show_page
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, source_of
 from alkstore_core.cli._params import (
-    I64,
     LIMIT,
     OFFSET,
     Past,
@@ -57,25 +57,28 @@ def list_(
 
 @dead.command(name="show")
 @click.argument("queue")
-@click.argument("number", type=I64, metavar="ID")
+@click.argument("number", type=job_id, metavar="ID")
 @outbox_option
 @json_option
 @url_option
-def show_(queue: str, number: int, url: str | None, *, outbox: bool, as_json: bool) -> None:
-    """Show a dead job with its payload and tracebacks."""
+def show_(queue: str, number: int | str, url: str | None, *, outbox: bool, as_json: bool) -> None:
+    """Show a dead job with its payload and tracebacks.
+
+    ID is the job's number or a task's ref.id.
+    """
     run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=True))
 
 
 @dead.command(short_help="Enqueue dead jobs again.")
 @click.argument("queue")
-@click.argument("numbers", type=I64, nargs=-1, metavar="[ID]...")
+@click.argument("numbers", type=job_id, nargs=-1, metavar="[ID]...")
 @click.option("every", "--all", is_flag=True, help="Redrive every job that is currently dead.")
 @outbox_option
 @json_option
 @url_option
 def redrive(
     queue: str,
-    numbers: Sequence[int],
+    numbers: Sequence[int | str],
     url: str | None,
     *,
     every: bool,
@@ -83,6 +86,8 @@ def redrive(
     as_json: bool,
 ) -> None:
     """Enqueue dead jobs again and print their new ids.
+
+    ID is the job's number or a task's ref.id.
 
     Each job commits separately, so an interruption does not undo the earlier ones.
     """
@@ -111,12 +116,13 @@ def purge(
 
 
 async def _redrive(
-    url: str | None, name: str, numbers: Sequence[int], *, outbox: bool, as_json: bool
+    url: str | None, name: str, given: Sequence[int | str], *, outbox: bool, as_json: bool
 ) -> None:
     missing = []
     done = 0
     async with opened(url) as store:
         source = source_of(store, name, outbox=outbox)
+        numbers = [await job_number(store, name, each) for each in given]
         async for number, new in redriven(source, numbers):
             if new is None:
                 # Of --all somebody else was faster; of a list the person is mistaken.

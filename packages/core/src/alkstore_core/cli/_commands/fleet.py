@@ -11,7 +11,7 @@ from rich.text import Text
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, source_of
-from alkstore_core.cli._params import I64, json_option, outbox_option, url_option
+from alkstore_core.cli._params import json_option, outbox_option, url_option
 from alkstore_core.cli._prompts import mention_absence
 from alkstore_core.cli._render.numbers import age, until
 from alkstore_core.cli._render.output import emit, show
@@ -69,18 +69,22 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
 
 @click.command("run-now")
 @click.argument("name")
-@click.argument("number", type=I64, metavar="[ID]", required=False)
+@click.argument("number", type=job_id, metavar="[ID]", required=False)
 @outbox_option
 @json_option
 @url_option
-def run_now(name: str, number: int | None, url: str | None, *, outbox: bool, as_json: bool) -> None:
+def run_now(
+    name: str, number: int | str | None, url: str | None, *, outbox: bool, as_json: bool
+) -> None:
     """Run a delayed job, periodic task or schedule now.
 
     With ID, make that delayed job or retry of queue NAME ready. Without it, enqueue an extra run
     of the schedule or periodic task NAME; its next regular run does not move.
+
+    ID is the job's number or a task's ref.id.
     """
     if number is not None:
-        run(_promote(url, name, number, outbox=outbox))
+        number = run(_promote(url, name, number, outbox=outbox))
     elif outbox:
         raise click.UsageError("--outbox needs the ID of a message")
     else:
@@ -138,8 +142,9 @@ async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool)
     return number
 
 
-async def _promote(url: str | None, name: str, number: int, *, outbox: bool) -> None:
+async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
     async with opened(url) as store:
+        number = await job_number(store, name, given)
         fleet, source = Fleet(store), source_of(store, name, outbox=outbox)
         if not await fleet.run_now(source, number):
             job = await source.get_job(number)
@@ -147,6 +152,7 @@ async def _promote(url: str | None, name: str, number: int, *, outbox: bool) -> 
             raise Refused(f"{name!r} has no delayed job {number}{state}")
         if source.name in await fleet.paused():
             say(f"{name!r} is paused, so the job will wait until it is resumed")
+    return number
 
 
 async def _extra_run(url: str | None, name: str) -> int:

@@ -207,7 +207,9 @@ class Settling:
                 extra=self._event("jobs.release_refused", count=len(runs), job_ids=ids),
             )
         else:
-            _log.info(
+            # Limits routinely return jobs that have not started.
+            _log.log(
+                logging.INFO if any(run.begun for run in runs) else logging.DEBUG,
                 "%s: %d jobs released",
                 *(self.label, released),
                 extra=self._event("jobs.released", count=released, job_ids=ids),

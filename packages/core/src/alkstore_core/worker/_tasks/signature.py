@@ -101,7 +101,10 @@ class Signature:
         try:
             return convert(value, self._types[key])
         except CodecError as error:
-            raise InvalidCall(f"task {self._name!r}, argument {key!r}: {error}") from None
+            hint = ""
+            if convert is to_json and self._signature.parameters[key].annotation is Parameter.empty:
+                hint = f" (annotate {key!r} to pass types such as Decimal, UUID or datetime)"
+            raise InvalidCall(f"task {self._name!r}, argument {key!r}: {error}{hint}") from None
 
 
 def _stored_type(parameter: Parameter, annotation: Any) -> Any:

@@ -10,6 +10,7 @@ from alkstore_core.worker._tasks import stores
 from alkstore_core.worker._tasks.context import direct_call
 from alkstore_core.worker._tasks.producer import CallOptions, NewJob
 from alkstore_core.worker._tasks.refs import TaskRef
+from alkstore_core.worker._tasks.unawaited import log_if_dropped
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -43,6 +44,16 @@ class Task(Generic[P, R, C]):
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
 
+    if not TYPE_CHECKING:  # Type checkers must still reject unknown attributes.
+
+        def __getattr__(self, name: str) -> object:
+            if name in {"delay", "apply_async"}:
+                raise AttributeError(
+                    f"task {self.name!r} has no {name}(); use task.enqueue_sync(...) or "
+                    "await task.enqueue(...), and task.using(...) for options"
+                )
+            return object.__getattribute__(self, name)
+
     @property
     def name(self) -> str:
         """The name of the task and of its queue."""
@@ -59,6 +70,7 @@ class Task(Generic[P, R, C]):
         """Rebuild a ref from its id, without reading the database."""
         return TaskRef(self._task, self._source, str(id))
 
+    @log_if_dropped
     async def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:
         """Enqueue a call of the function. Without `using(tx=...)` it commits at once.
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import contextlib
+import copy
 import os
 import sys
 from typing import TYPE_CHECKING, Any
@@ -14,6 +15,8 @@ from alkstore_core.django._settings import IN_MEMORY, database_url
 
 if TYPE_CHECKING:
     from collections.abc import Generator
+
+    import click
 
 
 class Command(BaseCommand):
@@ -35,6 +38,9 @@ class Command(BaseCommand):
             raise CommandError("the database is in memory; in a test, run jobs with drain(app)")
         arguments = _without_django_options(args) or ["--help"]
         if arguments[0] == "worker":
+            if {"-h", "--help"}.intersection(arguments):
+                self.stdout.write(_worker_help(root))
+                return
             arguments.insert(1, "alkstore_core.django.worker:app")
         # Child processes inherit the environment, and `ps` does not show the password in it.
         with (
@@ -47,6 +53,16 @@ class Command(BaseCommand):
             except SystemExit as ended:
                 if ended.code:
                     raise
+
+
+def _worker_help(root: click.Group) -> str:
+    """Return the help of `worker` without the App and the database, which the project supplies."""
+    worker = copy.copy(root.commands["worker"])
+    worker.params = [param for param in worker.params if param.name not in {"app", "url"}]
+    paragraphs = (worker.help or "").split("\n\n")
+    worker.help = "\n\n".join(text for text in paragraphs if "MODULE" not in text)
+    name = "manage.py alkstore worker"
+    return worker.context_class(worker, info_name=name, **root.context_settings).get_help()
 
 
 def _without_django_options(args: tuple[str, ...]) -> list[str]:

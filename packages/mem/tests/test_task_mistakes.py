@@ -1,0 +1,54 @@
+"""What a task reports about common mistakes, and what it leaves out of the log."""
+
+import asyncio
+import functools
+import inspect
+import logging
+from decimal import Decimal
+from unittest.mock import Mock
+
+import pytest
+
+from alkstore_core.worker import App
+from alkstore_core.worker._jobs.completer import Settling
+from alkstore_core.worker._jobs.execution import Run
+from alkstore_mem.testing import assert_enqueued
+
+
+@pytest.fixture
+def pay(alk_store):
+    """A task without annotations."""
+    return App(alk_store).task(lambda amount: amount, name="pay")
+
+
+async def test_only_a_dropped_enqueue_is_logged(pay, caplog):
+    """`enqueue` is still a coroutine function to frameworks that check."""
+    assert inspect.iscoroutinefunction(pay.enqueue)
+    assert inspect.iscoroutinefunction(functools.partial(pay.enqueue, 1))
+    await asyncio.create_task(pay.enqueue(1))
+    assert "not enqueued" not in caplog.text
+    with pytest.warns(RuntimeWarning, match="Task.enqueue"):
+        pay.enqueue(2)
+    assert "task 'pay' was not enqueued" in caplog.text
+    assert "enqueue_sync" in caplog.text
+    await assert_enqueued(pay, count=1)
+
+
+async def test_hints(pay):
+    """Celery's methods and an unannotated parameter get errors that say what to write."""
+    for name in ("delay", "apply_async"):
+        with pytest.raises(AttributeError, match="enqueue_sync"):
+            getattr(pay, name)
+    assert not hasattr(pay, "other")
+    with pytest.raises(TypeError, match="annotate 'amount'"):
+        await pay.enqueue(Decimal(1))
+
+
+async def test_releasing_an_unstarted_job_is_logged_at_debug(alk_store, caplog):
+    """A rate limit does this routinely."""
+    caplog.set_level(logging.DEBUG, "alkstore_core")
+    queue = alk_store.queue("q")
+    await queue.enqueue(1)
+    run = Run(await queue.claim_one("w"), alk_store.mark(), None)
+    await Settling(queue, "w", Mock(), Mock()).release_now([run])
+    assert [r.levelname for r in caplog.records if "released" in r.message] == ["DEBUG"]
