@@ -57,6 +57,7 @@ class AutoSession(SqlSession):
     """The auto-commit session of a SQLite store."""
 
     async def purge_dead(self, queue: str, before: int | None, limit: int) -> int:
+        await self._wait_for_writers()
         # No index covers `died_at`, so the search may read every dead job of the queue.
         purged = after = 0
         while purged < limit:
@@ -73,16 +74,23 @@ class AutoSession(SqlSession):
         return purged
 
     async def purge_retired(self, queue: str, limit: int) -> int:
+        await self._wait_for_writers()
         rows = await self._rows(RETIRED, queue=queue, limit=limit)
         return await _remove(rows, partial(super().purge_retired, queue))
 
     async def sweep(self, queue: str, limit: int) -> int:
+        await self._wait_for_writers()
         rows = await self._rows(EXPIRED, queue=queue, limit=limit)
         return await _remove(rows, partial(super().sweep, queue))
 
     async def trim(self, stream: str, horizon: int, limit: int) -> int:
+        await self._wait_for_writers()
         rows = await self._rows(TRIMMED, stream=stream, horizon=horizon, limit=limit)
         return await _remove(rows, partial(super().trim, stream, horizon))
+
+    async def _wait_for_writers(self) -> None:
+        """Queue like any write, so that the search sees what an open transaction commits."""
+        await self._driver.run(Mode.WRITE, _execute, DROP_DEAD, {"ids": "[]"})
 
     async def _rows(self, statement: Executable, **parameters: Any) -> list[tuple[Any, ...]]:
         return (await self._reads.run(Mode.READ, _execute, statement, parameters)).rows
