@@ -46,7 +46,7 @@ endif
 endif
 
 # The tox environments that `make test-all` adds, longest first.
-EXTENDED := lowest,docs-examples,sqlalchemy20,core-py313,core-py314,django6,docs,wheels,mem-py313,mem-py314,alone-extended,alone-lowest
+EXTENDED := slow,lowest,docs-examples,sqlalchemy20,core-py313,core-py314,django6,docs,wheels,mem-py313,mem-py314,alone-extended,alone-lowest
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
@@ -76,7 +76,7 @@ test: $(VENV)/.dev ## Lint, check types, test every wheel and run the conformanc
 	@rm -rf .tox/results
 	@$(call tox,$(LEGS:%=-e %)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
 
-test-all: $(VENV)/.dev ## Run `make test`, then other interpreters, oldest dependencies, mutants and docs
+test-all: $(VENV)/.dev ## Run `make test`, then slow tests, other interpreters, oldest dependencies, mutants and docs
 	@$(MAKE) --no-print-directory test; status=$$?; $(call tox,-e $(EXTENDED)) || status=$$?; $(BIN)/python .ci/total.py && exit $$status
 
 lint: $(VENV)/.dev ## Check style, the lock and the import rules

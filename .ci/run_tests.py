@@ -33,6 +33,7 @@ def main() -> int:
     parser.add_argument("name")
     only = parser.add_mutually_exclusive_group()
     only.add_argument("--alone", action="store_true", help="run the tests marked `alone`")
+    only.add_argument("--slow", action="store_true", help="run the tests marked `slow`")
     only.add_argument("--matching", metavar="REGEX", help="run only the files that match")
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
@@ -40,9 +41,16 @@ def main() -> int:
     marks = "alone" if options.alone else "not alone"
     if REPEATS.search(options.name):
         marks += " and not once and not slow"
+    pattern = options.matching
+    if options.alone:
+        pattern = r"mark\.alone"
+    elif options.slow:
+        marks, pattern = f"{marks} and slow", r"mark\.slow"
+    elif pattern is None:
+        marks += " and not slow"
     statuses = set()
     for path in options.paths:
-        tests = select(ROOT / path, r"mark\.alone" if options.alone else options.matching)
+        tests = select(ROOT / path, pattern)
         if not tests:
             continue
         part = path.stem if path.suffix else path.parent.name

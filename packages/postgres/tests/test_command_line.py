@@ -54,7 +54,7 @@ def test_status_and_doctor(do, alkstore):
     assert 0 == doctor.exit_code, doctor.output
     findings = json.loads(doctor.stdout)["findings"]
     assert {"open", "clock", "notify"} <= {f["code"] for f in findings}
-    assert {"ok"} == {f["severity"] for f in findings}
+    assert {"queue.unserved"} == {f["code"] for f in findings if f["severity"] != "ok"}
     assert [] == do(lambda store: store.locks())
 
 

@@ -149,8 +149,10 @@ async def test_crash_report(store):
     assert (await fleet.history("a"))[-1].dead == 1
 
 
-async def test_history_and_tracebacks(store, clock):
+async def test_history_and_tracebacks(store, clock, caplog):
     """Outcomes, waits and depth are counted, and each failed attempt keeps its traceback."""
+    # pytest-xdist cannot transmit a captured log that has a lone surrogate.
+    caplog.set_level("CRITICAL")
     fleet, queue = Fleet(store), store.queue("q", QueueOpts(max_attempts=2))
 
     async def handle(kind: str, handle: JobHandle):

@@ -189,8 +189,10 @@ async def test_controls(store, page):
         assert response.status_code == status
 
 
-async def test_a_task_from_failure_to_result(store, page):
+async def test_a_task_from_failure_to_result(store, page, caplog):
     """The pages show a real worker's traceback, progress, result and totals."""
+    # pytest-xdist cannot transmit a captured log that has a lone surrogate.
+    caplog.set_level("CRITICAL")
     app, stop, finish = App(store), StopToken(), asyncio.Event()
 
     @app.task(name="invoice", keep_result=600, every=10**8)
