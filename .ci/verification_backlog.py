@@ -20,25 +20,27 @@ class Item:
 
 BACKLOG: Final = (
     Item(
-        wanted="A named lock lapses and can be acquired again; acquiring it anew as its owner does "
+        wanted="A named lock expires and can be acquired again; reacquiring it as its owner does "
         "not move the deadline",
         shown_by=("locks.acquire.", "locks.same_owner.", "locks.renew.", "locks.release."),
     ),
     Item(
-        wanted="Wakes name their channel, merge, follow the commit and are never missed",
+        wanted="Wakes report their channel, can be merged, arrive after the commit and are never "
+        "missed",
         shown_by=("notify.", "receivers.level", "receivers.attached", "processes.wakes."),
     ),
     Item(
-        wanted="`save_offset_tx` with a business write in one transaction is exactly once",
+        wanted="`save_offset_tx` and a business write in one transaction give exactly-once "
+        "processing",
         shown_by=("streams.save.exactly_once", "streams.save.tx", "joins.commit", "joins.rollback"),
     ),
     Item(
-        wanted="Losers of a lock that many want at once get a value, not an error",
+        wanted="Callers that lose a race for a lock get a return value, not an error",
         shown_by=("locks.acquire.one_winner", "locks.race", "processes.locks"),
     ),
     Item(
-        wanted="The scheduler leads, catches up, skips and loses its leadership alike; claims "
-        "lapse, jobs die and sweeps leave nothing behind alike",
+        wanted="Scheduler leadership and its loss, catch-up, skipped runs, claim expiry, "
+        "dead-lettering and complete sweeps work the same on every engine",
         shown_by=(
             "scheduler.fire.",
             "scheduler.catch_up",
@@ -53,12 +55,13 @@ BACKLOG: Final = (
         ),
     ),
     Item(
-        wanted="Backoff and the resolution of stamps come out the same on every engine",
+        wanted="Backoff and job options resolve the same way on every engine",
         shown_by=("queues.backoff.", "queues.stamps.", "queues.enqueue.resolved"),
     ),
     Item(
-        wanted="A job's handle is valid while its own claim lives: late, lost and raced calls are "
-        "refused, singly and in batches, and the texts of dead jobs are given",
+        wanted="A job handle is valid only while its claim is live: calls that are late, stale or "
+        "lose a race are rejected, singly and in batches, and dead jobs get the specified "
+        "error text",
         shown_by=(
             "queues.ack.",
             "queues.ack_batch.",
@@ -70,11 +73,12 @@ BACKLOG: Final = (
         ),
     ),
     Item(
-        wanted="`outbox_enqueue_tx` commits with its transaction, checks names and stamps alike",
+        wanted="`outbox_enqueue_tx` commits with its transaction, and validates names and sets "
+        "options the same way on every engine",
         shown_by=("outbox.tx.", "outbox.stamps"),
     ),
     Item(
-        wanted="Events are read in one order, by whichever way, keys and fields intact",
+        wanted="Every way of reading events returns the same order, with keys and fields intact",
         shown_by=(
             "streams.order",
             "streams.offsets.",
@@ -94,15 +98,16 @@ BACKLOG: Final = (
         ),
     ),
     Item(
-        wanted="`PayloadTooLarge` occurs where the engine has a limit, and nowhere else",
+        wanted="`PayloadTooLarge` is raised only by engines that have a limit",
         shown_by=("notify.payload.limit", "notify.payload.tx"),
     ),
     Item(
-        wanted="`trim_to` deletes up to its horizon, renumbers nothing and loses no reader",
+        wanted="`trim_to` deletes up to its horizon, keeps the remaining offsets and lets readers "
+        "continue",
         shown_by=("streams.trim.",),
     ),
     Item(
-        wanted="Saved offsets never go back, whichever form saves them",
+        wanted="Saved offsets never decrease, whichever method saves them",
         shown_by=("streams.save.",),
     ),
     Item(
@@ -110,7 +115,7 @@ BACKLOG: Final = (
         shown_by=("payloads.bytes", "payloads.claimed", "payloads.carried", "payloads.as_mismatch"),
     ),
     Item(
-        wanted="Options of an enqueue and of a schedule resolve alike, with and without a handle",
+        wanted="Enqueue and schedule options resolve the same way, with and without a handle",
         shown_by=(
             "queues.enqueue.",
             "queues.stamps.tx",
@@ -120,11 +125,12 @@ BACKLOG: Final = (
         ),
     ),
     Item(
-        wanted="A transaction reads its own writes; nobody else does before the commit",
+        wanted="A transaction reads its own writes, which are invisible outside it until the "
+        "commit",
         shown_by=("transactions.own.", "transactions.invisible", "transactions.rollback"),
     ),
     Item(
-        wanted="A handle that is dropped rolls back and is in nobody's way",
+        wanted="A dropped transaction handle rolls back and blocks no other caller",
         shown_by=("transactions.dropped", "transactions.dropped.", "transactions.block_left"),
     ),
     Item(
@@ -132,7 +138,8 @@ BACKLOG: Final = (
         shown_by=("scheduler.target", "names.target"),
     ),
     Item(
-        wanted="Receivers end, go on or raise as the engine says, and saves never go back",
+        wanted="Receivers end, continue or raise as the engine declares, and saved offsets never "
+        "decrease",
         shown_by=(
             "receivers.",
             "errors.family",
@@ -141,21 +148,22 @@ BACKLOG: Final = (
         ),
     ),
     Item(
-        wanted="Extents clamp to nothing, durations are refused, boundaries are total",
+        wanted="Counts of 0 or less return nothing, durations of 0 or less are rejected, and any "
+        "offset or horizon is accepted",
         shown_by=("numbers.",),
     ),
     Item(
-        wanted="What cannot be encoded is `CodecError`, and nothing is stored in its place",
+        wanted="A value that cannot be encoded raises `CodecError`, and nothing is stored",
         shown_by=("payloads.refused", "payloads.refused_tx", "queues.enqueue.refused"),
     ),
     Item(
-        wanted="The path of a SQLite file is a path, whatever characters it has: the harness of "
-        "that engine keeps its file under a name that reads like a URI's query",
+        wanted="A SQLite path is taken literally, whatever characters it contains: the SQLite "
+        "harness uses a file name that looks like a URI query",
         shown_by=("durability.", "lifecycle.open.together", "processes.first_open"),
     ),
     Item(
-        wanted="SQLite's watcher wakes by its poll interval; that the option sets it is tested "
-        "with that engine",
+        wanted="SQLite's watcher sends wakes at its poll interval; that engine's own tests cover "
+        "the option that sets it",
         shown_by=("notify.wakes", "processes.wakes.", "queues.wakes.enqueue"),
     ),
 )

@@ -59,7 +59,7 @@ async def publish(case: Case, started: int) -> None:
     "cancellation.transaction", decided="Store/Cancellation", cases=(*STARTED, 4, 6, 7, 9, 13, 21)
 )
 async def transaction(case: Case, started: int) -> None:
-    """A transaction whose task is cancelled at whatever moment is committed whole, or absent."""
+    """A transaction whose task is cancelled at any point commits fully or not at all."""
     store, other = await case.store(), await case.store()
 
     async def work(tx: TxHandle) -> None:
@@ -76,7 +76,7 @@ async def transaction(case: Case, started: int) -> None:
 
 @prop("cancellation.ack", decided="Queues/Handle", cases=STARTED)
 async def ack(case: Case, started: int) -> None:
-    """After a cancelled `ack` another one by the same handle leaves the job acked."""
+    """Repeating a cancelled `ack` on the same handle leaves the job acked."""
     store, other = await case.store(), await case.store()
     number = await store.queue("work").enqueue(1)
     handle: Any = await store.queue("work").claim_one("worker")
@@ -89,7 +89,7 @@ async def ack(case: Case, started: int) -> None:
 
 @prop("cancellation.retry", decided="Queues/Handle", cases=STARTED)
 async def retry(case: Case, started: int) -> None:
-    """After a cancelled `retry` another one by the same handle leaves the job retried once."""
+    """Repeating a cancelled `retry` on the same handle retries the job exactly once."""
     store, other = await case.store(), await case.store()
     number = await store.queue("work").enqueue(1)
     handle: Any = await store.queue("work").claim_one("worker")
@@ -113,7 +113,7 @@ async def save_offset(case: Case, started: int) -> None:
 
 @prop("cancellation.lock", decided="Locks", cases=STARTED)
 async def lock(case: Case, started: int) -> None:
-    """After a cancelled `try_lock` its owner can have the lock, whether or not it was taken."""
+    """After a cancelled `try_lock`, its owner can acquire the lock, whether taken or not."""
     store, other = await case.store(), await case.store()
     await _cancelled(store.try_lock("door", "owner", 30), started)
     mine: Any = await store.try_lock("door", "owner", 30)
@@ -125,7 +125,7 @@ async def lock(case: Case, started: int) -> None:
 
 @prop("cancellation.neighbours", decided="Store/Cancellation", cases=(1, 2, 3, 5))
 async def neighbours(case: Case, started: int) -> None:
-    """A cancelled call does no harm to calls that run at the same moment."""
+    """A cancelled call does not affect concurrent calls."""
     store = await case.store()
     calls = [asyncio.ensure_future(store.queue("work").enqueue(number)) for number in range(12)]
     for _ in range(started):
@@ -141,7 +141,7 @@ async def neighbours(case: Case, started: int) -> None:
 
 @prop("cancellation.leaks", decided="Store/Cancellation", cases=(1, 2, 4))
 async def leaks(case: Case, started: int) -> None:
-    """However many calls of whatever kind were cancelled, the store works as before."""
+    """The store still works after any number of cancelled calls of any kind."""
     store, other = await case.store(), await case.store()
     await store.queue("q").enqueue_many(list(range(5)))
     for _ in range(3):

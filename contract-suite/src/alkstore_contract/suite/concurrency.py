@@ -53,13 +53,13 @@ async def _share_the_work(clients: list[Store]) -> None:
 
 @prop("concurrency.tasks", decided="Queues/Claim")
 async def tasks(case: Case) -> None:
-    """Many producers and workers of one client: each job is done once."""
+    """With many producers and workers on one client, each job is processed once."""
     await _share_the_work([await case.store()])
 
 
 @prop("concurrency.clients", decided="Queues/Claim")
 async def clients(case: Case) -> None:
-    """Producers and workers of several clients: each job is done once."""
+    """With producers and workers on several clients, each job is processed once."""
     await _share_the_work([await case.store() for _ in range(4)])
 
 
@@ -100,7 +100,7 @@ async def everything(case: Case) -> None:
 
 @prop("concurrency.conservation", decided="Queues/Dead jobs")
 async def conservation(case: Case) -> None:
-    """Whatever becomes of jobs at the same time, each of them is somewhere exactly once."""
+    """Concurrent operations never lose or duplicate a job."""
     stores = [await case.store() for _ in range(2)]
     ids = await stores[0].queue("work").enqueue_many(list(range(60)))
     gone: list[int] = []

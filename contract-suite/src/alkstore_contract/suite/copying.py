@@ -83,7 +83,7 @@ async def jobs(case: Case) -> None:
 
 @prop("copy.dead_jobs", decided="Copy")
 async def dead_jobs(case: Case) -> None:
-    """A copied dead job keeps its error, the time it died, its attempts, payload and stamps."""
+    """A copied dead job keeps its error, the time it died, its attempts, payload and options."""
     store = await case.store()
     queue = store.queue("work", STAMPS)
     await queue.enqueue({"n": 1}, EnqueueOpts(priority=3, headers={"h": "v"}))
@@ -111,7 +111,7 @@ def _told(events: Sequence[StreamEvent]) -> list[tuple[str | None, bytes, object
 
 @prop("copy.events", decided="Copy")
 async def events(case: Case) -> None:
-    """Copied events keep key, payload, headers, time and order; what was trimmed is not there."""
+    """Copied events keep key, payload, headers, time and order; trimmed ones are omitted."""
     store = await case.store()
     orders = store.stream("orders")
     await orders.trim_to((await orders.publish_many(["trimmed", "too"]))[-1])
@@ -140,7 +140,7 @@ async def events(case: Case) -> None:
 
 @prop("copy.consumers", decided="Copy")
 async def consumers(case: Case) -> None:
-    """A consumer has the same unread events before and after, at the last one it had passed."""
+    """A copied consumer points at the last event it passed and has the same unread events."""
     store = await case.store()
     orders = store.stream("orders")
     _, trimmed = await orders.publish_many(["trimmed", "too"])
@@ -177,7 +177,7 @@ async def consumers(case: Case) -> None:
 
 @prop("copy.schedules", decided="Copy")
 async def schedules(case: Case) -> None:
-    """Copied schedules are equal to the old ones, their next boundary included."""
+    """Copied schedules are equal to the old ones, their next run time included."""
     store = await case.store()
     opts = ScheduleOpts(priority=3, max_attempts=2, expires=50, headers={"h": "v"})
     await store.schedule("b", "@every 2m", "work", {"k": 1}, opts)
@@ -194,7 +194,7 @@ async def schedules(case: Case) -> None:
 
 @prop("copy.claims_refused", decided="Copy")
 async def claims_refused(case: Case) -> None:
-    """While a job is under a live claim nothing is copied; once it lapsed or is settled, all is."""
+    """A live claim prevents a copy; once it expires or is settled, everything is copied."""
     store = await case.store()
     queue = store.queue("work", STAMPS)
     await queue.enqueue("held")
@@ -210,7 +210,7 @@ async def claims_refused(case: Case) -> None:
 
 @prop("copy.target_refused", decided="Copy")
 async def target_refused(case: Case) -> None:
-    """A target that holds anything else is refused and stays as it is."""
+    """A target that contains other data is rejected and left unchanged."""
     store = await case.store()
     await store.queue("work").enqueue("copied")
     async with _elsewhere(case) as target:
@@ -238,7 +238,7 @@ def _interrupting(batches: int) -> Callable[[CopyProgress], None]:
 
 @prop("copy.resumed", decided="Copy")
 async def resumed(case: Case) -> None:
-    """A copy that was interrupted behind any batch goes on, and has nothing twice or missing."""
+    """A copy interrupted after any batch resumes without duplicating or losing anything."""
     store = await case.store()
     await store.queue("work").enqueue_many(range(4))
     await store.stream("orders").publish_many(range(4))

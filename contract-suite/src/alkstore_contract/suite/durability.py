@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 @prop("durability.jobs", decided="Guarantees in one table")
 async def jobs(case: Case) -> None:
-    """Jobs survive the closing of every store as they are: waiting, delayed, claimed and dead."""
+    """Waiting, delayed, claimed and dead jobs are unchanged after every store is closed."""
     opts = QueueOpts(visibility_timeout_s=77, max_attempts=2, backoff_base_s=1)
     async with case.unopened() as store:
         queue = store.queue("work", opts)
@@ -42,7 +42,7 @@ async def jobs(case: Case) -> None:
 
 @prop("durability.claims", decided="Queues/Claim")
 async def claims(case: Case) -> None:
-    """A claim outlives its client: nobody else gets the job before the claim has lapsed."""
+    """A claim outlives its client: nobody else gets the job before the claim has expired."""
     async with case.unopened() as store:
         await store.queue("work", QueueOpts(visibility_timeout_s=10)).enqueue(1)
         await store.queue("work").claim_one("worker")
@@ -76,7 +76,7 @@ async def streams(case: Case) -> None:
 
 @prop("durability.schedules", decided="Guarantees in one table")
 async def schedules(case: Case) -> None:
-    """Schedules survive the closing of every store, and their rhythm with them."""
+    """Schedules and their timing are kept after every store is closed."""
     async with case.unopened() as store:
         opts = ScheduleOpts(priority=1, max_attempts=2, expires=3, headers={"a": "b"})
         await store.schedule("tick", "@every 60s", "work", {"n": 1}, opts)
@@ -120,7 +120,7 @@ async def outbox(case: Case) -> None:
 
 @prop("durability.ids", decided="Queues/Enqueue")
 async def ids(case: Case) -> None:
-    """An id is not given twice, not even when its queue was emptied and every store closed."""
+    """Ids are never reused, even after the queue is emptied and every store is closed."""
     given: list[int] = []
     for _ in range(3):
         async with case.unopened() as store:
@@ -167,7 +167,7 @@ async def commit_for_ever(store: Store, line: Talk) -> None:
 
 @prop("durability.killed", decided="Transactions/One transaction", group="process")
 async def killed(case: Case) -> None:
-    """Whoever dies in the midst of its commits leaves each of them whole, or nothing of it.
+    """If a client is killed while committing, each commit applies fully or not at all.
 
     What it had been told was committed is there: where the database outlives the process, after
     a kill; otherwise after the client was closed.

@@ -30,7 +30,7 @@ async def _no_delivery(_: object) -> None:
 
 @prop("errors.family", decided="Errors")
 async def family(case: Case) -> None:
-    """Each refusal is the error the contract names, derives from `AlkstoreError` and pickles."""
+    """Each rejected call raises the documented error, a picklable `AlkstoreError`."""
     store = await case.store()
     queue = store.queue("work")
     refusals: tuple[tuple[type[AlkstoreError], Any], ...] = (
@@ -52,7 +52,7 @@ async def family(case: Case) -> None:
 
 @prop("errors.values", decided="Errors")
 async def values(case: Case) -> None:
-    """No work, nothing there and a lost race are values, not errors."""
+    """An empty queue, a missing item and a lost race are return values, not errors."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     expect_equal(await queue.claim_one("worker"), None, "claim_one")
@@ -78,7 +78,7 @@ async def values(case: Case) -> None:
 
 @prop("errors.closed_handles", decided="Store/Lifecycle")
 async def closed_handles(case: Case) -> None:
-    """Handles of a closed store raise `Closed`: a claim's and a lock's."""
+    """Job and lock handles raise `Closed` once their store is closed."""
     async with case.unopened() as store:
         await store.queue("work").enqueue(None)
         handle, held = await claim(store.queue("work")), await lock(store, "lock", "owner")
@@ -100,7 +100,7 @@ async def closed_handles(case: Case) -> None:
 
 @prop("errors.open_claims", decided="Store/Lifecycle")
 async def open_claims(case: Case) -> None:
-    """Closing a store gives no claim back: its jobs lapse as after a crash."""
+    """Closing a store does not release its claims: they expire as they would after a crash."""
     keeper = await case.store()
     queue = keeper.queue("work")
     async with case.unopened() as store:

@@ -16,37 +16,37 @@ STEPS = 200
 
 @prop("histories.queues", decided="Queues", group="model", seconds=300)
 def queues(harness: Harness) -> None:
-    """In random histories of enqueues, claims and their handles each answer is the model's."""
+    """In random histories of enqueues, claims and their handles, results match the model."""
     run_histories(machine.Queues, harness, histories=30, steps=STEPS)
 
 
 @prop("histories.outbox", decided="Outbox", group="model", seconds=300)
 def outbox(harness: Harness) -> None:
-    """In random histories of messages and deliveries each answer is the model's."""
+    """In random histories of messages and deliveries, results match the model."""
     run_histories(machine.Outboxes, harness, histories=12, steps=STEPS)
 
 
 @prop("histories.streams", decided="Streams", group="model", seconds=300)
 def streams(harness: Harness) -> None:
-    """In random histories of events, consumers and subscriptions each answer is the model's."""
+    """In random histories of events, consumers and subscriptions, results match the model."""
     run_histories(machine.Streams, harness, histories=15, steps=STEPS)
 
 
 @prop("histories.locks", decided="Locks", group="model", seconds=300)
 def locks(harness: Harness) -> None:
-    """In random histories of leases each answer is the model's."""
+    """In random histories of leases, results match the model."""
     run_histories(machine.Locks, harness, histories=12, steps=STEPS)
 
 
 @prop("histories.scheduler", decided="Scheduler", group="model", seconds=300)
 def scheduler(harness: Harness) -> None:
-    """In random histories of schedules and their runners each boundary fires as in the model."""
+    """In random histories of schedules and runners, each run fires as in the model."""
     run_histories(machine.Schedules, harness, histories=15, steps=STEPS)
 
 
 @prop("histories.transactions", decided="Transactions", group="model", seconds=300)
 def transactions(harness: Harness) -> None:
-    """In random histories of transactions and what they get in the way of, each is all or none."""
+    """In random histories of transactions and competing calls, each transaction is atomic."""
     run_histories(machine.Transactions, harness, histories=25, steps=STEPS)
 
 
@@ -64,5 +64,5 @@ def records(harness: Harness) -> None:
 
 @prop("histories.all", decided="Guarantees in one table", group="model", seconds=300)
 def everything(harness: Harness) -> None:
-    """In random histories of all mechanisms on one database each answer is the model's."""
+    """In random histories of all features on one database, results match the model."""
     run_histories(machine.Whole, harness, histories=25, steps=STEPS)

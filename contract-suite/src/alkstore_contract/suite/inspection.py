@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @prop("inspection.fresh", decided="Store/Inspection")
 async def fresh(case: Case) -> None:
-    """An empty database has nothing in it, and nothing to diagnose."""
+    """A new database has empty listings and no problems to diagnose."""
     store = await case.store()
     store.queue("asked for only")
     store.stream("asked for only")
@@ -30,7 +30,7 @@ async def fresh(case: Case) -> None:
 
 @prop("inspection.queues", decided="Store/Inspection")
 async def queues(case: Case) -> None:
-    """`queues()` names, sorted, each queue that holds a job in whatever state, dead ones too."""
+    """`queues()` returns the sorted names of queues with a job in any state, including dead."""
     store = await case.store()
     for name in ("dead", "claimed"):
         await store.queue(name).enqueue(None)
@@ -48,7 +48,7 @@ async def queues(case: Case) -> None:
 
 @prop("inspection.queues_emptied", decided="Store/Inspection")
 async def queues_emptied(case: Case) -> None:
-    """A queue whose last job is gone is no longer named."""
+    """A queue is no longer listed once its last job is deleted."""
     store = await case.store()
     queue = store.queue("work")
     acked, cancelled, purged = await queue.enqueue_many(range(3))
@@ -66,7 +66,7 @@ async def queues_emptied(case: Case) -> None:
 
 @prop("inspection.outboxes", decided="Store/Inspection")
 async def outboxes(case: Case) -> None:
-    """`outboxes()` names the outboxes that hold a message by their own names, apart from queues."""
+    """`outboxes()` lists non-empty outboxes by their own names, separately from queues."""
     store = await case.store()
     await store.outbox("mail").enqueue(None)
     await store.outbox("sms:eu").enqueue(None)
@@ -80,7 +80,7 @@ async def outboxes(case: Case) -> None:
 
 @prop("inspection.streams", decided="Store/Inspection")
 async def streams(case: Case) -> None:
-    """`streams()` names, sorted, the streams that hold an event or a consumer's offset."""
+    """`streams()` returns the sorted names of streams with an event or a saved offset."""
     store = await case.store()
     await store.stream("orders").publish(None)
     await store.stream("Audit").publish(None)
@@ -127,7 +127,7 @@ async def schedules(case: Case) -> None:
 
 @prop("inspection.clients", decided="Store/Inspection")
 async def clients(case: Case) -> None:
-    """Every client sees the same."""
+    """Inspection returns the same results on every client."""
     store, other = await case.store(), await case.store()
     await store.queue("work").enqueue(None)
     await store.outbox("mail").enqueue(None)

@@ -49,7 +49,7 @@ def _join(store: Store, subject: Any) -> Any:
 
 @prop("joins.commit", decided="Transactions/The caller's", cases=KINDS)
 async def commit(case: Case, kind: JoinKind) -> None:
-    """The caller's commit makes the caller's row and all that joined it visible together."""
+    """The caller's commit makes its own row and all joined writes visible together."""
     if not await _is_taken(case, kind):
         return
     store, other = await case.store(), await case.store()
@@ -66,7 +66,7 @@ async def commit(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.rollback", decided="Transactions/The caller's", cases=KINDS)
 async def rollback(case: Case, kind: JoinKind) -> None:
-    """The caller's rollback undoes the caller's row and all that joined it."""
+    """The caller's rollback undoes its own row and all joined writes."""
     if not await _is_taken(case, kind):
         return
     store = await case.store()
@@ -80,7 +80,7 @@ async def rollback(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.savepoint", decided="Transactions/The caller's", cases=KINDS)
 async def savepoint(case: Case, kind: JoinKind) -> None:
-    """What joined inside a savepoint shares its fate: undone, or kept, or undone with the whole."""
+    """Joined writes in a savepoint are kept unless it or the outer transaction rolls back."""
     if not await _is_taken(case, kind):
         return
     store = await case.store()
@@ -151,7 +151,7 @@ async def wakes_after(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.wakes.none", decided="Transactions/The caller's", cases=KINDS)
 async def wakes_none(case: Case, kind: JoinKind) -> None:
-    """A transaction that the caller rolled back wakes nobody."""
+    """A transaction that the caller rolled back sends no wake."""
     if not await _is_taken(case, kind):
         return
     store, other = await case.store(), await case.store()
@@ -177,7 +177,7 @@ async def not_ours(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.one_each", decided="Transactions/The caller's", cases=KINDS)
 async def one_each(case: Case, kind: JoinKind) -> None:
-    """A joined object serves one transaction; the caller's next one is joined anew."""
+    """A joined object covers one transaction; the caller's next one needs a new join."""
     if not await _is_taken(case, kind):
         return
     store = await case.store()
@@ -198,7 +198,7 @@ async def one_each(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.refused", decided="Errors", cases=KINDS)
 async def refused(case: Case, kind: JoinKind) -> None:
-    """A call that a check refuses leaves the caller's transaction usable."""
+    """A call that fails validation leaves the caller's transaction usable."""
     if not await _is_taken(case, kind):
         return
     store = await case.store()
@@ -217,7 +217,7 @@ async def refused(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.closed", decided="Store/Lifecycle", cases=KINDS)
 async def closed(case: Case, kind: JoinKind) -> None:
-    """A store that is not open joins nothing, and what it joined before takes no more calls."""
+    """A store that is not open rejects new joins and calls on earlier ones."""
     if not await _is_taken(case, kind):
         return
     store, other = await case.store(), await case.store()
@@ -237,7 +237,7 @@ async def closed(case: Case, kind: JoinKind) -> None:
 
 @prop("joins.others", decided="Transactions/The caller's")
 async def others(case: Case) -> None:
-    """Something that is no transaction of a kind that the engine joins is refused."""
+    """Joining anything but a transaction type that the engine supports is rejected."""
     store = await case.store()
     if case.facts.sql_join == "none":
         expect(not hasattr(store, "join"), "there is a `join`, but the facts say there is none")
@@ -254,7 +254,7 @@ _SELECT = "SELECT value FROM of_the_caller"
 
 @prop("joins.connection", decided="Transactions/Our own")
 async def connection(case: Case) -> None:
-    """The caller's rows through `tx.connection` share the fate of our transaction."""
+    """Rows written through `tx.connection` commit or roll back with the transaction."""
     store, other = await case.store(), await case.store()
     if case.facts.sql_join == "none":
         async with store.begin_tx() as tx:

@@ -99,7 +99,7 @@ async def after_close(case: Case) -> None:
 
 @prop("lifecycle.handles_after_close", decided="Store/Lifecycle")
 async def handles_after_close(case: Case) -> None:
-    """What was made before its store was closed is refused with `Closed` afterwards."""
+    """Objects obtained from a store raise `Closed` when used after it is closed."""
     store, other = await case.store(), await case.store()
     await store.queue("q").enqueue_many([1, 2])
     handle: Any = await store.queue("q").claim_one("worker")
@@ -130,7 +130,7 @@ async def handles_after_close(case: Case) -> None:
 
 @prop("lifecycle.unopened_handles", decided="Store/Lifecycle")
 async def unopened_handles(case: Case) -> None:
-    """`queue`, `stream` and `outbox` need no open store; what they give works once it is open."""
+    """Queue, stream and outbox handles created before the store opens work once it is open."""
     store = case.unopened()
     queue, stream, outbox = store.queue("q"), store.stream("s"), store.outbox("o")
     for give in (store.queue, store.stream, store.outbox):
@@ -148,7 +148,7 @@ async def unopened_handles(case: Case) -> None:
 
 @prop("lifecycle.open.twice", decided="Store/Lifecycle")
 async def open_twice(case: Case) -> None:
-    """Opening an open store does nothing: transactions and receivers go on."""
+    """Opening an open store does nothing: its transactions and receivers keep working."""
     store = case.unopened()
     async with store:
         async with store.listen("news") as receiver, store.begin_tx() as tx:
@@ -163,7 +163,7 @@ async def open_twice(case: Case) -> None:
 
 @prop("lifecycle.open.closed", decided="Store/Lifecycle")
 async def open_closed(case: Case) -> None:
-    """A closed store stays closed: opening it raises `Closed`; another one takes its place."""
+    """Reopening a closed store raises `Closed`; a new store can be opened instead."""
     store = case.unopened()
     async with store:
         await store.queue("q").enqueue(1)
@@ -187,7 +187,7 @@ async def open_together(case: Case) -> None:
 
 @prop("lifecycle.close.again", decided="Store/Lifecycle")
 async def close_again(case: Case) -> None:
-    """`close` may be called any number of times, at once, and on a store that was never opened."""
+    """`close` can be called repeatedly, concurrently, and on a store that was never opened."""
     never = case.unopened()
     await never.close()
     await never.close()
@@ -202,7 +202,7 @@ async def close_again(case: Case) -> None:
 
 @prop("lifecycle.block", decided="Store/Lifecycle")
 async def block(case: Case) -> None:
-    """`async with` opens the store and closes it, also when the block is left by an error."""
+    """`async with` opens the store and closes it, even if the block raises."""
     store = case.unopened()
     raised = LookupError("as it is")
 
@@ -221,7 +221,7 @@ async def block(case: Case) -> None:
 
 @prop("lifecycle.close.transactions", decided="Store/Lifecycle")
 async def close_transactions(case: Case) -> None:
-    """Closing rolls open transactions back, and nothing of them is in anybody's way."""
+    """Closing rolls back open transactions, so they block no other client."""
     store, other = await case.store(), await case.store()
     tx = await store.begin_tx()
     await write_everything(tx)
@@ -235,7 +235,7 @@ async def close_transactions(case: Case) -> None:
 
 @prop("lifecycle.close.receivers", decided="Store/Lifecycle", cases=("waiting", "iterating"))
 async def close_receivers(case: Case, how: str) -> None:
-    """Closing ends every receiver of the store: `recv` gives `None`, `async for` is over."""
+    """Closing a store ends its receivers: `recv` returns `None` and `async for` stops."""
     store = await case.store()
     receivers: list[Any] = [
         await store.listen("news"),
@@ -263,7 +263,7 @@ async def close_receivers(case: Case, how: str) -> None:
 
 @prop("lifecycle.close.give_backs", decided="Store/Lifecycle", cases=(1, 2, 3, 5, 8, 13))
 async def close_give_backs(case: Case, started: int) -> None:
-    """Closing waits for jobs on their way back: after a cancelled claim nobody misses one."""
+    """Closing waits until the jobs of cancelled claims are released, so none is stranded."""
     store, other = await case.store(), await case.store()
     await store.queue("q").enqueue_many([1, 2, 3])
     claiming = asyncio.ensure_future(store.queue("q").claim_batch("worker", 3))
@@ -281,7 +281,7 @@ async def close_give_backs(case: Case, started: int) -> None:
 
 @prop("lifecycle.close.under_way", decided="Store/Lifecycle")
 async def close_under_way(case: Case) -> None:
-    """Calls that are under way when the store is closed end: done, or refused with `Closed`."""
+    """Calls in progress when the store closes either complete or raise `Closed`."""
     store, other = await case.store(), await case.store()
     tx = await store.begin_tx()
     await tx.enqueue_tx("q", "open")
@@ -303,7 +303,7 @@ async def _enqueue_in_tx(store: Store) -> int:
 
 @prop("lifecycle.close.others", decided="Store/Lifecycle")
 async def close_others(case: Case) -> None:
-    """Closing one client touches no other: its transactions, receivers and claims live on."""
+    """Closing one client does not affect another's transactions, receivers or claims."""
     store, other = await case.store(), await case.store()
     await other.queue("q").enqueue(1)
     handle: Any = await other.queue("q").claim_one("worker")

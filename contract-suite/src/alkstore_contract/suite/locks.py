@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @prop("locks.acquire.free", decided="Locks")
 async def free(case: Case) -> None:
-    """A free lock is acquired, and the lock says its name and owner."""
+    """A free lock can be acquired, and its handle reports the name and owner."""
     store = await case.store()
     held = await store.try_lock("lock", "owner", 60)
     expect(held is not None, "try_lock of a free lock gave None")
@@ -25,7 +25,7 @@ async def free(case: Case) -> None:
 
 @prop("locks.acquire.held", decided="Locks")
 async def held_by_another(case: Case) -> None:
-    """`try_lock` gives `None`, at once, while another owner's lease lives, and changes nothing."""
+    """`try_lock` on another owner's live lock returns `None` at once and changes nothing."""
     store, other = await case.store(), await case.store()
     mine = await lock(store, "lock", "owner", 60)
     await case.advance(60)
@@ -37,7 +37,7 @@ async def held_by_another(case: Case) -> None:
 
 @prop("locks.acquire.lapsed", decided="Locks")
 async def acquire_lapsed(case: Case) -> None:
-    """Once its deadline has passed anybody acquires a lock; nobody has to release it."""
+    """After its deadline, any owner can acquire a lock even though it was not released."""
     store, other = await case.store(), await case.store()
     await lock(store, "lock", "owner", 60)
     await case.advance(61)
@@ -48,7 +48,7 @@ async def acquire_lapsed(case: Case) -> None:
 
 @prop("locks.acquire.lapsed_again", decided="Locks")
 async def acquire_lapsed_again(case: Case) -> None:
-    """The owner of a lapsed lease gets a new lease with a new token."""
+    """The owner of an expired lease gets a new lease with a new token."""
     store = await case.store()
     old = await lock(store, "lock", "owner", 60)
     await case.advance(61)
@@ -72,7 +72,7 @@ async def one_winner(case: Case) -> None:
 
 @prop("locks.acquire.apart", decided="Locks")
 async def apart(case: Case) -> None:
-    """Locks of different names know nothing of each other."""
+    """Locks with different names are independent."""
     store = await case.store()
     names = ("a", "b", "A", "a ")
     held = [await lock(store, name, f"owner of {name}") for name in names]
@@ -106,7 +106,7 @@ async def unmoved(case: Case, ttl: int) -> None:
 
 @prop("locks.same_owner.together", decided="Locks")
 async def together(case: Case) -> None:
-    """One owner who tries many times at once gets one lease: every handle has its token."""
+    """Concurrent attempts by one owner get the same lease and the same token."""
     stores = [await case.store() for _ in range(2)]
     held = await asyncio.gather(*(stores[n % 2].try_lock("lock", "owner", 60) for n in range(12)))
     tokens = {None if each is None else each.token for each in held}
@@ -116,7 +116,7 @@ async def together(case: Case) -> None:
 
 @prop("locks.same_owner.exact", decided="Names")
 async def exact_owner(case: Case) -> None:
-    """Owners are compared exactly: case, space and accents make another owner."""
+    """Owners are compared exactly, including case, whitespace and accents."""
     store = await case.store()
     await lock(store, "lock", "ow\u00e9r", 60)
     for other in ("Ow\u00e9r", "ow\u00e9r ", " ow\u00e9r", "owe\u0301r", "ower"):
@@ -125,7 +125,7 @@ async def exact_owner(case: Case) -> None:
 
 @prop("locks.token.grows", decided="Locks")
 async def token_grows(case: Case) -> None:
-    """Each new lease has a greater token, of whatever name, in one sequence for the database."""
+    """Each new lease gets a higher token, from one sequence for all locks in the database."""
     store, other = await case.store(), await case.store()
     tokens: list[int] = []
     for number in range(4):
@@ -140,7 +140,7 @@ async def token_grows(case: Case) -> None:
 
 @prop("locks.token.reopened", decided="Locks")
 async def token_reopened(case: Case) -> None:
-    """Tokens go on growing after every store was closed."""
+    """Tokens keep increasing after every store is closed."""
     async with case.unopened() as store:
         before = await lock(store, "lock", "owner", 60)
         await before.release()

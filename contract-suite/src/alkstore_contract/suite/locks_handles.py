@@ -36,7 +36,7 @@ async def _broken() -> None:
 
 @prop("locks.renew.extends", decided="Locks")
 async def renew_extends(case: Case) -> None:
-    """`renew(ttl)` lets the lease live through `ttl` seconds from now."""
+    """`renew(ttl)` sets the lease's deadline to `ttl` seconds from now."""
     store = await case.store()
     held = await lock(store, "lock", "owner", 60)
     await case.advance(50)
@@ -50,7 +50,7 @@ async def renew_extends(case: Case) -> None:
 
 @prop("locks.renew.resets", decided="Locks")
 async def renew_resets(case: Case) -> None:
-    """A renewal sets the deadline anew: what was left is not added, and less is legal."""
+    """A renewal replaces the deadline instead of adding to it, and may shorten the lease."""
     store = await case.store()
     held = await lock(store, "lock", "owner", 600)
     expect_equal(await held.renew(10), True, "renew")
@@ -59,7 +59,7 @@ async def renew_resets(case: Case) -> None:
 
 @prop("locks.renew.repeats", decided="Locks")
 async def renew_repeats(case: Case) -> None:
-    """A lock that is renewed in time is held for ever, under one token."""
+    """A lock that is renewed in time is held indefinitely and keeps its token."""
     store = await case.store()
     held = await lock(store, "lock", "owner", 60)
     for _ in range(10):
@@ -72,7 +72,7 @@ async def renew_repeats(case: Case) -> None:
 
 @prop("locks.release.frees", decided="Locks")
 async def release_frees(case: Case) -> None:
-    """`release` ends the lease: anybody acquires at once."""
+    """`release` ends the lease, so any owner can acquire the lock immediately."""
     store, other = await case.store(), await case.store()
     held = await lock(store, "lock", "owner", 600)
     expect_equal(await held.release(), True, "release")
@@ -82,7 +82,7 @@ async def release_frees(case: Case) -> None:
 
 @prop("locks.release.once", decided="Locks")
 async def release_once(case: Case) -> None:
-    """A second `release`, and a `renew` after it, give `False`, whoever holds the lock by then."""
+    """After `release`, both `release` and `renew` return `False`, whoever holds the lock."""
     store = await case.store()
     held = await lock(store, "lock", "owner", 60)
     expect_equal(await held.release(), True, "the first release")
@@ -119,43 +119,43 @@ async def _superseded(case: Case, act: Act, owner: str) -> None:
 
 @prop("locks.renew.lapsed", decided="Locks")
 async def renew_lapsed(case: Case) -> None:
-    """`renew` counts through the second of the deadline; after it, it gives `False`."""
+    """`renew` works up to and including the deadline second, then returns `False`."""
     await _lapsed(case, _renew)
 
 
 @prop("locks.release.lapsed", decided="Locks")
 async def release_lapsed(case: Case) -> None:
-    """`release` counts through the second of the deadline; after it, it gives `False`."""
+    """`release` works up to and including the deadline second, then returns `False`."""
     await _lapsed(case, _release)
 
 
 @prop("locks.renew.superseded", decided="Locks")
 async def renew_superseded(case: Case) -> None:
-    """`renew` of a lapsed lease leaves another owner's newer one alone."""
+    """`renew` of an expired lease leaves another owner's newer one alone."""
     await _superseded(case, _renew, "other")
 
 
 @prop("locks.release.superseded", decided="Locks")
 async def release_superseded(case: Case) -> None:
-    """`release` of a lapsed lease leaves another owner's newer one alone."""
+    """`release` of an expired lease leaves another owner's newer one alone."""
     await _superseded(case, _release, "other")
 
 
 @prop("locks.renew.fenced", decided="Locks")
 async def renew_fenced(case: Case) -> None:
-    """`renew` of a lapsed lease gives `False` also when the same owner holds a newer one."""
+    """`renew` of an expired lease returns `False` even if the same owner holds a newer one."""
     await _superseded(case, _renew, "owner")
 
 
 @prop("locks.release.fenced", decided="Locks")
 async def release_fenced(case: Case) -> None:
-    """`release` of a lapsed lease gives `False` also when the same owner holds a newer one."""
+    """`release` of an expired lease returns `False` even if the same owner holds a newer one."""
     await _superseded(case, _release, "owner")
 
 
 @prop("locks.race", decided="Locks")
 async def race(case: Case) -> None:
-    """Of a renewal and another's attempt at the same time just one gets the lock."""
+    """When a renewal races with another owner's `try_lock`, exactly one gets the lock."""
     store, other = await case.store(), await case.store()
     held = await lock(store, "lock", "owner", 60)
     await case.advance(60)
@@ -169,7 +169,7 @@ async def race(case: Case) -> None:
 
 @prop("locks.block.releases", decided="Locks")
 async def block_releases(case: Case) -> None:
-    """Leaving `async with lock` releases it, also when the block raises."""
+    """Leaving `async with lock` releases it, even if the block raises."""
     store = await case.store()
     async with await lock(store, "lock", "owner", 600) as held:
         expect_equal(await _leases(store), [("owner", held.token, 1_700_000_600)], "the lease")
@@ -182,7 +182,7 @@ async def block_releases(case: Case) -> None:
 
 @prop("locks.block.cancelled", decided="Locks")
 async def block_cancelled(case: Case) -> None:
-    """A task that is cancelled inside `async with lock` has released it when it ended."""
+    """A task cancelled inside `async with lock` releases the lock before it ends."""
     store = await case.store()
     inside = asyncio.Event()
 
@@ -201,7 +201,7 @@ async def block_cancelled(case: Case) -> None:
 
 @prop("locks.block.lapsed", decided="Locks")
 async def block_lapsed(case: Case) -> None:
-    """Leaving the block of a lapsed lock is no error and leaves the newer lease alone."""
+    """Leaving the block of an expired lock does not raise or affect a newer lease."""
     store = await case.store()
     async with await lock(store, "lock", "owner", 60):
         await case.advance(61)

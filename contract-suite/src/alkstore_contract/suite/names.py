@@ -65,31 +65,31 @@ async def _refused_tx(error: type[Exception], store: Store, name: Any) -> None:
 
 @prop("names.empty", decided="Names", cases=("", " ", "\t\n"))
 async def empty(case: Case, name: str) -> None:
-    """A name that is empty or only whitespace is refused with `InvalidName`, whatever it names."""
+    """A name that is empty or only whitespace raises `InvalidName` everywhere."""
     await _refused(InvalidName, await case.store(), name)
 
 
 @prop("names.empty_tx", decided="Names", cases=("", " ", "\t\n"))
 async def empty_tx(case: Case, name: str) -> None:
-    """Every `_tx` call refuses an empty or blank name with `InvalidName`."""
+    """Every `_tx` call rejects an empty or blank name with `InvalidName`."""
     await _refused_tx(InvalidName, await case.store(), name)
 
 
 @prop("names.reserved", decided="Names", cases=_RESERVED)
 async def reserved(case: Case, name: str) -> None:
-    """A name under `__alkstore_` is refused with `ReservedName`, whatever it names."""
+    """A name that starts with `__alkstore_` raises `ReservedName` everywhere."""
     await _refused(ReservedName, await case.store(), name)
 
 
 @prop("names.reserved_tx", decided="Names", cases=_RESERVED)
 async def reserved_tx(case: Case, name: str) -> None:
-    """Every `_tx` call refuses a name under `__alkstore_` with `ReservedName`."""
+    """Every `_tx` call raises `ReservedName` for a name that starts with `__alkstore_`."""
     await _refused_tx(ReservedName, await case.store(), name)
 
 
 @prop("names.reserved_exactly", decided="Names")
 async def reserved_exactly(case: Case) -> None:
-    """Only the very prefix is reserved: names that resemble it are anybody's."""
+    """Only the exact prefix is reserved; similar names are allowed."""
     store = await case.store()
     for name in ("__alkstore", "_alkstore_x", "__ALKSTORE_x", " __alkstore_x", "x__alkstore_"):
         queue = store.queue(name)
@@ -99,7 +99,7 @@ async def reserved_exactly(case: Case) -> None:
 
 @prop("names.nul", decided="Names", cases=("\0", "a\0", "\0a", "a\0b"))
 async def nul(case: Case, name: str) -> None:
-    """A name with a NUL character is refused with `InvalidName`, whatever it names."""
+    """A name with a NUL character raises `InvalidName` everywhere."""
     store = await case.store()
     await _refused(InvalidName, store, name)
     await _refused_tx(InvalidName, store, name)
@@ -107,7 +107,7 @@ async def nul(case: Case, name: str) -> None:
 
 @prop("names.surrogate", decided="Names", cases=("\ud800", "a\udfffb"))
 async def surrogate(case: Case, name: str) -> None:
-    """A name with a lone surrogate is refused with `InvalidName`, whatever it names."""
+    """A name with a lone surrogate raises `InvalidName` everywhere."""
     store = await case.store()
     await _refused(InvalidName, store, name)
     await _refused_tx(InvalidName, store, name)
@@ -115,7 +115,7 @@ async def surrogate(case: Case, name: str) -> None:
 
 @prop("names.too_long", decided="Names", cases=("a" * 256, "é" * 128, "語" * 86, "😀" * 64))
 async def too_long(case: Case, name: str) -> None:
-    """A name of more than 255 bytes of UTF-8 is refused with `InvalidName`, whatever it names."""
+    """A name of more than 255 bytes of UTF-8 raises `InvalidName` everywhere."""
     store = await case.store()
     await _refused(InvalidName, store, name)
     await _refused_tx(InvalidName, store, name)
@@ -123,7 +123,7 @@ async def too_long(case: Case, name: str) -> None:
 
 @prop("names.no_text", decided="Names", cases=(None, 7, b"bytes", True))
 async def no_text(case: Case, name: Any) -> None:
-    """A name that is no `str` is refused with `InvalidName`, whatever it names."""
+    """A name that is not a `str` raises `InvalidName` everywhere."""
     store = await case.store()
     await _refused(InvalidName, store, name)
     await _refused_tx(InvalidName, store, name)
@@ -131,7 +131,7 @@ async def no_text(case: Case, name: Any) -> None:
 
 @prop("names.at_once", decided="Store/Shape")
 async def at_once(case: Case) -> None:
-    """`queue`, `stream` and `outbox` check their name at once, also on a store not yet open."""
+    """`queue`, `stream` and `outbox` validate the name at once, even before the store opens."""
     store = case.unopened()
     for give in (store.queue, store.stream, store.outbox):
         with expect_raises(InvalidName, give.__name__):
@@ -153,7 +153,7 @@ async def at_once(case: Case) -> None:
     ),
 )
 async def target(case: Case, given: tuple[str, type[Exception]]) -> None:
-    """The queue a schedule aims at is checked like every name, and nothing is stored."""
+    """A schedule with an invalid target queue name is rejected, and nothing is stored."""
     name, error = given
     store = await case.store()
     with expect_raises(error, f"a schedule into the queue {name!r}"):
@@ -163,7 +163,7 @@ async def target(case: Case, given: tuple[str, type[Exception]]) -> None:
 
 @prop("names.derived", decided="Names")
 async def derived(case: Case) -> None:
-    """No caller can name the queue behind an outbox."""
+    """An outbox's backing queue cannot be accessed by name."""
     store = await case.store()
     outbox = store.outbox("mail")
     await outbox.enqueue("letter")
@@ -179,7 +179,7 @@ async def derived(case: Case) -> None:
 
 @prop("names.usable_tx", decided="Errors")
 async def usable_tx(case: Case) -> None:
-    """A transaction that was given a bad name stays usable, and nothing else of it is lost."""
+    """After an invalid name, a transaction stays usable and keeps its other writes."""
     store = await case.store()
     async with store.transaction() as tx:
         first = await tx.enqueue_tx("work", "first")

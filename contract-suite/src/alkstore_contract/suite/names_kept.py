@@ -46,19 +46,19 @@ async def _all_apart(store: Store, *names: str) -> None:
 
 @prop("names.untrimmed", decided="Names")
 async def untrimmed(case: Case) -> None:
-    """Names are not trimmed: space around a name makes it another one."""
+    """Names are not trimmed: leading and trailing whitespace is significant."""
     await _all_apart(await case.store(), "work", " work", "work ", "work\n", "wo rk")
 
 
 @prop("names.case", decided="Names")
 async def case_counts(case: Case) -> None:
-    """The case of a name counts, beyond ASCII too."""
+    """Names are case-sensitive, including non-ASCII letters."""
     await _all_apart(await case.store(), "work", "Work", "WORK", "éclair", "Éclair")
 
 
 @prop("names.unicode", decided="Names")
 async def any_unicode(case: Case) -> None:
-    """Any Unicode is legal in a name and none of it is normalised."""
+    """Any Unicode is valid in a name and none of it is normalised."""
     await _all_apart(
         await case.store(),
         "caf\u00e9",
@@ -75,13 +75,13 @@ async def any_unicode(case: Case) -> None:
 
 @prop("names.longest", decided="Names", cases=("n" * 255, "語" * 85, "😀" * 63 + "abc"))
 async def longest(case: Case, name: str) -> None:
-    """A name of exactly 255 bytes of UTF-8 is legal for everything, and differs to its end."""
+    """A name of exactly 255 UTF-8 bytes is valid everywhere, and is compared in full."""
     await _all_apart(await case.store(), name, name[:-1] + "z")
 
 
 @prop("names.longest_channel", decided="Notify", cases=("n" * 255, "語" * 85))
 async def longest_channel(case: Case, name: str) -> None:
-    """A channel of 255 bytes is listened to by its own name, to its last character."""
+    """A 255-byte channel name can be listened to, and is compared in full."""
     store = await case.store()
     async with store.listen(name) as receiver, store.listen(name[:-1] + "z") as other:
         await store.notify(name[:-1] + "z", None)
@@ -94,7 +94,7 @@ async def longest_channel(case: Case, name: str) -> None:
 
 @prop("names.kinds", decided="Names")
 async def kinds(case: Case) -> None:
-    """A queue, an outbox, a stream, a schedule and a lock of one name are five things."""
+    """A queue, outbox, stream, schedule and lock with the same name are independent."""
     store = await case.store()
     await store.queue("x").enqueue("job")
     expect_equal(await store.outboxes(), [], "the outboxes beside a queue")
@@ -135,7 +135,7 @@ async def kinds_wake(case: Case) -> None:
 
 @prop("names.labels", decided="Names", cases=_BAD_LABELS)
 async def labels(case: Case, label: Any) -> None:
-    """Worker ids, owners, consumers and keys obey the rule of `InvalidName`."""
+    """Invalid worker ids, owners, consumer names and keys raise `InvalidName`."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     job_id = await queue.enqueue(None)
@@ -172,7 +172,7 @@ async def labels(case: Case, label: Any) -> None:
 
 @prop("names.labels_kept", decided="Names", cases=_LABELS)
 async def labels_kept(case: Case, label: str) -> None:
-    """Labels are kept as given, also under the reserved prefix, untrimmed and in any script."""
+    """Labels are stored unchanged: untrimmed, in any script, even with the reserved prefix."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     job_id = await queue.enqueue(None)

@@ -30,7 +30,7 @@ async def wakes(case: Case) -> None:
     cases=("news", "News", " news ", "канал 📰", "a" * 63, "a" * 64, "é" * 127, "a.b/c:d'e\"f"),
 )
 async def channel(case: Case, name: str) -> None:
-    """A wake says exactly the channel that was listened to, however the engine calls it."""
+    """A wake reports the exact channel listened to, not the engine's internal name for it."""
     store, other = await case.store(), await case.store()
     async with other.listen(name) as receiver:
         await store.notify(name)
@@ -88,7 +88,7 @@ async def tx_commit(case: Case) -> None:
 
 @prop("notify.tx.rollback", decided="Notify")
 async def tx_rollback(case: Case) -> None:
-    """A `notify_tx` that was rolled back wakes nobody."""
+    """A `notify_tx` that was rolled back sends no wake."""
     store, other = await case.store(), await case.store()
     async with store.listen("news") as near, other.listen("news") as far:
         tx = await store.begin_tx()
@@ -100,7 +100,7 @@ async def tx_rollback(case: Case) -> None:
 
 @prop("notify.readable", decided="Notify")
 async def readable(case: Case) -> None:
-    """When a wake comes, what it announces can be read by whoever got it."""
+    """When a wake arrives, its receiver can already read the data it announces."""
     store, other = await case.store(), await case.store()
     for client in (store, other):
         for number in range(5):
@@ -121,7 +121,7 @@ async def readable(case: Case) -> None:
 
 @prop("notify.none_missed", decided="Notify")
 async def none_missed(case: Case) -> None:
-    """A listener that reads again at each wake has in the end seen every commit."""
+    """A listener that reads again after each wake eventually sees every commit."""
     store, other = await case.store(), await case.store()
     commits = 40
 
@@ -142,7 +142,7 @@ async def none_missed(case: Case) -> None:
 
 @prop("notify.two", decided="Store/Receivers")
 async def two(case: Case) -> None:
-    """Two listeners of one channel both wake, also when one of them is slow."""
+    """Two listeners of one channel both wake, even if one of them is slow."""
     store = await case.store()
     async with store.listen("news") as quick, store.listen("news") as slow:
         for number in range(3):
@@ -153,7 +153,7 @@ async def two(case: Case) -> None:
 
 @prop("notify.apart", decided="Names")
 async def apart(case: Case) -> None:
-    """A channel, a queue and a stream of one name do not wake each other's receivers."""
+    """A channel, a queue and a stream with the same name do not wake each other's receivers."""
     store, other = await case.store(), await case.store()
     async with other.listen("x") as receiver:
         await store.queue("x").enqueue(1)
@@ -173,7 +173,7 @@ async def apart(case: Case) -> None:
 
 @prop("notify.payload.limit", decided="Notify", cases=("x", "é", "📰"))
 async def payload_limit(case: Case, letter: str) -> None:
-    """A payload is measured in bytes of its encoded form, and up to the engine's limit it is sent.
+    """A payload is accepted up to the engine's limit, measured in encoded bytes.
 
     One byte more is refused, with the limit and the size; an engine without a limit sends it.
     """
@@ -201,7 +201,7 @@ async def payload_limit(case: Case, letter: str) -> None:
 
 @prop("notify.payload.tx", decided="Errors")
 async def payload_tx(case: Case) -> None:
-    """A payload beyond the limit is refused in a transaction, too, which stays usable.
+    """A payload beyond the limit is rejected in a transaction, too, which stays usable.
 
     Without a limit it is carried, and the commit wakes.
     """
@@ -225,7 +225,7 @@ async def payload_tx(case: Case) -> None:
 
 @prop("notify.payload.codec", decided="Payloads", cases=({1}, float("nan"), b"x", {1: 2}))
 async def payload_codec(case: Case, payload: object) -> None:
-    """A payload that is not JSON is refused, although it would go nowhere, and wakes nobody."""
+    """A non-JSON payload is rejected and sends no wake, although payloads are not delivered."""
     store, other = await case.store(), await case.store()
     async with other.listen("news") as receiver:
         with expect_raises(CodecError, "notify"):
@@ -238,7 +238,7 @@ async def payload_codec(case: Case, payload: object) -> None:
 
 @prop("notify.many_channels", decided="Notify")
 async def many_channels(case: Case) -> None:
-    """Many channels of one client are told apart, and one transaction may signal several."""
+    """One client's channels are kept separate, and one transaction can signal several."""
     store, other = await case.store(), await case.store()
     names = [f"channel {number}" for number in range(12)]
     receivers = [await other.listen(name) for name in names]

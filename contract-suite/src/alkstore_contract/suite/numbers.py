@@ -102,31 +102,31 @@ async def _refused_everywhere(case: Case, bad: Any, cause: type[Exception]) -> N
 
 @prop("numbers.range", decided="Numbers", cases=(2**63, -(2**63) - 1, 10**30))
 async def out_of_range(case: Case, bad: int) -> None:
-    """An int outside the signed 64-bit range is refused before storage is touched."""
+    """An int outside the signed 64-bit range is rejected before storage is touched."""
     await _refused_everywhere(case, bad, OverflowError)
 
 
 @prop("numbers.bools", decided="Numbers", cases=(True, False))
 async def bools(case: Case, bad: Any) -> None:
-    """A bool where a number is asked for is refused before storage is touched."""
+    """A bool passed as an integer argument is rejected before storage is touched."""
     await _refused_everywhere(case, bad, TypeError)
 
 
 @prop("numbers.floats", decided="Numbers", cases=(1.0, 0.5, float("nan"), float("inf")))
 async def floats(case: Case, bad: Any) -> None:
-    """A float where a number is asked for is refused before storage is touched."""
+    """A float passed as an integer argument is rejected before storage is touched."""
     await _refused_everywhere(case, bad, TypeError)
 
 
 @prop("numbers.texts", decided="Numbers", cases=("1", b"1"))
 async def texts(case: Case, bad: Any) -> None:
-    """Text where a number is asked for is refused before storage is touched."""
+    """Text passed as an integer argument is rejected before storage is touched."""
     await _refused_everywhere(case, bad, TypeError)
 
 
 @prop("numbers.usable_tx", decided="Errors", cases=(True, 1.5, 2**63, -(2**63) - 1))
 async def usable_tx(case: Case, bad: Any) -> None:
-    """A transaction whose call was refused for its number stays usable and loses nothing."""
+    """After an invalid number, a transaction stays usable and keeps its other writes."""
     store = await case.store()
     async with store.transaction() as tx:
         first = await tx.enqueue_tx("work", "first")
@@ -141,7 +141,7 @@ async def usable_tx(case: Case, bad: Any) -> None:
 
 @prop("numbers.extents", decided="Numbers", cases=(0, -1, -(2**63)))
 async def extents(case: Case, extent: int) -> None:
-    """An extent of 0 or less gives the empty result and takes nothing."""
+    """A count or limit of 0 or less returns an empty result and claims nothing."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     await queue.enqueue_many([1, 2])
@@ -161,7 +161,7 @@ async def extents(case: Case, extent: int) -> None:
 
 @prop("numbers.extents_greatest", decided="Numbers")
 async def extents_greatest(case: Case) -> None:
-    """An extent of 2**63-1 is legal and means all there is."""
+    """A count or limit of 2**63-1 is valid and returns everything available."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     await queue.enqueue_many([1, 2, 3])
@@ -178,7 +178,7 @@ async def extents_greatest(case: Case) -> None:
 
 @prop("numbers.durations", decided="Numbers", cases=(0, -1, -(2**63)))
 async def durations(case: Case, seconds: int) -> None:
-    """A lease of 0 seconds or less is refused with `DatabaseError`, and nothing is leased."""
+    """A lease of 0 seconds or less raises `DatabaseError`, and nothing is leased."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)

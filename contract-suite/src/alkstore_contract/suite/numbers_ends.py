@@ -50,7 +50,7 @@ async def greatest_stamps(case: Case) -> None:
 
 @prop("numbers.unlikely_ids", decided="Numbers", cases=(_GREATEST, _LEAST, -1, 0))
 async def unlikely_ids(case: Case, number: int) -> None:
-    """Any 64-bit integer may be asked for as an id; one that was never given is nobody's."""
+    """Any 64-bit integer is accepted as an id; one that was never assigned matches no job."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)
@@ -62,7 +62,7 @@ async def unlikely_ids(case: Case, number: int) -> None:
 
 @prop("numbers.saturate_delay", decided="Numbers")
 async def saturate_delay(case: Case) -> None:
-    """A delay of 2**63-1 means never: the ready time is the greatest integer."""
+    """A delay of 2**63-1 means never: the ready time is the maximum integer."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(delay=_GREATEST))
@@ -75,7 +75,7 @@ async def saturate_delay(case: Case) -> None:
 
 @prop("numbers.saturate_expires", decided="Numbers")
 async def saturate_expires(case: Case) -> None:
-    """An expiry in 2**63-1 seconds is the greatest integer, and the job never expires."""
+    """An expiry in 2**63-1 seconds is the maximum integer, and the job never expires."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(expires=_GREATEST))
@@ -87,7 +87,7 @@ async def saturate_expires(case: Case) -> None:
 
 @prop("numbers.saturate_claim", decided="Numbers")
 async def saturate_claim(case: Case) -> None:
-    """A claim for 2**63-1 seconds ends at the greatest integer and never lapses."""
+    """A claim for 2**63-1 seconds ends at the maximum integer and never expires."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(visibility_timeout_s=_GREATEST))
     await queue.enqueue(None)
@@ -100,7 +100,7 @@ async def saturate_claim(case: Case) -> None:
 
 @prop("numbers.saturate_heartbeat", decided="Numbers")
 async def saturate_heartbeat(case: Case) -> None:
-    """A heartbeat of 2**63-1 seconds lets the claim end at the greatest integer."""
+    """A heartbeat of 2**63-1 seconds sets the claim's deadline to the maximum integer."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -113,7 +113,7 @@ async def saturate_heartbeat(case: Case) -> None:
 
 @prop("numbers.saturate_retry", decided="Numbers")
 async def saturate_retry(case: Case) -> None:
-    """A retry after 2**63-1 seconds is due at the greatest integer: never."""
+    """A retry after 2**63-1 seconds is due at the maximum integer: never."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -125,7 +125,7 @@ async def saturate_retry(case: Case) -> None:
 
 @prop("numbers.saturate_lock", decided="Numbers")
 async def saturate_lock(case: Case) -> None:
-    """A lock for 2**63-1 seconds ends at the greatest integer and never lapses."""
+    """A lock for 2**63-1 seconds ends at the maximum integer and never expires."""
     store = await case.store()
     held = await lock(store, "lock", "owner", _GREATEST)
     expect_equal([told.expires_at for told in await store.locks()], [_GREATEST], "expires_at")
@@ -136,7 +136,7 @@ async def saturate_lock(case: Case) -> None:
 
 @prop("numbers.saturate_renew", decided="Numbers")
 async def saturate_renew(case: Case) -> None:
-    """A renewal for 2**63-1 seconds lets the lock end at the greatest integer."""
+    """A renewal for 2**63-1 seconds sets the lock's deadline to the maximum integer."""
     store = await case.store()
     held = await lock(store, "lock", "owner")
     expect_equal(await held.renew(_GREATEST), True, "renew")
@@ -157,7 +157,7 @@ async def saturate_retention(case: Case) -> None:
 
 @prop("numbers.saturate_schedule", decided="Numbers")
 async def saturate_schedule(case: Case) -> None:
-    """The first boundary of a schedule every 2**63-1 seconds is the greatest integer."""
+    """A schedule with an interval of 2**63-1 seconds is first due at the maximum integer."""
     store = await case.store()
     plan = await store.schedule("tick", "@every 9223372036854775807s", "work", None)
     expect_equal(plan.next_fire_at, _GREATEST, "next_fire_at")
@@ -165,7 +165,7 @@ async def saturate_schedule(case: Case) -> None:
 
 @prop("numbers.past_delay", decided="Numbers", cases=((-5, 1_699_999_995), (_LEAST, None)))
 async def past_delay(case: Case, given: tuple[int, int | None]) -> None:
-    """A negative delay is ready now."""
+    """A job with a negative delay is ready immediately."""
     delay, run_at = given
     store = await case.store()
     queue = store.queue("work")
@@ -206,7 +206,7 @@ async def any_boundary(case: Case, boundary: int) -> None:
 
 @prop("numbers.greatest_boundary", decided="Numbers")
 async def greatest_boundary(case: Case) -> None:
-    """A horizon of 2**63-1 covers everything, and nothing lies above it."""
+    """A horizon of 2**63-1 covers every event, and no offset is higher."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     await queue.enqueue(None)

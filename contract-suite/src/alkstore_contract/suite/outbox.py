@@ -29,7 +29,7 @@ FORMS = ("enqueue", "outbox_enqueue_tx")
 
 @prop("outbox.stamps", decided="Queues/Stamps", cases=FORMS)
 async def stamps(case: Case, form: str) -> None:
-    """A message is stamped with 60 s visibility, 5 attempts, backoff from 5 s and no retention."""
+    """A message gets 60 s visibility, 5 attempts, a 5 s backoff base and no retention limit."""
     job: Any = await _enqueue(await case.store(), form)
     seen = (
         job.visibility_timeout_s,
@@ -89,7 +89,7 @@ async def tx_rollback(case: Case) -> None:
 
 @prop("outbox.tx.names", decided="Names", cases=("", " ", "a\0b", "__alkstore_x", "a" * 256))
 async def tx_names(case: Case, name: str) -> None:
-    """`outbox_enqueue_tx` refuses the names that `outbox` refuses, by the same errors."""
+    """`outbox_enqueue_tx` rejects the same names as `outbox`, with the same errors."""
     store = await case.store()
     kind = ReservedName if name.startswith("__alkstore_") else InvalidName
     with expect_raises(kind, "outbox"):
@@ -102,7 +102,7 @@ async def tx_names(case: Case, name: str) -> None:
 
 @prop("outbox.names", decided="Names", cases=("letters", "a", "a" * 255, "é" * 127, "почта", " x "))
 async def names(case: Case, name: str) -> None:
-    """Every legal name is an outbox's name, the longest included: what is put in comes out."""
+    """An outbox with any valid name, including the longest, delivers its messages."""
     store = await case.store()
     await store.outbox(name).enqueue(1)
     async with store.transaction() as tx:
@@ -121,7 +121,7 @@ async def names(case: Case, name: str) -> None:
 
 @prop("outbox.unreachable", decided="Outbox")
 async def unreachable(case: Case) -> None:
-    """The backing queue is reached through its outbox alone: its name is refused everywhere."""
+    """The backing queue is accessible only through its outbox; every call rejects its name."""
     store = await case.store()
     await store.outbox("letters").enqueue("letter")
     name = store.outbox("letters").backing.name
@@ -142,7 +142,7 @@ async def unreachable(case: Case) -> None:
 
 @prop("outbox.apart", decided="Names")
 async def apart(case: Case) -> None:
-    """A queue of the outbox's name is another thing, and so is every other outbox."""
+    """An outbox is independent of other outboxes and of a queue with the same name."""
     store = await case.store()
     await store.outbox("letters").enqueue("letter")
     await store.queue("letters").enqueue("job")
@@ -156,7 +156,7 @@ async def apart(case: Case) -> None:
 
 @prop("outbox.backing.wakes", decided="Outbox")
 async def backing_wakes(case: Case) -> None:
-    """The backing's wakes come when a message may be delivered, and not for other outboxes."""
+    """The backing queue wakes when a message is deliverable, and not for other outboxes."""
     store, other = await case.store(), await case.store()
     async with other.outbox("letters").backing.wakes() as wakes:
         waiting = asyncio.ensure_future(wakes.recv())
@@ -174,7 +174,7 @@ async def backing_wakes(case: Case) -> None:
 
 @prop("outbox.backing.inspect", decided="Outbox")
 async def backing_inspect(case: Case) -> None:
-    """The backing tells how messages stand: waiting, delayed and dead ones."""
+    """The backing queue reports waiting, delayed and dead messages."""
     store = await case.store()
     outbox = store.outbox("letters")
     await outbox.enqueue("now")
@@ -193,7 +193,7 @@ async def backing_inspect(case: Case) -> None:
 
 @prop("outbox.backing.redrive", decided="Outbox")
 async def backing_redrive(case: Case) -> None:
-    """A dead message that is redriven is delivered, with an outbox's stamps."""
+    """A dead message that is redriven is delivered, with an outbox's options."""
     store = await case.store()
     outbox = store.outbox("letters")
     number = await outbox.enqueue("letter")
@@ -215,7 +215,7 @@ async def backing_redrive(case: Case) -> None:
 
 @prop("outbox.backing.sweep", decided="Outbox")
 async def backing_sweep(case: Case) -> None:
-    """A message past its expiry is not delivered, and the backing's sweep makes it dead."""
+    """An expired message is not delivered, and sweeping the backing queue dead-letters it."""
     store = await case.store()
     outbox = store.outbox("letters")
     number = await outbox.enqueue("letter", EnqueueOpts(expires=10))

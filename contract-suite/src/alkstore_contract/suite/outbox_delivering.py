@@ -45,7 +45,7 @@ async def run_nothing(case: Case) -> None:
 
 @prop("outbox.run.success", decided="Outbox")
 async def run_success(case: Case) -> None:
-    """A delivery that returns is acked: its message is gone, and `run_once` was `True`."""
+    """When a delivery returns, its message is acked and deleted; `run_once` returns `True`."""
     store = await case.store()
     outbox = store.outbox("letters")
     number = await outbox.enqueue({"to": "you"})
@@ -141,7 +141,7 @@ async def run_settled(case: Case, how: str) -> None:
 
 @prop("outbox.run.cancelled", decided="Outbox")
 async def run_cancelled(case: Case) -> None:
-    """A cancelled delivery is neither acked nor failed: its message comes back after the lapse."""
+    """A cancelled delivery is neither acked nor failed, and repeats after its claim expires."""
     store = await case.store()
     outbox = store.outbox("letters")
     number = await outbox.enqueue("letter")
@@ -166,7 +166,7 @@ async def run_cancelled(case: Case) -> None:
 
 @prop("outbox.run.slow", decided="Outbox")
 async def run_slow(case: Case) -> None:
-    """Nothing beats the heart of a delivery: one that outlasts its lease may be delivered twice.
+    """A delivery has no automatic heartbeat, so one that outlasts its lease may be repeated.
 
     The slow one settles nothing any more.
     """
@@ -233,7 +233,7 @@ async def run_exclusive(case: Case) -> None:
 
 @prop("outbox.run.worker", decided="Names", cases=("", " ", "a\0b", "a" * 256))
 async def run_worker(case: Case, worker: str) -> None:
-    """A worker id that breaks the rule for labels is refused, and nothing is claimed."""
+    """An invalid worker id is rejected, and nothing is claimed."""
     store = await case.store()
     outbox = store.outbox("letters")
     number = await outbox.enqueue("letter")

@@ -73,7 +73,7 @@ async def _through_all(store: Store, name: str, value: Any) -> dict[str, bytes]:
 
 @prop("payloads.bytes", decided="Payloads")
 async def stored_bytes(case: Case) -> None:
-    """A payload is stored as exactly its compact UTF-8 JSON, by whichever call it came in."""
+    """Every call stores a payload as exactly its compact UTF-8 JSON."""
     store = await case.store()
     for number, (value, expected) in enumerate(_STORED):
         for how, data in (await _through_all(store, f"name {number}", value)).items():
@@ -82,7 +82,7 @@ async def stored_bytes(case: Case) -> None:
 
 @prop("payloads.claimed", decided="Payloads")
 async def claimed(case: Case) -> None:
-    """Workers and readers get the exact bytes, and decoded they equal what went in."""
+    """Workers and readers get the exact bytes, which decode to the original value."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     values = [value for value, _ in _STORED]
@@ -99,7 +99,7 @@ async def claimed(case: Case) -> None:
 
 @prop("payloads.key_order", decided="Payloads")
 async def key_order(case: Case) -> None:
-    """Keys keep their order, and what looks like one number stays as it was written."""
+    """Keys keep their order, and equal numbers such as `1` and `1.0` stay distinct."""
     store = await case.store()
     queue = store.queue("work")
     value = {"z": 1, "a": 1.0, "10": 1e2, "9": -0.0, "é": [], "Z": 10**20}
@@ -110,7 +110,7 @@ async def key_order(case: Case) -> None:
 
 @prop("payloads.integers", decided="Payloads", cases=(1, 19, 20, 640, 641, 4300))
 async def integers(case: Case, digits: int) -> None:
-    """Integers of up to 4,300 digits come back digit by digit."""
+    """Integers of up to 4,300 digits are read back exactly."""
     store = await case.store()
     queue = store.queue("work")
     text = ("1234567890" * 430)[:digits]
@@ -130,7 +130,7 @@ def _integer(text: str) -> int:
 
 @prop("payloads.integers_longer", decided="Payloads")
 async def integers_longer(case: Case) -> None:
-    """An integer of more than 4,300 digits is refused with `CodecError`."""
+    """An integer of more than 4,300 digits raises `CodecError`."""
     store = await case.store()
     for number in (10**4300, -(10**4300)):
         with expect_raises(CodecError, "an integer of 4,301 digits"):
@@ -152,7 +152,7 @@ async def large(case: Case, size: int) -> None:
 
 @prop("payloads.depth", decided="Payloads")
 async def depth(case: Case) -> None:
-    """500 levels of nesting are legal, 501 and cycles are refused with `CodecError`."""
+    """500 levels of nesting are valid, 501 and cycles raise `CodecError`."""
     store = await case.store()
     queue = store.queue("work")
     deep: list[Any] = []
@@ -200,7 +200,7 @@ _REFUSED: dict[str, Any] = {
 
 @prop("payloads.refused", decided="Payloads")
 async def refused(case: Case) -> None:
-    """What JSON cannot carry unchanged is `CodecError` at every call, before a row is written."""
+    """Every call raises `CodecError` before writing a value that JSON cannot keep unchanged."""
     store = await case.store()
     queue, stream, outbox = store.queue("work"), store.stream("log"), store.outbox("mail")
     given = [
@@ -229,7 +229,7 @@ async def refused(case: Case) -> None:
 
 @prop("payloads.refused_tx", decided="Errors", cases=("NaN", "a lone surrogate", "a tuple"))
 async def refused_tx(case: Case, what: str) -> None:
-    """Every `_tx` call refuses what is not JSON; the transaction stays usable and whole."""
+    """Every `_tx` call rejects non-JSON payloads; the transaction stays usable and intact."""
     value = _REFUSED[what]
     store = await case.store()
     async with store.transaction() as tx:
@@ -255,7 +255,7 @@ async def refused_tx(case: Case, what: str) -> None:
 
 @prop("payloads.discretion", decided="Errors")
 async def discretion(case: Case) -> None:
-    """The error of a refused payload names the place, never a value that is in it."""
+    """The error for a rejected payload gives the location but never a value from it."""
     store = await case.store()
     queue = store.queue("work")
     for value in ({"token": ["s3cr3t", {"s3cr3t"}]}, {"token": "s3cr3t\ud800"}):

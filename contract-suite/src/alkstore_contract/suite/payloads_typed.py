@@ -75,7 +75,7 @@ async def attrs_payload(case: Case) -> None:
 
 @prop("payloads.dataclass", decided="Payloads")
 async def dataclass_payload(case: Case) -> None:
-    """A data class instance comes back, with enum, datetime, tuple and bytes among its fields."""
+    """A dataclass instance round-trips, including enum, datetime, tuple and bytes fields."""
     store = await case.store()
     stream = store.stream("log")
     await stream.publish(_MAIL)
@@ -89,7 +89,7 @@ async def dataclass_payload(case: Case) -> None:
 
 @prop("payloads.nested", decided="Payloads")
 async def nested(case: Case) -> None:
-    """Instances may stand anywhere in a payload."""
+    """Class instances can be nested anywhere in a payload."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue({"items": [Item("pen"), [Item("ink", 3)]]})
@@ -114,7 +114,7 @@ async def as_types(case: Case) -> None:
 
 @prop("payloads.as_mismatch", decided="Payloads")
 async def as_mismatch(case: Case) -> None:
-    """`payload_as` of another type is `CodecError`: nothing is converted silently."""
+    """`payload_as` with the wrong type raises `CodecError` instead of converting the value."""
     store = await case.store()
     queue = store.queue("work")
     mismatches: tuple[tuple[Any, Any], ...] = (
@@ -147,7 +147,7 @@ _HEADERS: tuple[dict[str, str], ...] = (
 
 @prop("payloads.headers.kept", decided="Payloads", cases=_HEADERS)
 async def headers_kept(case: Case, headers: dict[str, str]) -> None:
-    """Headers of up to 4 KiB come back as they were: on jobs, events and schedules."""
+    """Headers of up to 4 KiB are read back unchanged from jobs, events and schedules."""
     store = await case.store()
     opts = EnqueueOpts(headers=headers)
     queue, stream = store.queue("work"), store.stream("log")
@@ -172,7 +172,7 @@ async def headers_kept(case: Case, headers: dict[str, str]) -> None:
 
 @prop("payloads.headers.refused", decided="Payloads")
 async def headers_refused(case: Case) -> None:
-    """Headers that are not `str` to `str`, or take over 4 KiB, are refused with `CodecError`."""
+    """Headers that are not `str` to `str`, or take over 4 KiB, raise `CodecError`."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     bad: tuple[Any, ...] = (
@@ -208,7 +208,7 @@ async def headers_refused(case: Case) -> None:
 
 @prop("payloads.carried", decided="Payloads")
 async def carried(case: Case) -> None:
-    """Retry, lapse, death and redrive keep payload and headers byte by byte."""
+    """Retry, claim expiry, dead-lettering and redrive keep the exact payload and headers."""
     store = await case.store()
     queue = store.queue("work")
     headers = {"z": "\0", "a": "é"}

@@ -46,7 +46,7 @@ async def work(store: Store, line: Talk, who: int) -> None:
 
 @prop("processes.once", decided="Queues/Claim", group="process", seconds=60)
 async def once(case: Case) -> None:
-    """Producers and workers in several processes: each job is done once."""
+    """With producers and workers in several processes, each job is processed once."""
     store = await client(case)
     workers = [await elsewhere(case, work, who) for who in range(3)]
     producers = [await elsewhere(case, produce, who) for who in range(2)]
@@ -74,7 +74,7 @@ async def claim_and_hang(store: Store, line: Talk) -> None:
 
 @prop("processes.killed.worker", decided="Queues/Claim", group="process")
 async def killed_worker(case: Case) -> None:
-    """The job of a worker that was killed comes back when its claim has lapsed, with a wake."""
+    """A killed worker's job becomes claimable and wakes the queue when its claim expires."""
     store = await client(case)
     await store.queue("work", QueueOpts(visibility_timeout_s=1)).enqueue("job")
     worker = await elsewhere(case, claim_and_hang)
@@ -98,7 +98,7 @@ async def begin_and_hang(store: Store, line: Talk) -> None:
 
 @prop("processes.killed.transaction", decided="Transactions/One transaction", group="process")
 async def killed_transaction(case: Case) -> None:
-    """Nothing is left of a transaction whose process was killed, and it is in nobody's way."""
+    """A transaction whose process is killed leaves no data and blocks no other client."""
     store = await client(case)
     other = await elsewhere(case, begin_and_hang)
     await other.hear()
@@ -131,7 +131,7 @@ async def listen_to_all(store: Store, line: Talk) -> None:
 
 @prop("processes.wakes.outward", decided="Notify", group="process")
 async def wakes_outward(case: Case) -> None:
-    """What is committed here wakes receivers in another process, which can read it then."""
+    """A commit in this process wakes receivers in another, which can then read the data."""
     store = await client(case)
     other = await elsewhere(case, listen_to_all)
     await other.hear()
@@ -159,7 +159,7 @@ async def commit_on_demand(store: Store, line: Talk) -> None:
 
 @prop("processes.wakes.inward", decided="Notify", group="process")
 async def wakes_inward(case: Case) -> None:
-    """What another process commits wakes the receivers here, which can read it then."""
+    """A commit in another process wakes receivers in this one, which can then read the data."""
     store = await client(case)
     other = await elsewhere(case, commit_on_demand)
     await other.hear()
@@ -213,7 +213,7 @@ async def lock_and_hang(store: Store, line: Talk) -> None:
 
 @prop("processes.killed.lock", decided="Locks", group="process")
 async def killed_lock(case: Case) -> None:
-    """The lock of a process that was killed can be taken when its lease has lapsed."""
+    """The lock of a process that was killed can be taken when its lease has expired."""
     store = await client(case)
     other = await elsewhere(case, lock_and_hang)
     expect(await other.hear(), "the free lock was not given")
@@ -239,7 +239,7 @@ async def run_schedules(store: Store, line: Talk) -> None:
 
 @prop("processes.scheduler", decided="Scheduler/Running", group="process")
 async def scheduler(case: Case) -> None:
-    """Runners in several processes fire each boundary once between them."""
+    """Runners in several processes fire each scheduled run once between them."""
     store = await client(case)
     runners = [await elsewhere(case, run_schedules) for _ in range(2)]
     for runner in runners:
@@ -261,7 +261,7 @@ async def scheduler(case: Case) -> None:
 
 @prop("processes.killed.leader", decided="Scheduler/Running", group="process")
 async def killed_leader(case: Case) -> None:
-    """When the leading process was killed, another one leads once the lease has lapsed."""
+    """If the leader's process is killed, another takes over once the lease expires."""
     store = await client(case)
     leader = await elsewhere(case, run_schedules)
     await leader.hear()
@@ -292,7 +292,7 @@ async def open_and_enqueue(store: Store, line: Talk, who: int) -> None:
 
 @prop("processes.first_open", decided="Store/Lifecycle", group="process")
 async def first_open(case: Case) -> None:
-    """Several processes may be the first ones to open a new database, at the same time."""
+    """Several processes can open a new database for the first time concurrently."""
     others = [await elsewhere(case, open_and_enqueue, who) for who in range(3)]
     for other in others:
         await other.hear()

@@ -58,7 +58,7 @@ async def in_range(case: Case, given: tuple[int, tuple[tuple[int, int], ...]]) -
 
 @prop("queues.backoff.cap", decided="Queues/Handle", cases=((1, 13), (1, 70), (5, 11)))
 async def cap(case: Case, given: tuple[int, int]) -> None:
-    """However many attempts there were, the wait is at most an hour and at least half of one."""
+    """After any number of attempts, the capped backoff is between 30 and 60 minutes."""
     wait = await _wait_after(case, *given)
     expect(wait in _CAPPED, f"waits {wait}, not 1800 to 3600 seconds")
 
@@ -72,13 +72,13 @@ async def huge(case: Case, base: int) -> None:
 
 @prop("queues.backoff.none", decided="Queues/Handle", cases=(0, -1, -(2**63)))
 async def none(case: Case, base: int) -> None:
-    """A base of 0 or less does not wait, whichever the attempt."""
+    """A backoff base of 0 or less means no delay on any attempt."""
     expect_equal(await _wait_after(case, base, 4), 0, "the seconds of waiting")
 
 
 @prop("queues.backoff.spread", decided="Queues/Handle")
 async def spread(case: Case) -> None:
-    """Every whole second of the range occurs: jobs that failed together come back apart."""
+    """Jitter uses every second of the range, spreading out jobs that failed together."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(backoff_base_s=4))
     await queue.enqueue_many(range(100))
@@ -115,29 +115,29 @@ async def error_kept(case: Case, text: str) -> None:
 
 @prop("queues.error.nul", decided="Queues/Handle")
 async def error_nul(case: Case) -> None:
-    """A NUL in an error text is escaped; the transition lands and nothing is cut off."""
+    """A NUL in error text is escaped; the state change succeeds and nothing is truncated."""
     await _reads_back(case, "be\0fore", "be\\x00fore")
 
 
 @prop("queues.error.surrogate", decided="Queues/Handle")
 async def error_surrogate(case: Case) -> None:
-    """A lone surrogate in an error text is escaped, and the transition lands."""
+    """A lone surrogate in error text is escaped, and the state change succeeds."""
     await _reads_back(case, "be\udc80fore\ud800", "be\\udc80fore\\ud800")
 
 
 @prop("queues.error.long", decided="Queues/Handle", cases=(8191, 8192, 8193, 3_000_000))
 async def error_long(case: Case, size: int) -> None:
-    """An error text is cut at 8 KiB, and the transition lands whatever the size."""
+    """Error text is truncated to 8 KiB, and the state change succeeds at any size."""
     await _reads_back(case, "e" * size, "e" * min(size, 8192))
 
 
 @prop("queues.error.whole", decided="Queues/Handle")
 async def error_whole(case: Case) -> None:
-    """The 8 KiB are bytes of UTF-8, and no character is cut in two."""
+    """The 8 KiB limit counts UTF-8 bytes, and truncation never splits a character."""
     await _reads_back(case, "a" + "語" * 5000, "a" + "語" * 2730)
 
 
 @prop("queues.error.exception", decided="Queues/Handle")
 async def error_exception(case: Case) -> None:
-    """An exception is accepted as an error and reads as its type and text."""
+    """An exception passed as the error is stored as its type and message."""
     await _reads_back(case, ValueError("no such ro\0w"), "ValueError: no such ro\\x00w")

@@ -76,7 +76,7 @@ async def mixed(case: Case) -> None:
 
 @prop("queues.ack_batch.nothing", decided="Queues/Batches")
 async def of_nothing(case: Case) -> None:
-    """A batch of nothing deletes nothing."""
+    """An empty batch deletes nothing."""
     store = await case.store()
     queue = store.queue("work")
     handles = await _claimed(queue, 2)
@@ -97,7 +97,7 @@ async def repeats(case: Case) -> None:
 
 @prop("queues.ack_batch.strangers", decided="Queues/Batches")
 async def strangers(case: Case) -> None:
-    """Ids of no job, of pending, dead or other queues' jobs are ignored and left alone."""
+    """Unknown ids, and ids of pending, dead or other queues' jobs, are ignored."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     foreign = (await _claimed(other, 1))[0]
@@ -122,7 +122,7 @@ async def strangers(case: Case) -> None:
 
 @prop("queues.ack_batch.worker", decided="Queues/Batches")
 async def other_worker(case: Case) -> None:
-    """Bare ids count for the worker that claimed them only."""
+    """Only the worker that claimed a job can ack it by id."""
     store = await case.store()
     queue = store.queue("work")
     ids = [handle.job.id for handle in await _claimed(queue, 3, "worker")]
@@ -133,7 +133,7 @@ async def other_worker(case: Case) -> None:
 
 @prop("queues.ack_batch.lapsed", decided="Queues/Batches")
 async def lapsed(case: Case) -> None:
-    """Lapsed claims count nothing, by handle; live ones beside them do."""
+    """`ack_batch` skips handles with expired claims and still acks the live ones."""
     store = await case.store()
     queue = store.queue("work")
     old, kept = await _claimed(queue, 2)
@@ -146,7 +146,7 @@ async def lapsed(case: Case) -> None:
 
 @prop("queues.ack_batch.ids_lapsed", decided="Queues/Batches")
 async def ids_lapsed(case: Case) -> None:
-    """Bare ids count through the second of the deadline and nothing after it."""
+    """Acking by id works up to and including the deadline second, and not after it."""
     store = await case.store()
     queue = store.queue("work")
     ids = [handle.job.id for handle in await _claimed(queue, 2)]
@@ -158,7 +158,7 @@ async def ids_lapsed(case: Case) -> None:
 
 @prop("queues.ack_batch.reclaimed", decided="Queues/Batches")
 async def reclaimed(case: Case) -> None:
-    """Handles are fenced also in a batch: an old one never acks the same worker's new claim."""
+    """A stale handle in a batch never acks the same worker's newer claim."""
     store = await case.store()
     queue = store.queue("work")
     old = await _claimed(queue, 3)
@@ -170,7 +170,7 @@ async def reclaimed(case: Case) -> None:
 
 @prop("queues.ack_batch.settles", decided="Queues/Handle")
 async def settles(case: Case) -> None:
-    """A batch settles its handles: their later calls give `False`."""
+    """A batch settles its handles: their later calls return `False`."""
     store = await case.store()
     queue = store.queue("work")
     handles = await _claimed(queue, 2)
@@ -183,7 +183,7 @@ async def settles(case: Case) -> None:
 
 @prop("queues.ack_batch.large", decided="Queues/Batches")
 async def large(case: Case) -> None:
-    """A batch may have any size: each job of thousands is deleted and counted once."""
+    """`ack_batch` has no size limit: thousands of jobs are each deleted and counted once."""
     store = await case.store()
     queue = store.queue("work")
     handles = await _claimed(queue, 2300)
@@ -194,7 +194,7 @@ async def large(case: Case) -> None:
 
 @prop("queues.ack_batch.sparse", decided="Queues/Batches")
 async def sparse(case: Case) -> None:
-    """Forty thousand ids, nearly all of them strangers, are one legal batch."""
+    """A batch of 40,000 ids, nearly all unknown, is accepted."""
     store = await case.store()
     queue = store.queue("work")
     wanted = [handle.job.id for handle in await _claimed(queue, 3)]
@@ -204,7 +204,7 @@ async def sparse(case: Case) -> None:
 
 @prop("queues.ack_batch.no_deadlock", decided="Queues/Batches")
 async def no_deadlock(case: Case) -> None:
-    """Batches over the same jobs in opposite orders, and a sweep, all end; each job counts once."""
+    """Opposite-order batches of the same jobs and a sweep all finish; each job counts once."""
     stores = [await case.store() for _ in range(2)]
     queue = stores[0].queue("work")
     await queue.enqueue_many(range(60), EnqueueOpts(expires=10))
@@ -223,7 +223,7 @@ async def no_deadlock(case: Case) -> None:
 
 @prop("queues.release_batch.restores", decided="Queues/Batches")
 async def release_restores(case: Case) -> None:
-    """`release_batch` gives jobs back as if they had not been claimed, and counts them."""
+    """`release_batch` requeues jobs as if they had not been claimed, and counts them."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue_many(range(4), EnqueueOpts(priority=2, max_attempts=1))
@@ -241,7 +241,7 @@ async def release_restores(case: Case) -> None:
 
 @prop("queues.release_batch.fenced", decided="Queues/Batches")
 async def release_fenced(case: Case) -> None:
-    """Lapsed, reclaimed, settled, repeated and foreign handles count nothing in `release_batch`."""
+    """`release_batch` ignores expired, reclaimed, settled, repeated and foreign handles."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     old, *late = await _claimed(queue, 3)
@@ -262,7 +262,7 @@ async def release_fenced(case: Case) -> None:
 
 @prop("queues.release_batch.large", decided="Queues/Batches")
 async def release_large(case: Case) -> None:
-    """A `release_batch` may have any size, none too."""
+    """`release_batch` accepts any number of handles, including none."""
     store = await case.store()
     queue = store.queue("work")
     handles = await _claimed(queue, 1500)
@@ -290,7 +290,7 @@ async def heartbeat_extends(case: Case) -> None:
 
 @prop("queues.heartbeat_batch.fenced", decided="Queues/Batches")
 async def heartbeat_fenced(case: Case) -> None:
-    """Lapsed, reclaimed, settled, repeated and foreign handles are not extended by a batch."""
+    """`heartbeat_batch` ignores expired, reclaimed, settled, repeated and foreign handles."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     old, released, live, settled, lapsed = await _claimed(queue, 5)
@@ -315,7 +315,7 @@ async def heartbeat_fenced(case: Case) -> None:
 
 @prop("queues.heartbeat_batch.large", decided="Queues/Batches")
 async def heartbeat_large(case: Case) -> None:
-    """A `heartbeat_batch` may have any size, none too."""
+    """`heartbeat_batch` accepts any number of handles, including none."""
     store = await case.store()
     queue = store.queue("work")
     handles = await _claimed(queue, 2300)

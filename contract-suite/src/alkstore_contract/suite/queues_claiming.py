@@ -29,7 +29,7 @@ async def priority(case: Case) -> None:
 
 @prop("queues.claim.ready_time", decided="Queues/Claim")
 async def ready_time(case: Case) -> None:
-    """Among equals of priority the one that was ready first is claimed first."""
+    """Jobs of equal priority are claimed in order of ready time."""
     store = await case.store()
     queue = store.queue("work")
     late = await queue.enqueue(None)
@@ -53,7 +53,7 @@ async def fifo(case: Case) -> None:
 
 @prop("queues.claim.order_due", decided="Queues/Claim")
 async def order_due(case: Case) -> None:
-    """A delayed job that came due stands among the ready ones as priority and ready time say."""
+    """Once due, a delayed job is ordered among ready jobs by priority and ready time."""
     store = await case.store()
     queue = store.queue("work")
     delayed = await queue.enqueue(None, EnqueueOpts(delay=5))
@@ -68,7 +68,7 @@ async def order_due(case: Case) -> None:
 
 @prop("queues.claim.order_lapsed", decided="Queues/Claim")
 async def order_lapsed(case: Case) -> None:
-    """A job whose claim lapsed stands where it stood: by priority, first ready time and id."""
+    """A job whose claim expired keeps its position by priority, original ready time and id."""
     store = await case.store()
     queue = store.queue("work")
     first = await queue.enqueue(None)
@@ -84,7 +84,7 @@ async def order_lapsed(case: Case) -> None:
 
 @prop("queues.claim.order_retried", decided="Queues/Claim")
 async def order_retried(case: Case) -> None:
-    """A retried job stands by its new ready time."""
+    """A retried job is ordered by its new ready time."""
     store = await case.store()
     queue = store.queue("work")
     retried = await queue.enqueue(None)
@@ -98,7 +98,7 @@ async def order_retried(case: Case) -> None:
 
 @prop("queues.claim.batch_order", decided="Queues/Claim")
 async def batch_order(case: Case) -> None:
-    """A batch is returned in claim order, and takes the best, not the first it meets."""
+    """A batch takes the jobs that are first in claim order and returns them in that order."""
     store = await case.store()
     queue = store.queue("work")
     low = await queue.enqueue(None, EnqueueOpts(priority=-1))
@@ -142,7 +142,7 @@ async def limit(case: Case) -> None:
 
 @prop("queues.claim.nothing", decided="Queues/Claim")
 async def nothing(case: Case) -> None:
-    """No work is a value: `None` from `claim_one`, `[]` from `claim_batch`."""
+    """With no job available, `claim_one` returns `None` and `claim_batch` returns `[]`."""
     store = await case.store()
     queue = store.queue("work")
     expect_equal(await queue.claim_one("worker"), None, "claim_one of an unknown queue")
@@ -166,7 +166,7 @@ async def due(case: Case) -> None:
 
 @prop("queues.claim.stamps", decided="Queues/Claim")
 async def stamps(case: Case) -> None:
-    """A claim counts an attempt and says who claimed, when, and until when; all else stays."""
+    """A claim counts an attempt and records worker, time and deadline; nothing else changes."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(visibility_timeout_s=45))
     await queue.enqueue({"k": [1]}, EnqueueOpts(priority=3, expires=900, headers={"h": "v"}))
@@ -187,7 +187,7 @@ async def stamps(case: Case) -> None:
 
 @prop("queues.claim.batch_stamps", decided="Queues/Claim")
 async def batch_stamps(case: Case) -> None:
-    """Each job of a batch is stamped as a single claim would, by its own options."""
+    """Each job in a batch is updated as by a single claim, using its own options."""
     store = await case.store()
     queue = store.queue("work")
     await store.queue("work", QueueOpts(visibility_timeout_s=10)).enqueue(None)
@@ -221,7 +221,7 @@ async def exclusive(case: Case) -> None:
 
 @prop("queues.claim.exclusive_batch", decided="Queues/Claim")
 async def exclusive_batch(case: Case) -> None:
-    """Batches that are claimed at once share no job and leave none out."""
+    """Concurrent batch claims never share or skip a job."""
     stores = [await case.store() for _ in range(2)]
     ids = await stores[0].queue("work").enqueue_many(range(60))
     claims = [
@@ -234,7 +234,7 @@ async def exclusive_batch(case: Case) -> None:
 
 @prop("queues.claim.live", decided="Queues/Claim")
 async def live(case: Case) -> None:
-    """A job under a live claim is handed to nobody, not even to the same worker again."""
+    """A job with a live claim cannot be claimed again, even by the same worker."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)
@@ -247,7 +247,7 @@ async def live(case: Case) -> None:
 
 @prop("queues.claim.lapsed", decided="Queues/Claim")
 async def lapsed(case: Case) -> None:
-    """A job whose claim lapsed is handed out again, to whoever claims, as another attempt."""
+    """Any worker can claim a job whose claim expired, which counts as another attempt."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -270,7 +270,7 @@ async def lapsed(case: Case) -> None:
 
 @prop("queues.claim.backlog", decided="Queues/Claim")
 async def backlog(case: Case) -> None:
-    """Any number of jobs that may not be claimed never keeps one that may from being found."""
+    """A claimable job is found behind any number of unclaimable ones."""
     store = await case.store()
     queue = store.queue("work")
     top = EnqueueOpts(priority=100, delay=3600)

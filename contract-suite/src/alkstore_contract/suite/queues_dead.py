@@ -26,7 +26,7 @@ async def _dead(queue: Queue, error: str = "broken") -> int:
 
 @prop("queues.dead.kept", decided="Queues/Dead jobs", cases=("fail", "retry", "claim", "sweep"))
 async def kept(case: Case, how: str) -> None:
-    """A dead job keeps id, payload, headers, stamps, attempts and times, however it died."""
+    """A dead job keeps id, payload, headers, options, attempts and times, however it died."""
     store = await case.store()
     queue = store.queue("work", _OPTS)
     job_id = await queue.enqueue({"b": 1, "a": [1.5, "\0"]}, _ENQUEUE)
@@ -54,7 +54,7 @@ async def kept(case: Case, how: str) -> None:
 
 @prop("queues.dead.claim_told", decided="Queues/Dead jobs")
 async def claim_told(case: Case) -> None:
-    """A dead job still says who held it last."""
+    """A dead job still records the worker that last claimed it."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)
@@ -81,7 +81,7 @@ async def out(case: Case) -> None:
 
 @prop("queues.dead.atomic", decided="Queues/Dead jobs")
 async def atomic(case: Case) -> None:
-    """At no instant is a dying job in both places or in neither."""
+    """Dead-lettering is atomic: a job is never both live and dead, or neither."""
     store, other = await case.store(), await case.store()
     queue, watched = store.queue("work"), other.queue("work")
     await queue.enqueue_many(range(12), EnqueueOpts(max_attempts=1, expires=1000))
@@ -110,7 +110,7 @@ async def atomic(case: Case) -> None:
 
 @prop("queues.redrive.fresh", decided="Queues/Dead jobs")
 async def redrive_fresh(case: Case) -> None:
-    """`redrive` replaces a dead job by a new one: same work and stamps, no attempts, due now."""
+    """`redrive` replaces a dead job with a new one: same data and options, 0 attempts, due now."""
     store = await case.store()
     queue = store.queue("work", _OPTS)
     old = await _dead(queue)
@@ -139,7 +139,7 @@ async def redrive_fresh(case: Case) -> None:
 
 @prop("queues.redrive.only_dead", decided="Queues/Dead jobs")
 async def redrive_only_dead(case: Case) -> None:
-    """`redrive` of a live job, of another queue's or of none gives `None` and changes nothing."""
+    """`redrive` of a live, unknown or other queue's job returns `None` and changes nothing."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     dead = await _dead(other)
@@ -152,7 +152,7 @@ async def redrive_only_dead(case: Case) -> None:
 
 @prop("queues.redrive.once", decided="Queues/Dead jobs")
 async def redrive_once(case: Case) -> None:
-    """Of many who redrive one dead job just one succeeds."""
+    """Exactly one of several redrives of the same dead job succeeds."""
     stores = [await case.store() for _ in range(2)]
     job_id = await _dead(stores[0].queue("work"))
     calls = [stores[number % 2].queue("work").redrive(job_id) for number in range(8)]
@@ -177,7 +177,7 @@ async def purge_all(case: Case) -> None:
 
 @prop("queues.purge.before", decided="Queues/Dead jobs")
 async def purge_before(case: Case) -> None:
-    """`purge_dead(before)` deletes what died before that time, not what died in that second."""
+    """`purge_dead(before)` deletes only jobs that died strictly before that second."""
     store = await case.store()
     queue = store.queue("work")
     await _dead(queue)

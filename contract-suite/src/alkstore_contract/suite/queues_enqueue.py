@@ -25,7 +25,7 @@ async def durable(case: Case) -> None:
 
 @prop("queues.enqueue.defaults", decided="Queues/Stamps")
 async def defaults(case: Case) -> None:
-    """Without options a job is ready now, of priority 0, for ever, with 300 s, 3 attempts, 5 s."""
+    """Defaults: ready now, priority 0, no expiry, 300 s visibility, 3 attempts, 5 s backoff."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue({"n": 1})
@@ -57,7 +57,7 @@ async def defaults(case: Case) -> None:
 
 @prop("queues.enqueue.resolved", decided="Queues/Enqueue")
 async def resolved(case: Case) -> None:
-    """What `get_job` shows are the resolved values of every option, not the options."""
+    """`get_job` returns the resolved value of every option, not the option as passed."""
     store = await case.store()
     opts = QueueOpts(
         visibility_timeout_s=45, max_attempts=7, backoff_base_s=11, dead_letter_retention_s=86_400
@@ -91,7 +91,7 @@ async def run_at(case: Case, when: int) -> None:
 
 @prop("queues.enqueue.delay_wins", decided="Queues/Enqueue", cases=(40, 0, -40))
 async def delay_wins(case: Case, delay: int) -> None:
-    """`delay` wins over `run_at`, also a delay of 0 or less."""
+    """`delay` overrides `run_at`, even if it is 0 or less."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(delay=delay, run_at=1_800_000_000))
@@ -113,7 +113,7 @@ async def attempts_clamped(case: Case, attempts: int) -> None:
 
 @prop("queues.enqueue.refused", decided="Payloads")
 async def refused(case: Case) -> None:
-    """A payload that is not JSON leaves no job behind, alone or among others."""
+    """A non-JSON payload stores no job, whether enqueued alone or in a batch."""
     store = await case.store()
     queue = store.queue("work")
     with expect_raises(CodecError, "enqueue"):
@@ -125,7 +125,7 @@ async def refused(case: Case) -> None:
 
 @prop("queues.stamps.by_handle", decided="Queues/Stamps")
 async def by_handle(case: Case) -> None:
-    """Each job gets the options of the handle that enqueued it: a queue owns none."""
+    """Each job gets the options of the handle that enqueued it; the queue stores none."""
     store = await case.store()
     slow = store.queue("work", QueueOpts(visibility_timeout_s=1000, max_attempts=9))
     fast = store.queue("work", QueueOpts(visibility_timeout_s=10, backoff_base_s=1))
@@ -138,7 +138,7 @@ async def by_handle(case: Case) -> None:
 
 @prop("queues.stamps.kept", decided="Queues/Stamps")
 async def stamps_kept(case: Case) -> None:
-    """The job's own stamps count, whatever the options of the handle that claims it."""
+    """A job's stored options apply, not those of the handle that claims it."""
     store = await case.store()
     await store.queue("work", QueueOpts(visibility_timeout_s=20, max_attempts=1)).enqueue(None)
     claimer = store.queue("work", QueueOpts(visibility_timeout_s=999, max_attempts=9))
@@ -150,7 +150,7 @@ async def stamps_kept(case: Case) -> None:
 
 @prop("queues.stamps.tx", decided="Queues/Stamps")
 async def stamps_tx(case: Case) -> None:
-    """`enqueue_tx` stamps the plain defaults, 300 s, 3, 5 s and none, and takes its options."""
+    """`enqueue_tx` applies its options over the defaults: 300 s, 3 attempts, 5 s, no retention."""
     store = await case.store()
     store.queue("work", QueueOpts(visibility_timeout_s=1, max_attempts=1, backoff_base_s=1))
     opts = EnqueueOpts(delay=5, priority=2, max_attempts=8, expires=60, headers={"a": "b"})
@@ -175,7 +175,7 @@ async def stamps_tx(case: Case) -> None:
 
 @prop("queues.enqueue_many.order", decided="Store/Shape")
 async def many_order(case: Case) -> None:
-    """`enqueue_many` gives the ids in the order of its payloads, which is claim order."""
+    """`enqueue_many` returns the ids in the order of its payloads, which is claim order."""
     store = await case.store()
     queue = store.queue("work")
     payloads = [{"n": number} for number in range(50)]
@@ -207,7 +207,7 @@ async def many_alike(case: Case) -> None:
 
 @prop("queues.enqueue_many.empty", decided="Store/Shape")
 async def many_empty(case: Case) -> None:
-    """`enqueue_many` of nothing gives no ids and stores nothing."""
+    """`enqueue_many` with no payloads returns no ids and stores nothing."""
     store = await case.store()
     expect_equal(await store.queue("work").enqueue_many([]), [], "the ids")
     async with store.transaction() as tx:
@@ -217,7 +217,7 @@ async def many_empty(case: Case) -> None:
 
 @prop("queues.enqueue_many.large", decided="Store/Shape")
 async def many_large(case: Case) -> None:
-    """Thousands of jobs go in by one call, each once and in order."""
+    """One call enqueues thousands of jobs, each once and in order."""
     store = await case.store()
     queue = store.queue("work")
     ids = await queue.enqueue_many(range(3000))
@@ -229,7 +229,7 @@ async def many_large(case: Case) -> None:
 
 @prop("queues.enqueue_tx.commit", decided="Transactions/One transaction")
 async def tx_commit(case: Case) -> None:
-    """Jobs of a transaction are there at its commit, not before, and under the ids it gave."""
+    """A transaction's jobs become visible only at commit, with the ids it returned."""
     store, other = await case.store(), await case.store()
     queue = other.queue("work")
     async with store.begin_tx() as tx:
@@ -243,7 +243,7 @@ async def tx_commit(case: Case) -> None:
 
 @prop("queues.enqueue_tx.rollback", decided="Transactions/One transaction")
 async def tx_rollback(case: Case) -> None:
-    """Jobs of a transaction that rolled back never were."""
+    """A transaction that rolls back leaves no jobs."""
     store = await case.store()
     async with store.begin_tx() as tx:
         job_id = await tx.enqueue_tx("work", 1)

@@ -20,7 +20,7 @@ _LAST = EnqueueOpts(max_attempts=1)
 
 @prop("queues.claim.exhausted", decided="Queues/Claim")
 async def exhausted(case: Case) -> None:
-    """The claim that meets a lapsed job without attempts left makes it dead and says why."""
+    """Claiming dead-letters a job whose final claim has expired, and records the reason."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(max_attempts=2))
@@ -40,7 +40,7 @@ async def exhausted(case: Case) -> None:
 
 @prop("queues.claim.exhausted_passed", decided="Queues/Claim")
 async def exhausted_passed(case: Case) -> None:
-    """Jobs without attempts left do not use a claim up: it hands out those behind them."""
+    """A claim skips jobs with no attempts left and returns the ones after them."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue_many([1, 2, 3], _LAST)
@@ -54,7 +54,7 @@ async def exhausted_passed(case: Case) -> None:
 
 @prop("queues.claim.last_attempt", decided="Queues/Claim")
 async def last_attempt(case: Case) -> None:
-    """A job in its last attempt is alive while its claim is: only a claim after that ends it."""
+    """A job on its last attempt stays live until its claim expires and another claim runs."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, _LAST)
@@ -67,7 +67,7 @@ async def last_attempt(case: Case) -> None:
 
 @prop("queues.claim.expired", decided="Queues/Sweep")
 async def expired(case: Case) -> None:
-    """An expired job is never handed out, whether it was ready, delayed or lapsed."""
+    """An expired job is never claimed, whether ready, delayed or past its claim's deadline."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None, EnqueueOpts(expires=400, priority=1))
@@ -82,7 +82,7 @@ async def expired(case: Case) -> None:
 
 @prop("queues.claim.expired_stays", decided="Queues/Sweep")
 async def expired_stays(case: Case) -> None:
-    """Nothing but the sweep moves an expired job: claims leave it, also without attempts left."""
+    """Only a sweep moves an expired job; claims leave it, even if it has no attempts left."""
     store = await case.store()
     queue = store.queue("work")
     lapsed = await queue.enqueue(None, EnqueueOpts(expires=400, max_attempts=1))
@@ -155,13 +155,13 @@ async def cancelled(case: Case) -> None:
 
 @prop("queues.claim.cancelled_batch", decided="Queues/Claim")
 async def cancelled_batch(case: Case) -> None:
-    """A cancelled batch is given back whole, with every attempt restored."""
+    """A cancelled batch claim releases all its jobs and restores their attempts."""
     await _cancelled_everywhere(case, 5)
 
 
 @prop("queues.claim.cancelled_at_answer", decided="Queues/Claim")
 async def cancelled_at_answer(case: Case) -> None:
-    """A claim whose answer came, but whose task is cancelled before it resumes, is given back."""
+    """A completed claim is released if its task is cancelled before it gets the result."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)

@@ -99,143 +99,143 @@ async def _settles(case: Case, act: Act) -> None:
 
 @prop("queues.ack.lapsed", decided="Queues/Handle")
 async def ack_lapsed(case: Case) -> None:
-    """`ack` counts through the second of the claim's deadline; after it, it is refused."""
+    """`ack` works up to and including the claim's deadline second, then is rejected."""
     await _lapsed(case, _ack)
 
 
 @prop("queues.ack.reclaimed", decided="Queues/Handle")
 async def ack_reclaimed(case: Case) -> None:
-    """`ack` by a handle whose job another worker has claimed since changes nothing."""
+    """`ack` changes nothing if another worker has since claimed the job."""
     await _reclaimed(case, _ack, "other")
 
 
 @prop("queues.ack.reclaimed_same", decided="Queues/Handle")
 async def ack_reclaimed_same(case: Case) -> None:
-    """`ack` is refused after a reclaim also when the same worker id claimed again."""
+    """`ack` is rejected after a reclaim even if the same worker id claimed again."""
     await _reclaimed(case, _ack, "worker")
 
 
 @prop("queues.ack.over", decided="Queues/Handle")
 async def ack_over(case: Case) -> None:
-    """`ack` is refused when the job was swept, cancelled or acked by its id meanwhile."""
+    """`ack` is rejected if the job has since been swept, cancelled or acked by id."""
     await _over(case, _ack)
 
 
 @prop("queues.ack.settles", decided="Queues/Handle")
 async def ack_settles(case: Case) -> None:
-    """After an answered `ack` every other call of the handle gives `False`."""
+    """Once `ack` has returned, every later call on the handle returns `False`."""
     await _settles(case, _ack)
 
 
 @prop("queues.retry.lapsed", decided="Queues/Handle")
 async def retry_lapsed(case: Case) -> None:
-    """`retry` counts through the second of the claim's deadline; after it, it is refused."""
+    """`retry` works up to and including the claim's deadline second, then is rejected."""
     await _lapsed(case, _retry)
 
 
 @prop("queues.retry.reclaimed", decided="Queues/Handle")
 async def retry_reclaimed(case: Case) -> None:
-    """`retry` by a handle whose job another worker has claimed since changes nothing."""
+    """`retry` changes nothing if another worker has since claimed the job."""
     await _reclaimed(case, _retry, "other")
 
 
 @prop("queues.retry.reclaimed_same", decided="Queues/Handle")
 async def retry_reclaimed_same(case: Case) -> None:
-    """`retry` is refused after a reclaim also when the same worker id claimed again."""
+    """`retry` is rejected after a reclaim even if the same worker id claimed again."""
     await _reclaimed(case, _retry, "worker")
 
 
 @prop("queues.retry.over", decided="Queues/Handle")
 async def retry_over(case: Case) -> None:
-    """`retry` is refused when the job was swept, cancelled or acked by its id meanwhile."""
+    """`retry` is rejected if the job has since been swept, cancelled or acked by id."""
     await _over(case, _retry)
 
 
 @prop("queues.retry.settles", decided="Queues/Handle")
 async def retry_settles(case: Case) -> None:
-    """After an answered `retry` every other call of the handle gives `False`."""
+    """Once `retry` has returned, every later call on the handle returns `False`."""
     await _settles(case, _retry)
 
 
 @prop("queues.fail.lapsed", decided="Queues/Handle")
 async def fail_lapsed(case: Case) -> None:
-    """`fail` counts through the second of the claim's deadline; after it, it is refused."""
+    """`fail` works up to and including the claim's deadline second, then is rejected."""
     await _lapsed(case, _fail)
 
 
 @prop("queues.fail.reclaimed", decided="Queues/Handle")
 async def fail_reclaimed(case: Case) -> None:
-    """`fail` by a handle whose job another worker has claimed since changes nothing."""
+    """`fail` changes nothing if another worker has since claimed the job."""
     await _reclaimed(case, _fail, "other")
 
 
 @prop("queues.fail.reclaimed_same", decided="Queues/Handle")
 async def fail_reclaimed_same(case: Case) -> None:
-    """`fail` is refused after a reclaim also when the same worker id claimed again."""
+    """`fail` is rejected after a reclaim even if the same worker id claimed again."""
     await _reclaimed(case, _fail, "worker")
 
 
 @prop("queues.fail.over", decided="Queues/Handle")
 async def fail_over(case: Case) -> None:
-    """`fail` is refused when the job was swept, cancelled or acked by its id meanwhile."""
+    """`fail` is rejected if the job has since been swept, cancelled or acked by id."""
     await _over(case, _fail)
 
 
 @prop("queues.fail.settles", decided="Queues/Handle")
 async def fail_settles(case: Case) -> None:
-    """After an answered `fail` every other call of the handle gives `False`."""
+    """Once `fail` has returned, every later call on the handle returns `False`."""
     await _settles(case, _fail)
 
 
 @prop("queues.heartbeat.lapsed", decided="Queues/Handle")
 async def heartbeat_lapsed(case: Case) -> None:
-    """`heartbeat` counts through the second of the claim's deadline; after it, it is refused."""
+    """`heartbeat` works up to and including the claim's deadline second, then is rejected."""
     await _lapsed(case, _heartbeat)
 
 
 @prop("queues.heartbeat.reclaimed", decided="Queues/Handle")
 async def heartbeat_reclaimed(case: Case) -> None:
-    """`heartbeat` by a handle whose job another worker has claimed since changes nothing."""
+    """`heartbeat` changes nothing if another worker has since claimed the job."""
     await _reclaimed(case, _heartbeat, "other")
 
 
 @prop("queues.heartbeat.reclaimed_same", decided="Queues/Handle")
 async def heartbeat_reclaimed_same(case: Case) -> None:
-    """`heartbeat` is refused after a reclaim also when the same worker id claimed again."""
+    """`heartbeat` is rejected after a reclaim even if the same worker id claimed again."""
     await _reclaimed(case, _heartbeat, "worker")
 
 
 @prop("queues.heartbeat.over", decided="Queues/Handle")
 async def heartbeat_over(case: Case) -> None:
-    """`heartbeat` is refused when the job was swept, cancelled or acked by its id meanwhile."""
+    """`heartbeat` is rejected if the job has since been swept, cancelled or acked by id."""
     await _over(case, _heartbeat)
 
 
 @prop("queues.release.lapsed", decided="Queues/Handle")
 async def release_lapsed(case: Case) -> None:
-    """`release` counts through the second of the claim's deadline; after it, it is refused."""
+    """`release` works up to and including the claim's deadline second, then is rejected."""
     await _lapsed(case, _release)
 
 
 @prop("queues.release.reclaimed", decided="Queues/Handle")
 async def release_reclaimed(case: Case) -> None:
-    """`release` by a handle whose job another worker has claimed since changes nothing."""
+    """`release` changes nothing if another worker has since claimed the job."""
     await _reclaimed(case, _release, "other")
 
 
 @prop("queues.release.reclaimed_same", decided="Queues/Handle")
 async def release_reclaimed_same(case: Case) -> None:
-    """`release` is refused after a reclaim also when the same worker id claimed again."""
+    """`release` is rejected after a reclaim even if the same worker id claimed again."""
     await _reclaimed(case, _release, "worker")
 
 
 @prop("queues.release.over", decided="Queues/Handle")
 async def release_over(case: Case) -> None:
-    """`release` is refused when the job was swept, cancelled or acked by its id meanwhile."""
+    """`release` is rejected if the job has since been swept, cancelled or acked by id."""
     await _over(case, _release)
 
 
 @prop("queues.release.settles", decided="Queues/Handle")
 async def release_settles(case: Case) -> None:
-    """After an answered `release` every other call of the handle gives `False`."""
+    """Once `release` has returned, every later call on the handle returns `False`."""
     await _settles(case, _release)

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @prop("queues.ack.deletes", decided="Queues/Handle")
 async def ack_deletes(case: Case) -> None:
-    """`ack` deletes the job, for every client and for good."""
+    """`ack` deletes the job permanently, for every client."""
     store, other = await case.store(), await case.store()
     job_id = await store.queue("work").enqueue(None)
     expect_equal(await (await claim(store.queue("work"))).ack(), True, "ack")
@@ -40,7 +40,7 @@ async def ack_own(case: Case) -> None:
 
 @prop("queues.ack.race", decided="Queues/Handle")
 async def ack_race(case: Case) -> None:
-    """Of an ack and a claim at the same time just one gets the job, before and after the lapse."""
+    """When an ack races with a claim, exactly one wins, before and after the claim expires."""
     stores = [await case.store(), await case.store()]
     queue, other = stores[0].queue("work"), stores[1].queue("work")
     await queue.enqueue(None)
@@ -59,7 +59,7 @@ async def ack_race(case: Case) -> None:
 
 @prop("queues.heartbeat.extends", decided="Queues/Handle")
 async def heartbeat_extends(case: Case) -> None:
-    """`heartbeat(extend)` lets the claim live through `extend` seconds from now."""
+    """`heartbeat(extend)` sets the claim's deadline to `extend` seconds from now."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -75,7 +75,7 @@ async def heartbeat_extends(case: Case) -> None:
 
 @prop("queues.heartbeat.resets", decided="Queues/Handle")
 async def heartbeat_resets(case: Case) -> None:
-    """A heartbeat sets the deadline anew: what was left is not added, and less is legal."""
+    """A heartbeat replaces the deadline instead of adding to it, and may shorten the claim."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -88,7 +88,7 @@ async def heartbeat_resets(case: Case) -> None:
 
 @prop("queues.heartbeat.repeats", decided="Queues/Handle")
 async def heartbeat_repeats(case: Case) -> None:
-    """A heartbeat can be given again and again, and keeps a claim for ever."""
+    """Repeated heartbeats keep a claim alive indefinitely."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)
@@ -170,7 +170,7 @@ async def retry_error(case: Case) -> None:
 
 @prop("queues.retry.exhausted", decided="Queues/Handle")
 async def retry_exhausted(case: Case) -> None:
-    """`retry` without attempts left makes the job dead at once, with its error."""
+    """`retry` with no attempts left dead-letters the job immediately, with its error."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(max_attempts=2))
@@ -188,7 +188,7 @@ async def retry_exhausted(case: Case) -> None:
 
 @prop("queues.retry.exhausted_text", decided="Queues/Handle")
 async def retry_exhausted_text(case: Case) -> None:
-    """A last retry without an error says `"max attempts exceeded"`; an empty one stays empty."""
+    """A last retry with no error records `"max attempts exceeded"`; an empty one stays empty."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(max_attempts=1))
     for error, text in ((None, "max attempts exceeded"), ("", "")):
@@ -199,7 +199,7 @@ async def retry_exhausted_text(case: Case) -> None:
 
 @prop("queues.retry.expiry", decided="Queues/Handle")
 async def retry_expiry(case: Case) -> None:
-    """A retry keeps the expiry: a job that is due again only after it is never handed out."""
+    """A retry keeps the expiry, so a job that expires before it is due is never claimed."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(expires=100))
@@ -212,7 +212,7 @@ async def retry_expiry(case: Case) -> None:
 
 @prop("queues.fail.dead", decided="Queues/Handle")
 async def fail_dead(case: Case) -> None:
-    """`fail` makes the job dead at once, with its error, whatever attempts are left."""
+    """`fail` dead-letters the job immediately with its error, even if attempts remain."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -232,7 +232,7 @@ async def fail_dead(case: Case) -> None:
 
 @prop("queues.fail.text", decided="Queues/Handle")
 async def fail_text(case: Case) -> None:
-    """`fail` without an error says `"failed"`; an empty one stays empty."""
+    """`fail` without an error records `"failed"`; an empty error stays empty."""
     store = await case.store()
     queue = store.queue("work")
     for error, text in ((None, "failed"), ("", "")):
@@ -243,7 +243,7 @@ async def fail_text(case: Case) -> None:
 
 @prop("queues.release.restores", decided="Queues/Handle")
 async def release_restores(case: Case) -> None:
-    """`release` gives a job back as if it had not been claimed, attempt and place included."""
+    """`release` undoes a claim, restoring the job's attempt count and position."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None, EnqueueOpts(priority=2, expires=900))
@@ -284,7 +284,7 @@ async def raised(case: Case) -> None:
 
 @prop("queues.handle.snapshot", decided="Queues/Handle")
 async def snapshot(case: Case) -> None:
-    """`handle.job` is the job as it was claimed, whatever becomes of it."""
+    """`handle.job` is the job as it was claimed, regardless of later changes."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue({"a": 1}, EnqueueOpts(headers={"h": "v"}))

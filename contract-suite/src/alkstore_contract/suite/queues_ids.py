@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @prop("queues.ids.fresh", decided="Queues/Enqueue")
 async def ids_fresh(case: Case) -> None:
-    """An id is never given twice, in whatever way its job left and from whichever queue."""
+    """An id is never reused in any queue, however its job was removed."""
     store, other = await case.store(), await case.store()
     queue, second = store.queue("work"), other.queue("other")
     given = [await queue.enqueue(None) for _ in range(5)]
@@ -34,7 +34,7 @@ async def ids_fresh(case: Case) -> None:
 
 @prop("queues.ids.emptied", decided="Queues/Enqueue")
 async def ids_emptied(case: Case) -> None:
-    """Emptying a queue lets no id be given again."""
+    """Ids are not reused after a queue is emptied."""
     store = await case.store()
     queue = store.queue("work")
     before = await queue.enqueue_many([1, 2, 3])
@@ -47,7 +47,7 @@ async def ids_emptied(case: Case) -> None:
 
 @prop("queues.ids.reopened", decided="Queues/Enqueue")
 async def ids_reopened(case: Case) -> None:
-    """Ids are not given again after every job is gone and every store was closed."""
+    """Ids are not reused after every job is deleted and every store is closed."""
     async with case.unopened() as store:
         before = await store.queue("work").enqueue_many([1, 2, 3])
         for handle in await store.queue("work").claim_batch("worker", 2):
@@ -62,7 +62,7 @@ async def ids_reopened(case: Case) -> None:
 
 @prop("queues.apart", decided="Queues/Enqueue")
 async def queues_apart(case: Case) -> None:
-    """Queues share nothing: claims, batches, sweeps and purges stay within their own."""
+    """Claims, batches, sweeps and purges affect only their own queue."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     kept = await other.enqueue_many([1, 2])

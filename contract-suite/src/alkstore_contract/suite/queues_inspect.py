@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @prop("queues.get.states", decided="Queues/Inspect")
 async def get_states(case: Case) -> None:
-    """`get_job` finds pending, processing and dead jobs of its queue and tells their state."""
+    """`get_job` finds pending, processing and dead jobs of its queue and reports their state."""
     store = await case.store()
     queue = store.queue("work")
     ids = await queue.enqueue_many(range(3))
@@ -27,7 +27,7 @@ async def get_states(case: Case) -> None:
 
 @prop("queues.get.own", decided="Queues/Inspect")
 async def get_own(case: Case) -> None:
-    """`get_job` gives `None` for live and dead jobs of other queues and for unknown ids."""
+    """`get_job` returns `None` for live and dead jobs of other queues and for unknown ids."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     dead, live = await queue.enqueue_many([1, 2])
@@ -55,7 +55,7 @@ async def get_tx(case: Case) -> None:
 
 @prop("queues.get.values", decided="Queues/Inspect")
 async def get_values(case: Case) -> None:
-    """What was read is a copy: equal when read again, unchanged by what happens later."""
+    """A returned job is a snapshot: equal when read again, and unaffected by later changes."""
     store = await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -67,7 +67,7 @@ async def get_values(case: Case) -> None:
 
 @prop("queues.cancel.live", decided="Queues/Inspect")
 async def cancel_live(case: Case) -> None:
-    """`cancel` deletes a job that is ready, delayed, claimed or lapsed, for good."""
+    """`cancel` permanently deletes a ready, delayed or claimed job, even if the claim expired."""
     store = await case.store()
     queue = store.queue("work")
     lapsed = await queue.enqueue(None)
@@ -87,7 +87,7 @@ async def cancel_live(case: Case) -> None:
 
 @prop("queues.cancel.own", decided="Queues/Inspect")
 async def cancel_own(case: Case) -> None:
-    """`cancel` leaves dead jobs and jobs of other queues alone and says `False`."""
+    """`cancel` returns `False` and changes nothing for dead jobs and other queues' jobs."""
     store = await case.store()
     queue, other = store.queue("work"), store.queue("other")
     dead, live = await queue.enqueue_many([1, 2])
@@ -101,7 +101,7 @@ async def cancel_own(case: Case) -> None:
 
 @prop("queues.stats.disjoint", decided="Queues/Inspect")
 async def stats_disjoint(case: Case) -> None:
-    """The counts are disjoint and add up to all rows, each state apart."""
+    """Each job is counted in exactly one state, so the counts add up to the total."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue_many(range(2))
@@ -131,7 +131,7 @@ async def stats_disjoint(case: Case) -> None:
 
 @prop("queues.stats.empty", decided="Queues/Inspect")
 async def stats_empty(case: Case) -> None:
-    """A queue without jobs counts zeros, and other queues' jobs are not among them."""
+    """All counts are zero for an empty queue, even if other queues have jobs."""
     store = await case.store()
     other = store.queue("other")
     await other.enqueue_many([1, 2])
@@ -162,7 +162,7 @@ async def stats_age(case: Case) -> None:
 
 @prop("queues.stats.live_claim", decided="Queues/Inspect")
 async def stats_live_claim(case: Case) -> None:
-    """A job under a live claim counts as processing, also past its expiry, and lapsed after."""
+    """A claimed job counts as `processing`, even past its expiry; later `lapsed` or `expired`."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue_many([1, 2])
@@ -208,7 +208,7 @@ async def jobs_states(case: Case) -> None:
 
 @prop("queues.jobs.pages", decided="Queues/Inspect")
 async def jobs_pages(case: Case) -> None:
-    """`jobs` gives pages: at most `limit`, 100 by default, above `after_id`, none left out."""
+    """`jobs` returns pages: at most `limit`, 100 by default, above `after_id`, none left out."""
     store = await case.store()
     queue = store.queue("work")
     ids = await queue.enqueue_many(range(130))
@@ -222,7 +222,7 @@ async def jobs_pages(case: Case) -> None:
 
 @prop("queues.dead_jobs.pages", decided="Queues/Inspect")
 async def dead_pages(case: Case) -> None:
-    """`dead_jobs` gives pages by id: at most `limit`, 100 by default, above `after_id`."""
+    """`dead_jobs` returns pages by id: at most `limit`, 100 by default, above `after_id`."""
     store = await case.store()
     queue = store.queue("work")
     ids = await queue.enqueue_many(range(130), EnqueueOpts(expires=0))
@@ -239,7 +239,7 @@ async def dead_pages(case: Case) -> None:
 
 @prop("queues.nothing_alone", decided="Store/Shape", seconds=10.0)
 async def nothing_alone(case: Case) -> None:
-    """With nobody claiming or sweeping nothing changes: lapsed, expired and retired jobs stay."""
+    """Without a claim or sweep, jobs past their claim deadline, expiry or retention remain."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue_many([1, 2, 3], EnqueueOpts(expires=100, max_attempts=1))

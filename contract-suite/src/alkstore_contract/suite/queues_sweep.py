@@ -17,7 +17,7 @@ _SHORT = EnqueueOpts(expires=400)
 
 @prop("queues.sweep.states", decided="Queues/Sweep")
 async def states(case: Case) -> None:
-    """Every job past its expiry dies of `"expired"`, whatever its state, and is counted."""
+    """A sweep dead-letters and counts expired jobs in any state, with the error `"expired"`."""
     store = await case.store()
     queue = store.queue("work")
     lapsed = await queue.enqueue(None, _SHORT)
@@ -65,7 +65,7 @@ async def in_time(case: Case) -> None:
 
 @prop("queues.sweep.others", decided="Queues/Sweep")
 async def others(case: Case) -> None:
-    """A sweep leaves jobs alone that have no expiry or a later one, lapsed claims included."""
+    """A sweep leaves jobs alone that have no expiry or a later one, expired claims included."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None, EnqueueOpts(max_attempts=1))
@@ -107,7 +107,7 @@ async def large(case: Case) -> None:
 
 @prop("queues.retention.over", decided="Queues/Sweep")
 async def retention_over(case: Case) -> None:
-    """A sweep deletes dead jobs older than their retention, uncounted, and no sooner."""
+    """A sweep deletes dead jobs only after their retention, and does not count them."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(dead_letter_retention_s=100))
     job_id = await queue.enqueue(None)
@@ -123,7 +123,7 @@ async def retention_over(case: Case) -> None:
 
 @prop("queues.retention.own", decided="Queues/Stamps")
 async def retention_own(case: Case) -> None:
-    """Each job's own retention counts; without one it is kept for ever."""
+    """Each dead job's own retention applies; without one it is kept indefinitely."""
     store = await case.store()
     ids = [
         await store.queue("work", QueueOpts(dead_letter_retention_s=retention)).enqueue(None)
@@ -142,7 +142,7 @@ async def retention_own(case: Case) -> None:
 
 @prop("queues.retention.just_dead", decided="Queues/Sweep")
 async def retention_just_dead(case: Case) -> None:
-    """A job that dies in a sweep is kept for its retention from then on, if only for a second."""
+    """A job dead-lettered by a sweep is then kept for its full retention, even one second."""
     store = await case.store()
     queue = store.queue("work", QueueOpts(dead_letter_retention_s=0))
     job_id = await queue.enqueue(None, EnqueueOpts(expires=10))
@@ -156,7 +156,7 @@ async def retention_just_dead(case: Case) -> None:
 
 @prop("queues.retention.only_sweep", decided="Store/Shape")
 async def only_sweep(case: Case) -> None:
-    """Nothing but a sweep deletes dead jobs for their age, and only its own queue's."""
+    """Only a sweep of their own queue deletes dead jobs that are past their retention."""
     store = await case.store()
     opts = QueueOpts(dead_letter_retention_s=10)
     queue, other = store.queue("work", opts), store.queue("other", opts)

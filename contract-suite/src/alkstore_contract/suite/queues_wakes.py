@@ -25,7 +25,7 @@ async def _wakes(receiver: WakeReceiver, what: str) -> None:
 
 @prop("queues.wakes.enqueue", decided="Queues/Wakes", seconds=SECONDS)
 async def on_enqueue(case: Case) -> None:
-    """An enqueue wakes once its job can be claimed, in its own store and in others."""
+    """An enqueue wakes receivers in every store once its job can be claimed."""
     store, other = await case.store(), await case.store()
     async with store.queue("work").wakes() as here, other.queue("work").wakes() as there:
         await store.queue("work").enqueue(None)
@@ -40,7 +40,7 @@ async def on_enqueue(case: Case) -> None:
 
 @prop("queues.wakes.commit", decided="Queues/Wakes", seconds=SECONDS)
 async def on_commit(case: Case) -> None:
-    """Jobs of a transaction wake at its commit, not before."""
+    """Jobs enqueued in a transaction wake their queue at commit, not before."""
     store, other = await case.store(), await case.store()
     async with other.queue("work").wakes() as wakes:
         waiting = asyncio.create_task(wakes.recv())
@@ -57,7 +57,7 @@ async def on_commit(case: Case) -> None:
 
 @prop("queues.wakes.rollback", decided="Queues/Wakes", seconds=SECONDS)
 async def on_rollback(case: Case) -> None:
-    """A transaction that rolled back wakes nobody."""
+    """A transaction that rolled back sends no wake."""
     store = await case.store()
     async with store.queue("work").wakes() as wakes:
         waiting = asyncio.create_task(wakes.recv())
@@ -70,7 +70,7 @@ async def on_rollback(case: Case) -> None:
 
 @prop("queues.wakes.others", decided="Queues/Wakes", seconds=SECONDS)
 async def on_others(case: Case) -> None:
-    """Other queues, and a channel of the queue's name, do not wake it."""
+    """A queue is not woken by other queues or by a channel with the same name."""
     store = await case.store()
     async with store.queue("work").wakes() as wakes:
         waiting = asyncio.create_task(wakes.recv())
@@ -87,7 +87,7 @@ async def on_others(case: Case) -> None:
 
 @prop("queues.wakes.retry", decided="Queues/Wakes", seconds=SECONDS)
 async def on_retry(case: Case) -> None:
-    """A retry that is due at once wakes."""
+    """A retry that is due immediately wakes its queue."""
     store, other = await case.store(), await case.store()
     await store.queue("work").enqueue(None)
     handle = await claim(store.queue("work"))
@@ -99,7 +99,7 @@ async def on_retry(case: Case) -> None:
 
 @prop("queues.wakes.release", decided="Queues/Wakes", seconds=SECONDS)
 async def on_release(case: Case) -> None:
-    """Jobs that are given back wake, single ones and batches."""
+    """Releasing jobs, singly or in a batch, wakes their queue."""
     store, other = await case.store(), await case.store()
     queue = store.queue("work")
     await queue.enqueue_many([1, 2, 3])
@@ -115,7 +115,7 @@ async def on_release(case: Case) -> None:
 
 @prop("queues.wakes.redrive", decided="Queues/Wakes", seconds=SECONDS)
 async def on_redrive(case: Case) -> None:
-    """A redriven job wakes: it is work like any other."""
+    """A redriven job wakes its queue like any other job."""
     store, other = await case.store(), await case.store()
     queue = store.queue("work")
     job_id = await queue.enqueue(None)
@@ -144,7 +144,7 @@ async def on_due(case: Case) -> None:
 
 @prop("queues.wakes.nearer", decided="Queues/Wakes", seconds=SECONDS)
 async def on_nearer(case: Case) -> None:
-    """A job enqueued later but due sooner wakes when it is due, also from another client."""
+    """A job enqueued later but due sooner wakes the queue on time, even from another client."""
     store, other = await case.store(), await case.store()
     queue = store.queue("work")
     await queue.enqueue(None, EnqueueOpts(delay=3600))
@@ -166,7 +166,7 @@ async def on_nearer(case: Case) -> None:
 
 @prop("queues.wakes.lapse", decided="Queues/Wakes", seconds=SECONDS)
 async def on_lapse(case: Case) -> None:
-    """When a claim lapses the queue wakes, whoever held it."""
+    """When a claim expires the queue wakes, whoever held it."""
     store, other = await case.store(), await case.store()
     await store.queue("work").enqueue(None)
     await claim(store.queue("work"), "crashed")
@@ -182,7 +182,7 @@ async def on_lapse(case: Case) -> None:
 
 @prop("queues.wakes.overdue", decided="Queues/Wakes", seconds=SECONDS)
 async def on_overdue(case: Case) -> None:
-    """Who attaches when a delayed job is long due, and nobody claimed it, is woken for it."""
+    """A new receiver is woken for a delayed job that is overdue and still unclaimed."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None, EnqueueOpts(delay=10))
@@ -193,7 +193,7 @@ async def on_overdue(case: Case) -> None:
 
 @prop("queues.wakes.worker", decided="Queues/Wakes", seconds=SECONDS)
 async def worker_loop(case: Case) -> None:
-    """A worker that claims until nothing comes, then waits for a wake, misses no job."""
+    """A worker that claims until no job is ready, then waits for a wake, misses no job."""
     store, other = await case.store(), await case.store()
 
     async def work() -> list[int]:

@@ -44,7 +44,7 @@ async def cause(store: Store, kind: str) -> None:
 
 @prop("receivers.attached", decided="Store/Receivers", cases=KINDS)
 async def attached(case: Case, kind: str) -> None:
-    """From the moment in which a receiver is returned no commit of any client is missed."""
+    """Once a receiver is returned, it misses no commit from any client."""
     store, other = await case.store(), await case.store()
     for writer in (store, other, store, other):
         receiver = await attach(store, kind)
@@ -55,7 +55,7 @@ async def attached(case: Case, kind: str) -> None:
 
 @prop("receivers.several", decided="Store/Receivers", cases=KINDS)
 async def several(case: Case, kind: str) -> None:
-    """All receivers of one thing are given something, however many and of whichever client."""
+    """Every receiver of the same source gets an item, however many there are, on any client."""
     store, other = await case.store(), await case.store()
     receivers = [await attach(client, kind) for client in (store, other, store, other)]
     waiting = [asyncio.ensure_future(receiver.recv()) for receiver in receivers]
@@ -66,7 +66,7 @@ async def several(case: Case, kind: str) -> None:
 
 @prop("receivers.close", decided="Store/Receivers", cases=KINDS)
 async def close(case: Case, kind: str) -> None:
-    """`close` ends a receiver: a pending `recv` gives `None`, and so does every later one."""
+    """`close` ends a receiver: a pending `recv` returns `None`, and so does every later one."""
     store = await case.store()
     receiver = await attach(store, kind)
     waiting = asyncio.ensure_future(receiver.recv())
@@ -94,7 +94,7 @@ async def block(case: Case, kind: str) -> None:
 
 @prop("receivers.final", decided="Store/Receivers", cases=KINDS)
 async def final(case: Case, kind: str) -> None:
-    """An ended receiver stays ended, whatever is committed; a new one takes its place."""
+    """An ended receiver stays ended despite later commits; a new one can replace it."""
     store = await case.store()
     receiver = await attach(store, kind)
     await receiver.close()
@@ -126,7 +126,7 @@ async def stop(case: Case, kind: str) -> None:
 
 @prop("receivers.stop.before", decided="Store/Receivers", cases=KINDS)
 async def stop_before(case: Case, kind: str) -> None:
-    """A receiver that is made with a stopped token has ended."""
+    """A receiver created with an already stopped token ends immediately."""
     store = await case.store()
     token = StopToken()
     token.stop()
@@ -137,7 +137,7 @@ async def stop_before(case: Case, kind: str) -> None:
 
 @prop("receivers.stop.thread", decided="Store/Receivers", cases=KINDS)
 async def stop_thread(case: Case, kind: str) -> None:
-    """A stop token ends every receiver that was made with it, stopped from whichever thread."""
+    """Stopping a token from any thread ends every receiver created with it."""
     store, other = await case.store(), await case.store()
     token = StopToken()
     receivers = [await attach(client, kind, token) for client in (store, other)]
@@ -153,7 +153,7 @@ async def stop_thread(case: Case, kind: str) -> None:
 
 @prop("receivers.iteration", decided="Store/Receivers", cases=KINDS)
 async def iteration(case: Case, kind: str) -> None:
-    """`async for` gives what `recv` gives and is over when the receiver ends."""
+    """`async for` yields the same items as `recv` and stops when the receiver ends."""
     store = await case.store()
     token = StopToken()
     receiver = await attach(store, kind, token)
@@ -173,7 +173,7 @@ async def iteration(case: Case, kind: str) -> None:
 
 @prop("receivers.cancelled", decided="Store/Cancellation", cases=KINDS)
 async def cancelled(case: Case, kind: str) -> None:
-    """A cancelled `recv` loses nothing: what it would have given comes at the next one."""
+    """A cancelled `recv` loses nothing: the next call returns its item."""
     store = await case.store()
     receiver = await attach(store, kind)
     for started in (0, 1, 2, 3, 5, 8):
@@ -189,7 +189,7 @@ async def cancelled(case: Case, kind: str) -> None:
 
 @prop("receivers.level", decided="Store/Receivers", cases=("listen", "wakes"))
 async def level(case: Case, kind: str) -> None:
-    """What a receiver has not read is a level and not a list: many commits, a handful of wakes."""
+    """Unread wakes are merged, so many commits produce only a few wakes."""
     store, other = await case.store(), await case.store()
     receiver = await attach(other, kind)
     for _ in range(60):
@@ -213,7 +213,7 @@ async def level(case: Case, kind: str) -> None:
 
 @prop("receivers.neighbours", decided="Store/Receivers", cases=KINDS)
 async def neighbours(case: Case, kind: str) -> None:
-    """A receiver lives on while other clients open and close, and while its neighbours end."""
+    """A receiver keeps working while other clients open and close and other receivers end."""
     store = await case.store()
     receiver = await attach(store, kind)
     gone = await attach(store, kind)
@@ -230,7 +230,7 @@ async def neighbours(case: Case, kind: str) -> None:
 
 @prop("receivers.sever", decided="Notify", cases=KINDS)
 async def sever(case: Case, kind: str) -> None:
-    """Receivers never fall silent when what they live on is taken away.
+    """Receivers never hang silently when their source of notifications is lost.
 
     They end when the engine can no longer tell what is committed; where it connects anew they
     live on and are told to read again; an engine of one process has nothing to lose.

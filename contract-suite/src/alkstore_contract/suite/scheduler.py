@@ -40,7 +40,7 @@ MAX = 2**63 - 1
     ),
 )
 async def grammar_valid(case: Case, given: tuple[str, int]) -> None:
-    """`@every <n><unit>` is so many elapsed seconds, and the first boundary is that far away."""
+    """`@every <n><unit>` is an interval in elapsed seconds; the first run is one interval away."""
     spec, boundary = given
     store = await case.store()
     schedule = await store.schedule("tick", spec, "work", None)
@@ -89,7 +89,7 @@ async def grammar_valid(case: Case, given: tuple[str, int]) -> None:
     ),
 )
 async def grammar_invalid(case: Case, spec: Any) -> None:
-    """Every other spec is `InvalidSpec`, whose message names the grammar; nothing is stored."""
+    """An invalid spec raises `InvalidSpec`, which describes the syntax; nothing is stored."""
     store = await case.store()
     with expect_raises(InvalidSpec, f"schedule with {spec!r}") as raised:
         await store.schedule("tick", spec, "work", None)
@@ -99,7 +99,7 @@ async def grammar_invalid(case: Case, spec: Any) -> None:
 
 @prop("scheduler.grammar.kept", decided="Errors")
 async def grammar_kept(case: Case) -> None:
-    """A refused call leaves an earlier schedule of the name as it was."""
+    """A rejected call leaves an existing schedule with that name unchanged."""
     store = await case.store()
     before = await store.schedule("tick", "@every 10s", "work", 1)
     await case.advance(5)
@@ -116,7 +116,7 @@ async def grammar_kept(case: Case) -> None:
 
 @prop("scheduler.stored", decided="Scheduler/Schedules")
 async def stored(case: Case) -> None:
-    """`schedule` gives back what every client finds in `schedules`, sorted by name."""
+    """`schedule` returns the entry that every client sees in `schedules`, sorted by name."""
     store, other = await case.store(), await case.store()
     opts = ScheduleOpts(priority=-3, max_attempts=7, expires=60, headers={"a": "b"})
     tock = await store.schedule("tock", "@every 2m", "other", {"n": [1, None]}, opts)
@@ -139,7 +139,7 @@ async def stored(case: Case) -> None:
 
 @prop("scheduler.same_spec", decided="Scheduler/Schedules")
 async def same_spec(case: Case) -> None:
-    """Registering with the same spec keeps the rhythm; queue, payload and options are replaced."""
+    """Registering with the same spec keeps the timing and replaces queue, payload and options."""
     store = await case.store()
     await store.schedule("tick", "@every 60s", "work", 1, ScheduleOpts(priority=1, expires=5))
     await case.advance(45)
@@ -161,7 +161,7 @@ async def same_spec(case: Case) -> None:
 
 @prop("scheduler.changed_spec", decided="Scheduler/Schedules")
 async def changed_spec(case: Case) -> None:
-    """Registering with another spec starts the rhythm anew at now."""
+    """Registering with a different spec restarts the interval from now."""
     store = await case.store()
     await store.schedule("tick", "@every 60s", "work", 1)
     await case.advance(45)
@@ -174,7 +174,7 @@ async def changed_spec(case: Case) -> None:
 
 @prop("scheduler.unschedule", decided="Scheduler/Schedules")
 async def unschedule(case: Case) -> None:
-    """`unschedule` tells whether there was a schedule, and there is none afterwards."""
+    """`unschedule` deletes the schedule and returns whether it existed."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 60s", "work", 1)
     kept = await store.schedule("Tick", "@every 60s", "work", 1)
@@ -197,7 +197,7 @@ async def unschedule(case: Case) -> None:
     ),
 )
 async def target(case: Case, given: tuple[str, type[Exception]]) -> None:
-    """The queue that a schedule aims at is checked when it is registered, as every queue's name."""
+    """A schedule's target queue is validated at registration, like any queue name."""
     name, error = given
     store = await case.store()
     with expect_raises(error, f"schedule into {name!r}"):

@@ -18,7 +18,7 @@ MAX = 2**63 - 1
 
 @prop("scheduler.fire.boundary", decided="Scheduler/Running")
 async def fire_boundary(case: Case) -> None:
-    """Each boundary enqueues one job with the schedule's payload, and moves the next one on."""
+    """Each run enqueues one job with the schedule's payload and advances the next run time."""
     store = await case.store()
     await store.schedule("tick", "@every 10s", "work", {"n": 1})
     runner = Runner(store)
@@ -36,7 +36,7 @@ async def fire_boundary(case: Case) -> None:
 
 @prop("scheduler.fire.not_before", decided="Scheduler/Running")
 async def fire_not_before(case: Case) -> None:
-    """Nothing fires before its boundary, also while a runner fires other schedules."""
+    """A schedule never fires early, even while a runner fires other schedules."""
     store = await case.store()
     await store.schedule("slow", "@every 16s", "slow", 1)
     await store.schedule("quick", "@every 5s", "quick", 1)
@@ -52,7 +52,7 @@ async def fire_not_before(case: Case) -> None:
 
 @prop("scheduler.fire.stamps", decided="Queues/Stamps")
 async def fire_stamps(case: Case) -> None:
-    """A fired job has a plain queue's stamps, and the schedule's options resolved when it fires."""
+    """A fired job gets the queue defaults and the schedule's options, resolved when it fires."""
     store = await case.store()
     opts = ScheduleOpts(priority=4, max_attempts=9, expires=30, headers={"a": "b"})
     await store.schedule("rich", "@every 10s", "rich", 1, opts)
@@ -96,7 +96,7 @@ async def fire_ordinary(case: Case) -> None:
 
 @prop("scheduler.fire.replaced", decided="Scheduler/Schedules")
 async def fire_replaced(case: Case) -> None:
-    """What a schedule was updated to is what its next boundary fires, under a running leader."""
+    """A running leader uses a schedule's updated values for its next run."""
     store = await case.store()
     await store.schedule("tick", "@every 10s", "work", "old")
     runner = Runner(store)
@@ -129,7 +129,7 @@ async def fire_unscheduled(case: Case) -> None:
 
 @prop("scheduler.catch_up", decided="Scheduler/Running")
 async def catch_up(case: Case) -> None:
-    """Boundaries that passed without a runner each fire once, and the rhythm is kept."""
+    """Runs missed while no runner was active each fire once, and later run times stay fixed."""
     store = await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     await case.advance(57)
@@ -142,7 +142,7 @@ async def catch_up(case: Case) -> None:
 
 @prop("scheduler.catch_up.cap", decided="Scheduler/Running", cases=((63, 63), (64, 64), (65, 64)))
 async def catch_up_cap(case: Case, given: tuple[int, int]) -> None:
-    """Of many missed boundaries the 64 earliest fire; the rest is skipped, the rhythm kept."""
+    """The 64 earliest missed runs fire, the rest are skipped, and later run times stay fixed."""
     missed, expected = given
     store = await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
@@ -159,7 +159,7 @@ async def catch_up_cap(case: Case, given: tuple[int, int]) -> None:
 
 @prop("scheduler.catch_up.each", decided="Scheduler/Running")
 async def catch_up_each(case: Case) -> None:
-    """Every schedule catches up by itself: the 64 are counted for each one."""
+    """The limit of 64 catch-up runs applies to each schedule separately."""
     store = await case.store()
     await store.schedule("often", "@every 1s", "often", 1)
     await store.schedule("seldom", "@every 1m", "seldom", 1)
@@ -174,7 +174,7 @@ async def catch_up_each(case: Case) -> None:
 
 @prop("scheduler.once.consumed", decided="Scheduler/Running")
 async def once_consumed(case: Case) -> None:
-    """A boundary does not fire again, however fast its job was done and whoever runs next."""
+    """A run never fires twice, however fast its job finishes and whichever runner is next."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     done = 0
@@ -199,7 +199,7 @@ async def once_consumed(case: Case) -> None:
 
 @prop("scheduler.isolation", decided="Scheduler/Running")
 async def isolation(case: Case) -> None:
-    """Schedules at the edge of what is legal do not keep the others from firing."""
+    """Schedules with extreme but valid values do not stop others from firing."""
     store = await case.store()
     far = await store.schedule("a", "@every 9223372036854775807s", "a", 1)
     odd = ScheduleOpts(priority=-(2**63), max_attempts=-(2**63), expires=MAX)

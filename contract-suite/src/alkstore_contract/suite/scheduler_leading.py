@@ -21,7 +21,7 @@ LEADERSHIP = "__alkstore_scheduler"
 
 @prop("scheduler.two_runners", decided="Scheduler/Running")
 async def two_runners(case: Case) -> None:
-    """However many run schedules, each boundary fires once."""
+    """Each scheduled run fires once, with any number of runners."""
     clients = [await case.store() for _ in range(3)]
     await clients[0].schedule("tick", "@every 10s", "work", 1)
     runners = [Runner(client) for client in clients]
@@ -35,7 +35,7 @@ async def two_runners(case: Case) -> None:
 
 @prop("scheduler.standby", decided="Scheduler/Running")
 async def standby(case: Case) -> None:
-    """A runner beside a leader waits without an error; it leads at once when the leader stops."""
+    """A standby runner waits without an error and takes over as soon as the leader stops."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     leader = Runner(store)
@@ -54,7 +54,7 @@ async def standby(case: Case) -> None:
 
 @prop("scheduler.takeover", decided="Scheduler/Running")
 async def takeover(case: Case) -> None:
-    """When the leader's lease has lapsed a standing-by runner leads; each boundary fires once."""
+    """A standby runner takes over when the leader's lease expires; each run fires once."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 30s", "work", 1)
     leader = Runner(store)
@@ -79,7 +79,7 @@ async def _stands_by(store: Store) -> None:
 
 @prop("scheduler.lost", decided="Scheduler/Running")
 async def lost(case: Case) -> None:
-    """A runner whose leadership is gone raises `LeadershipLost` and has fired nothing since.
+    """A runner that loses leadership fires nothing more and raises `LeadershipLost`.
 
     Calling it again goes on with the boundaries that are due.
     """
@@ -99,7 +99,7 @@ async def lost(case: Case) -> None:
 
 @prop("scheduler.lease", decided="Scheduler/Running")
 async def lease(case: Case) -> None:
-    """A leader's lease is 60 s, renewed each 20, and one and the same for as long as it leads."""
+    """A leader keeps the same 60 s lease for as long as it leads, renewing it every 20 s."""
     store = await case.store()
     await store.schedule("tick", "@every 20s", "work", 1)
     runner = Runner(store)
@@ -118,7 +118,7 @@ async def lease(case: Case) -> None:
 
 @prop("scheduler.lease.idle", decided="Scheduler/Running")
 async def lease_idle(case: Case) -> None:
-    """A leader with nothing to fire renews its lease at a third of it."""
+    """An idle leader renews its lease after a third of its duration."""
     store = await case.store()
     await store.schedule("tick", "@every 1s", "work", 1)
     runner = Runner(store)
@@ -137,7 +137,7 @@ async def lease_idle(case: Case) -> None:
 
 @prop("scheduler.stop", decided="Scheduler/Running")
 async def stop(case: Case) -> None:
-    """A stopped runner returns `None` and gives its leadership up: another one leads at once."""
+    """A stopped runner returns `None` and releases leadership; another takes over at once."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     for count, client in enumerate((store, other, store), start=1):
@@ -163,7 +163,7 @@ async def stop_before(case: Case) -> None:
 
 @prop("scheduler.stop.standby", decided="Scheduler/Running")
 async def stop_standby(case: Case) -> None:
-    """A runner that stands by returns `None` on stop, and the leader goes on."""
+    """A standby runner returns `None` when stopped, and the leader continues."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     leader = Runner(store)
@@ -179,7 +179,7 @@ async def stop_standby(case: Case) -> None:
 
 @prop("scheduler.cancelled", decided="Store/Cancellation")
 async def cancelled(case: Case) -> None:
-    """A cancelled runner gives its leadership up, too."""
+    """A cancelled runner releases its leadership."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     runner = Runner(store)
@@ -196,7 +196,7 @@ async def cancelled(case: Case) -> None:
 
 @prop("scheduler.closed", decided="Store/Lifecycle")
 async def closed(case: Case) -> None:
-    """Closing its store ends a runner with `Closed` and gives its leadership up."""
+    """Closing its store makes a runner raise `Closed` and release its leadership."""
     store, other = await case.store(), await case.store()
     await store.schedule("tick", "@every 10s", "work", 1)
     runner = Runner(store)

@@ -54,7 +54,7 @@ async def publish_committed(case: Case) -> None:
 
 @prop("streams.publish.many", decided="Store/Shape")
 async def publish_many(case: Case) -> None:
-    """`publish_many` stores its payloads in input order and gives their offsets in that order."""
+    """`publish_many` stores its payloads in input order and returns their offsets in that order."""
     store = await case.store()
     payloads = [f"payload {(n * 7) % 50}" for n in range(50)]
     offsets = await store.stream("log").publish_many(payloads)
@@ -81,7 +81,7 @@ async def publish_many_whole(case: Case, bad: int) -> None:
     cases=("key", "Key", " key ", "ключ 🔑", "__alkstore_x", "a" * 255, "null", "None"),
 )
 async def publish_key(case: Case, key: str) -> None:
-    """A key comes back exactly as it was given, and no key comes back as none."""
+    """A key is read back unchanged, and a missing key is read as `None`."""
     store = await case.store()
     await store.stream("log").publish_with_key(key, 1)
     await store.stream("log").publish(2)
@@ -91,7 +91,7 @@ async def publish_key(case: Case, key: str) -> None:
 
 @prop("streams.publish.key_refused", decided="Names", cases=("", " ", "a\0b", "\ud800", "a" * 256))
 async def publish_key_refused(case: Case, key: str) -> None:
-    """A key that breaks the rule for labels is refused with `InvalidName`; nothing is published."""
+    """An invalid key raises `InvalidName`, and nothing is published."""
     store = await case.store()
     with expect_raises(InvalidName, "publish_with_key"):
         await store.stream("log").publish_with_key(key, 1)
@@ -103,7 +103,7 @@ async def publish_key_refused(case: Case, key: str) -> None:
 
 @prop("streams.offsets.ascending", decided="Streams/Publish")
 async def offsets_ascending(case: Case) -> None:
-    """Offsets of a stream are positive and ascend, whoever publishes and in whichever form."""
+    """A stream's offsets are positive and increase, for every publisher and publish method."""
     store, other = await case.store(), await case.store()
     offsets = []
     for client in (store, other, store):
@@ -191,7 +191,7 @@ async def concurrent(case: Case) -> None:
 
 @prop("streams.bounds", decided="Store/Inspection")
 async def bounds(case: Case) -> None:
-    """`bounds` tells the first and last stored offset and the number of events, or zeros."""
+    """`bounds` reports the first and last stored offset and the number of events, or zeros."""
     store = await case.store()
     stream = store.stream("log")
     empty = await stream.bounds()
@@ -207,7 +207,7 @@ async def bounds(case: Case) -> None:
 
 @prop("streams.listed", decided="Store/Inspection")
 async def listed(case: Case) -> None:
-    """`streams` names what holds an event or a consumer's offset, sorted, and nothing else."""
+    """`streams` lists, in sorted order, exactly the streams with an event or a saved offset."""
     store, other = await case.store(), await case.store()
     await store.stream("b").publish(1)
     await store.stream("a").save_offset("reader", 1)

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @prop("streams.gaps", decided="Streams/Read")
 async def gaps(case: Case) -> None:
-    """Publishes that were rolled back leave gaps at most: reading goes on behind them."""
+    """Rolled-back publishes leave at most gaps in the offsets, and reads continue past them."""
     store = await case.store()
     stream = store.stream("log")
     committed = []

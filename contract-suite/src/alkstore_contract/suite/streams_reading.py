@@ -23,7 +23,7 @@ async def _offsets(stream: StreamHandle, after: int, limit: int = 100) -> list[i
 
 @prop("streams.read.after", decided="Streams/Read")
 async def read_after(case: Case) -> None:
-    """`read_since` gives strictly greater offsets, ascending."""
+    """`read_since` returns strictly greater offsets, ascending."""
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many(list(range(6)))
     for position, offset in enumerate(offsets):
@@ -33,7 +33,7 @@ async def read_after(case: Case) -> None:
 
 @prop("streams.read.total", decided="Numbers")
 async def read_total(case: Case) -> None:
-    """Any offset can be read from: below the first event everything comes, above the last none."""
+    """Any offset is valid: a read before the first event returns all, after the last none."""
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many([1, 2, 3])
     for start in (0, -1, MIN):
@@ -48,7 +48,7 @@ async def read_total(case: Case) -> None:
     cases=((1, 1), (4, 4), (5, 5), (6, 5), (MAX, 5), (0, 0), (-1, 0), (MIN, 0)),
 )
 async def read_limit(case: Case, given: tuple[int, int]) -> None:
-    """At most `limit` events come, the earliest ones; none for a limit of 0 or less."""
+    """A read returns the earliest events up to `limit`, and none for a limit of 0 or less."""
     limit, count = given
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many([1, 2, 3, 4, 5])
@@ -57,7 +57,7 @@ async def read_limit(case: Case, given: tuple[int, int]) -> None:
 
 @prop("streams.consumer.limit", decided="Numbers", cases=((2, 2), (MAX, 3), (0, 0), (-1, 0)))
 async def consumer_limit(case: Case, given: tuple[int, int]) -> None:
-    """A consumer's read gives at most `limit` events as well; none for a limit of 0 or less."""
+    """A consumer's read returns at most `limit` events as well; none for a limit of 0 or less."""
     limit, count = given
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many([1, 2, 3])
@@ -67,7 +67,7 @@ async def consumer_limit(case: Case, given: tuple[int, int]) -> None:
 
 @prop("streams.consumer.unknown", decided="Streams/Read")
 async def consumer_unknown(case: Case) -> None:
-    """A consumer that never saved an offset stands at 0 and reads everything."""
+    """A consumer with no saved offset starts at 0 and reads everything."""
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many([1, 2, 3])
     expect_equal(await stream.get_offset("nobody"), 0, "its offset")
@@ -77,7 +77,7 @@ async def consumer_unknown(case: Case) -> None:
 
 @prop("streams.consumer.read", decided="Streams/Read")
 async def consumer_read(case: Case) -> None:
-    """A consumer reads what lies above its saved offset."""
+    """A consumer reads the events after its saved offset."""
     store, other = await case.store(), await case.store()
     offsets = await store.stream("log").publish_many([1, 2, 3, 4])
     await store.stream("log").save_offset("reader", offsets[1])
@@ -89,7 +89,7 @@ async def consumer_read(case: Case) -> None:
 
 @prop("streams.consumer.apart", decided="Streams/Offsets of consumers")
 async def consumer_apart(case: Case) -> None:
-    """Each consumer has a place of its own; their names are told apart exactly."""
+    """Each consumer has its own offset, and consumer names are compared exactly."""
     store, other = await case.store(), await case.store()
     names = ["reader", "Reader", "reader ", "__alkstore_reader", "читатель"]
     for number, name in enumerate(names, start=1):
@@ -100,7 +100,7 @@ async def consumer_apart(case: Case) -> None:
 
 @prop("streams.consumer.names", decided="Names", cases=("", " ", "a\0b", "\ud800", "a" * 256))
 async def consumer_names(case: Case, name: str) -> None:
-    """A consumer's name that breaks the rule for labels is refused wherever it is given."""
+    """An invalid consumer name is rejected by every call."""
     store = await case.store()
     stream = store.stream("log")
     with expect_raises(InvalidName, "save_offset"):
@@ -119,7 +119,7 @@ async def consumer_names(case: Case, name: str) -> None:
 
 @prop("streams.consumer.listed", decided="Store/Inspection")
 async def consumer_listed(case: Case) -> None:
-    """`consumers` lists who saved an offset in this stream, by name, and where they stand."""
+    """`consumers` lists the stream's consumers by name, with their saved offsets."""
     store = await case.store()
     stream = store.stream("log")
     await stream.save_offset("b", 2)
@@ -135,7 +135,7 @@ async def consumer_listed(case: Case) -> None:
 
 @prop("streams.save.monotone", decided="Streams/Offsets of consumers")
 async def save_monotone(case: Case) -> None:
-    """A save below the saved offset changes nothing and is no error."""
+    """Saving a lower offset than the stored one changes nothing and does not raise."""
     store, other = await case.store(), await case.store()
     for offset, expected in ((5, 5), (3, 5), (5, 5), (6, 6), (0, 6), (MIN, 6)):
         await store.stream("log").save_offset("reader", offset)
@@ -145,7 +145,7 @@ async def save_monotone(case: Case) -> None:
 
 @prop("streams.save.tx", decided="Streams/Offsets of consumers")
 async def save_tx(case: Case) -> None:
-    """`save_offset_tx` is monotone as well, within its transaction and against committed saves."""
+    """`save_offset_tx` never lowers an offset, whether committed or saved in its transaction."""
     store = await case.store()
     await store.stream("log").save_offset("reader", 5)
     async with store.transaction() as tx:
@@ -161,7 +161,7 @@ async def save_tx(case: Case) -> None:
     "streams.save.total", decided="Numbers", cases=((MAX, MAX), (1, 1), (0, 0), (-5, 0), (MIN, 0))
 )
 async def save_total(case: Case, given: tuple[int, int]) -> None:
-    """Any offset can be saved, whether or not there is such an event; none stands below 0."""
+    """Any offset can be saved, even without a matching event; the result is never below 0."""
     offset, expected = given
     stream = (await case.store()).stream("log")
     published = await stream.publish(1)
@@ -173,7 +173,7 @@ async def save_total(case: Case, given: tuple[int, int]) -> None:
 
 @prop("streams.save.parallel", decided="Streams/Offsets of consumers")
 async def save_parallel(case: Case) -> None:
-    """Saves at the same time, first ones included, end at the highest offset."""
+    """Concurrent saves, including a consumer's first, leave the highest offset stored."""
     store, other = await case.store(), await case.store()
     offsets = [(number * 7) % 20 + 1 for number in range(20)]
 
@@ -191,7 +191,7 @@ async def save_parallel(case: Case) -> None:
 
 @prop("streams.save.explicit", decided="Streams/Offsets of consumers")
 async def save_explicit(case: Case) -> None:
-    """Nothing saves an offset by itself: neither reading, nor subscribing, nor closing."""
+    """Reading, subscribing and closing never save an offset automatically."""
     store = await case.store()
     stream = store.stream("log")
     await stream.publish_many([1, 2, 3])

@@ -47,7 +47,7 @@ async def live(case: Case) -> None:
 
 @prop("streams.subscribe.tx", decided="Transactions/One transaction")
 async def tx(case: Case) -> None:
-    """A subscriber gets what a transaction published after its commit; rolled back, never."""
+    """A subscriber gets a transaction's events after it commits, and never if it rolls back."""
     store, other = await case.store(), await case.store()
     async with other.stream("log").subscribe("reader") as events:
         waiting = asyncio.ensure_future(events.recv())
@@ -65,7 +65,7 @@ async def tx(case: Case) -> None:
 
 @prop("streams.subscribe.resume", decided="Streams/Subscribe")
 async def resume(case: Case) -> None:
-    """A new subscription goes on behind the saved offset; what was not saved comes again."""
+    """A new subscription resumes after the saved offset, so later events are delivered again."""
     store, other = await case.store(), await case.store()
     offsets = await store.stream("log").publish_many([1, 2, 3, 4])
     async with store.stream("log").subscribe("reader") as events:
@@ -98,7 +98,7 @@ async def _subscribed(attach: object) -> EventReceiver:
 
 @prop("streams.subscribe.reading", decided="Streams/Subscribe", cases=(0, 1, 2, 3, 4, 6, 9))
 async def reading(case: Case, started: int) -> None:
-    """An event that is published while a subscriber reads its way to the end is not lost."""
+    """An event published while a subscriber is catching up is not lost."""
     store, other = await case.store(), await case.store()
     expected = await store.stream("log").publish_many([1, 2])
     for number in range(3):
@@ -125,7 +125,7 @@ async def two(case: Case) -> None:
 
 @prop("streams.save.receiver", decided="Streams/Subscribe")
 async def save_receiver(case: Case) -> None:
-    """A receiver saves the offset of the event that it gave last, and nothing before the first."""
+    """A receiver saves the offset of the last event it returned, and nothing if there is none."""
     store = await case.store()
     stream = store.stream("log")
     offsets = await stream.publish_many([1, 2, 3])
@@ -141,7 +141,7 @@ async def save_receiver(case: Case) -> None:
 
 @prop("streams.save.interleaved", decided="Streams/Offsets of consumers")
 async def save_interleaved(case: Case) -> None:
-    """Saves of a receiver, of a stream and of a transaction never set one another back."""
+    """Mixing saves from a receiver, a stream and a transaction never moves an offset back."""
     store, other = await case.store(), await case.store()
     stream = store.stream("log")
     offsets = await stream.publish_many([1, 2, 3, 4])
@@ -165,7 +165,7 @@ async def save_interleaved(case: Case) -> None:
 
 @prop("streams.subscribe.own_place", decided="Streams/Subscribe")
 async def own_place(case: Case) -> None:
-    """A subscription under way keeps its own place, whatever is saved for its consumer."""
+    """An active subscription keeps its position, whatever offset is saved for its consumer."""
     store = await case.store()
     stream = store.stream("log")
     offsets = await stream.publish_many([1, 2])

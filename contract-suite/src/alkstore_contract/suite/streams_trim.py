@@ -77,7 +77,7 @@ async def many(case: Case) -> None:
 
 @prop("streams.trim.resume", decided="Streams/Trim")
 async def resume(case: Case) -> None:
-    """A read from a trimmed-away place goes on at the first event that is left."""
+    """A read from a trimmed offset continues at the first remaining event."""
     stream = (await case.store()).stream("log")
     offsets = await stream.publish_many(list(range(6)))
     await stream.save_offset("reader", offsets[1])
@@ -92,7 +92,7 @@ async def resume(case: Case) -> None:
 
 @prop("streams.trim.never_reused", decided="Streams/Publish")
 async def never_reused(case: Case) -> None:
-    """Offsets of trimmed events are never given again, not even after all stores were closed."""
+    """Offsets of trimmed events are never reused, even after every store is closed."""
     async with case.unopened() as store:
         last = (await store.stream("log").publish_many([1, 2, 3]))[-1]
         await store.stream("log").trim_to(MAX)
@@ -106,7 +106,7 @@ async def never_reused(case: Case) -> None:
 
 @prop("streams.trim.subscriber", decided="Streams/Trim")
 async def subscriber(case: Case) -> None:
-    """A subscriber does not lose its place when the stream is trimmed in front of it or behind."""
+    """A subscriber keeps its position when the stream is trimmed before or beyond it."""
     store, other = await case.store(), await case.store()
     stream = other.stream("log")
     offsets = await stream.publish_many(list(range(4)))
@@ -128,7 +128,7 @@ async def subscriber(case: Case) -> None:
 
 @prop("streams.trim.nothing_else", decided="Streams/Trim")
 async def nothing_else(case: Case) -> None:
-    """Nothing but a trim deletes events: neither reading, nor saving, nor years."""
+    """Only a trim deletes events; reading, saving offsets and age never do."""
     store = await case.store()
     stream = store.stream("log")
     offsets = await stream.publish_many([1, 2, 3])
@@ -145,7 +145,7 @@ async def nothing_else(case: Case) -> None:
 
 @prop("streams.trim.open_tx", decided="Transactions/One transaction")
 async def open_tx(case: Case) -> None:
-    """What a transaction is about to publish lies beyond every trim before its commit."""
+    """A trim never deletes the events of a transaction that commits after it."""
     store, other = await case.store(), await case.store()
     before = await other.stream("log").publish(0)
     async with store.begin_tx() as tx:

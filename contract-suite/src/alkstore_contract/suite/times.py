@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 @prop("time.injected", decided="Time")
 async def injected(case: Case) -> None:
-    """An injected clock stamps everything, and time moves by it alone."""
+    """An injected clock supplies every timestamp, and time advances only when it does."""
     store = await case.store()
     queue, stream = store.queue("work"), store.stream("log")
     await case.advance(12_345)
@@ -36,7 +36,7 @@ async def injected(case: Case) -> None:
 
 @prop("time.real", decided="Time")
 async def real(case: Case) -> None:
-    """Without a clock a store stamps real unix time, in whole seconds."""
+    """Without an injected clock, timestamps are real Unix time in whole seconds."""
     store = await case.store(wall_clock=True)
     queue = store.queue("work")
     before = time.time()
@@ -53,7 +53,7 @@ async def real(case: Case) -> None:
 
 @prop("time.now", decided="Time")
 async def now(case: Case) -> None:
-    """`now()` is the time that stamps jobs: an injected clock's, or else the engine's."""
+    """`now()` reads the clock used for job timestamps: the injected one, or else the engine's."""
     store = await case.store()
     expect_equal(await store.now(), 1_700_000_000, "now()")
     await case.advance(12_345)
@@ -73,7 +73,7 @@ async def now(case: Case) -> None:
 
 @prop("time.per_call", decided="Time")
 async def per_call(case: Case) -> None:
-    """In a transaction each call reads the time anew: not the one at which it began."""
+    """Each call in a transaction uses the current time, not the transaction's start time."""
     store = await case.store()
     async with store.begin_tx() as tx:
         await case.advance(10)
@@ -98,7 +98,7 @@ async def per_call(case: Case) -> None:
 
 @prop("time.tx_judges", decided="Time")
 async def tx_judges(case: Case) -> None:
-    """A deadline is judged when the call runs, also while a transaction is open."""
+    """A deadline is checked when the call runs, even while a transaction is open."""
     store, other = await case.store(), await case.store()
     await other.queue("work").enqueue(None)
     handle = await claim(other.queue("work"))
@@ -110,7 +110,7 @@ async def tx_judges(case: Case) -> None:
 
 @prop("time.clients", decided="Time")
 async def clients(case: Case) -> None:
-    """All clients judge by one time: what lapsed for one has lapsed for all."""
+    """All clients share one clock: a deadline that has passed for one has passed for all."""
     stores = [await case.store() for _ in range(2)]
     queue, other = (store.queue("work") for store in stores)
     await queue.enqueue(None, EnqueueOpts(delay=60))
@@ -126,7 +126,7 @@ async def clients(case: Case) -> None:
 
 @prop("time.at_least", decided="Time")
 async def at_least(case: Case) -> None:
-    """A claim and a lock of one second live through the whole next second."""
+    """A one-second claim or lock stays valid until the end of the next second."""
     store = await case.store()
     queue = store.queue("work")
     await queue.enqueue(None)
@@ -154,7 +154,7 @@ async def expiry(case: Case) -> None:
 
 @prop("time.far", decided="Time")
 async def far(case: Case) -> None:
-    """Deadlines hold over decades and to the second."""
+    """Deadlines decades away are accurate to the second."""
     store = await case.store()
     queue = store.queue("work")
     decades = 2_000_000_000

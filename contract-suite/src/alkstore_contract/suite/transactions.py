@@ -35,7 +35,7 @@ async def commit_everything(case: Case) -> None:
 
 @prop("transactions.commit.at_once", decided="Transactions/One transaction")
 async def commit_at_once(case: Case) -> None:
-    """Whoever sees one write of a commit sees the others of the same commit as well."""
+    """All writes of a commit become visible together."""
     store, other = await case.store(), await case.store()
 
     async def write() -> None:
@@ -64,7 +64,7 @@ async def _count(store: Store, what: str) -> int:
 
 @prop("transactions.invisible", decided="Transactions/One transaction")
 async def invisible(case: Case) -> None:
-    """Before its commit nobody outside sees anything of a transaction, its own client included."""
+    """Uncommitted writes are invisible outside the transaction, even to the same client."""
     store, other = await case.store(), await case.store()
     async with store.begin_tx() as tx:
         await write_everything(tx)
@@ -88,7 +88,7 @@ async def own_job(case: Case) -> None:
 
 @prop("transactions.own.dead", decided="Transactions/One transaction")
 async def own_committed(case: Case) -> None:
-    """`get_job_tx` sees what was committed before as well, live and dead jobs alike."""
+    """`get_job_tx` also sees previously committed jobs, both live and dead."""
     store = await case.store()
     queue = store.queue("work")
     dead, live = await queue.enqueue_many([1, 2])
@@ -143,7 +143,7 @@ async def own_consumer(case: Case) -> None:
 
 @prop("transactions.reads.limit", decided="Numbers")
 async def reads_limit(case: Case) -> None:
-    """Reads in a transaction give at most `limit` events, and none for 0 or less."""
+    """Reads in a transaction return at most `limit` events, and none for 0 or less."""
     store = await case.store()
     async with store.begin_tx() as tx:
         offsets = await tx.publish_many_tx("log", [1, 2, 3])
@@ -156,7 +156,7 @@ async def reads_limit(case: Case) -> None:
 
 @prop("transactions.batches", decided="Store/Shape")
 async def batches(case: Case) -> None:
-    """`enqueue_many_tx` and `publish_many_tx` give ids and offsets in input order."""
+    """`enqueue_many_tx` and `publish_many_tx` return ids and offsets in input order."""
     store = await case.store()
     payloads = [f"payload {n}" for n in range(20)]
     async with store.transaction() as tx:
@@ -172,7 +172,7 @@ async def batches(case: Case) -> None:
 
 @prop("transactions.enqueue.stamps", decided="Queues/Stamps")
 async def enqueue_stamps(case: Case) -> None:
-    """`enqueue_tx` stamps the plain defaults, whatever options some queue handle has."""
+    """`enqueue_tx` with a queue name uses the defaults, not any queue handle's options."""
     store = await case.store()
     store.queue("work", QueueOpts(visibility_timeout_s=7, max_attempts=9, backoff_base_s=1))
     async with store.transaction() as tx:
@@ -190,7 +190,7 @@ async def enqueue_stamps(case: Case) -> None:
 
 @prop("transactions.enqueue.handle", decided="Queues/Stamps")
 async def enqueue_handle(case: Case) -> None:
-    """`enqueue_tx` of a queue's handle stamps the options of that handle."""
+    """`enqueue_tx` with a queue handle copies that handle's options onto the job."""
     store = await case.store()
     queue = store.queue(
         "work",
@@ -262,7 +262,7 @@ async def time(case: Case) -> None:
 
 @prop("transactions.shared_handle", decided="Transactions/Our own")
 async def shared_handle(case: Case) -> None:
-    """Several tasks may call one handle at the same time: their calls take turns."""
+    """Several tasks can use one handle concurrently; their calls run one at a time."""
     store = await case.store()
     async with store.transaction() as tx:
         ids = await asyncio.gather(*(tx.enqueue_tx("work", n) for n in range(20)))

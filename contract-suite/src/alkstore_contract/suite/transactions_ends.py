@@ -36,7 +36,7 @@ def _throw(error: BaseException) -> None:
 
 @prop("transactions.rollback", decided="Transactions/One transaction")
 async def rollback(case: Case) -> None:
-    """After `rollback` nothing of the transaction is left and nobody was woken."""
+    """`rollback` discards all the transaction's writes and sends no wake."""
     store, other = await case.store(), await case.store()
     async with other.listen(CHANNEL) as receiver:
         tx = await store.begin_tx()
@@ -69,7 +69,7 @@ async def block_committed(case: Case) -> None:
 
 @prop("transactions.block_raised", decided="Transactions/Our own", cases=(OurError, OurExit))
 async def block_raised(case: Case, error: type[BaseException]) -> None:
-    """An error that leaves the block of `begin_tx` rolls back and goes on as it is."""
+    """An exception in a `begin_tx` block causes a rollback and propagates unchanged."""
     store, other = await case.store(), await case.store()
     raised = error("as it is")
     with expect_raises(error) as caught:
@@ -82,7 +82,7 @@ async def block_raised(case: Case, error: type[BaseException]) -> None:
 
 @prop("transactions.transaction.commits", decided="Transactions/Our own")
 async def transaction_commits(case: Case) -> None:
-    """The block of `transaction` commits when it ends well."""
+    """A `transaction` block commits when it exits normally."""
     store, other = await case.store(), await case.store()
     async with store.transaction() as tx:
         await write_everything(tx)
@@ -95,7 +95,7 @@ async def transaction_commits(case: Case) -> None:
     cases=(OurError, OurExit, asyncio.CancelledError),
 )
 async def transaction_raised(case: Case, error: type[BaseException]) -> None:
-    """The block of `transaction` rolls back on whatever leaves it, which goes on as it is."""
+    """A `transaction` block rolls back on any exception, which propagates unchanged."""
     store, other = await case.store(), await case.store()
     raised = error("as it is")
     with expect_raises(error) as caught:
@@ -108,7 +108,7 @@ async def transaction_raised(case: Case, error: type[BaseException]) -> None:
 
 @prop("transactions.with_tx.value", decided="Transactions/Our own")
 async def with_tx_value(case: Case) -> None:
-    """`with_tx` commits what the function did and gives back what it returned."""
+    """`with_tx` commits the function's writes and returns its result."""
     store, other = await case.store(), await case.store()
     value = object()
 
@@ -126,7 +126,7 @@ async def with_tx_value(case: Case) -> None:
     cases=(OurError, OurExit, asyncio.CancelledError),
 )
 async def with_tx_raised(case: Case, error: type[BaseException]) -> None:
-    """`with_tx` rolls back on whatever the function raises, and raises just that."""
+    """`with_tx` rolls back on any exception from the function and re-raises it."""
     store, other = await case.store(), await case.store()
     raised = error("as it is")
 
@@ -142,7 +142,7 @@ async def with_tx_raised(case: Case, error: type[BaseException]) -> None:
 
 @prop("transactions.cancelled", decided="Transactions/One transaction")
 async def cancelled(case: Case) -> None:
-    """A task that is cancelled within its transaction leaves nothing of it."""
+    """Cancelling a task inside its transaction discards all the transaction's writes."""
     store, other = await case.store(), await case.store()
     written = asyncio.Event()
 
@@ -161,7 +161,7 @@ async def cancelled(case: Case) -> None:
 
 @prop("transactions.dropped", decided="Transactions/Our own")
 async def dropped(case: Case) -> None:
-    """A handle whose last reference is lost is rolled back, and it woke nobody."""
+    """A transaction whose handle is garbage-collected rolls back and sends no wake."""
     store, other = await case.store(), await case.store()
     async with other.listen(CHANNEL) as receiver:
         tx = await store.begin_tx()
@@ -176,7 +176,7 @@ async def dropped(case: Case) -> None:
 
 @prop("transactions.dropped.again", decided="Transactions/Our own")
 async def dropped_again(case: Case) -> None:
-    """Lost handles use nothing up: the same task begins one transaction after the other."""
+    """Dropped handles leak no resources: the same task can keep starting transactions."""
     store = await case.store()
     for number in range(8):
         tx = await store.begin_tx()
@@ -228,7 +228,7 @@ async def _expect_spent(tx: TxHandle, how: str) -> None:
 
 @prop("transactions.spent.commit", decided="Transactions/Our own")
 async def spent_commit(case: Case) -> None:
-    """After `commit` every further use of the handle is refused, and adds nothing."""
+    """After `commit` every further use of the handle is rejected, and adds nothing."""
     store = await case.store()
     tx = await store.begin_tx()
     await write_everything(tx)
@@ -240,7 +240,7 @@ async def spent_commit(case: Case) -> None:
 
 @prop("transactions.spent.rollback", decided="Transactions/Our own")
 async def spent_rollback(case: Case) -> None:
-    """After `rollback` every further use is refused, except that a second one does nothing."""
+    """After `rollback` every call is rejected, except another `rollback`, which does nothing."""
     store = await case.store()
     tx = await store.begin_tx()
     await write_everything(tx)
@@ -252,7 +252,7 @@ async def spent_rollback(case: Case) -> None:
 
 @prop("transactions.commit.cancelled", decided="Store/Cancellation")
 async def commit_cancelled(case: Case) -> None:
-    """A commit that has begun ends before its caller's cancellation goes on."""
+    """A commit that has started finishes before the caller's cancellation propagates."""
     store, other = await case.store(), await case.store()
     tx = await store.begin_tx()
     await write_everything(tx)
@@ -264,7 +264,7 @@ async def commit_cancelled(case: Case) -> None:
 
 @prop("transactions.rollback.cancelled", decided="Store/Cancellation")
 async def rollback_cancelled(case: Case) -> None:
-    """A rollback that has begun ends before its caller's cancellation goes on."""
+    """A rollback that has started finishes before the caller's cancellation propagates."""
     store, other = await case.store(), await case.store()
     tx = await store.begin_tx()
     await write_everything(tx)

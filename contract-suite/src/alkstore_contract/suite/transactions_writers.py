@@ -46,7 +46,7 @@ REFUSED: dict[str, tuple[type[AlkstoreError], str, tuple[Any, ...]]] = {
 
 @prop("transactions.refused", decided="Errors", cases=tuple(REFUSED))
 async def refused(case: Case, what: str) -> None:
-    """A call that a check refuses writes nothing and leaves the transaction as usable as before."""
+    """A call that fails validation writes nothing and leaves the transaction usable."""
     error, call, arguments = REFUSED[what]
     store, other = await case.store(), await case.store()
     async with store.begin_tx() as tx:
@@ -74,7 +74,7 @@ WRITES: dict[str, Callable[[Store], Awaitable[object]]] = {
 
 @prop("transactions.writers.own_write", decided="Transactions/One writer", cases=tuple(WRITES))
 async def own_write(case: Case, instead: str) -> None:
-    """A task that writes beside its own open transaction never waits for itself.
+    """A task that writes outside its own open transaction never waits for itself.
 
     With one writer it is refused at once, by an error that names the `_tx` method; with several
     the write is a transaction of its own.
@@ -186,7 +186,7 @@ async def second_begin(case: Case, how: str) -> None:
 
 @prop("transactions.writers.turns", decided="Transactions/One writer")
 async def writers_turns(case: Case) -> None:
-    """Other tasks' transactions wait for an open one, first come first served, or need not wait.
+    """If other tasks' transactions must wait for an open one, they run in arrival order.
 
     With one writer they wait and go on in the order in which they came; with several they are
     through while the first one is still open.
@@ -218,7 +218,7 @@ async def _enqueue_in_tx(store: Store, number: int) -> None:
 
 @prop("transactions.writers.other_tasks", decided="Transactions/One writer")
 async def other_tasks(case: Case) -> None:
-    """Auto-commit writes of other tasks come through, after an open transaction or beside it."""
+    """Other tasks' auto-commit writes succeed, either during or after an open transaction."""
     store = await case.store()
     first = await store.begin_tx()
     await first.enqueue_tx("first", 1)
@@ -237,7 +237,7 @@ async def other_tasks(case: Case) -> None:
 
 @prop("transactions.writers.given_up", decided="Transactions/One writer")
 async def given_up(case: Case) -> None:
-    """A task that gave up waiting for its turn is in nobody's way."""
+    """A task that stops waiting for the write lock does not block other tasks."""
     store = await case.store()
     first = await store.begin_tx()
     await first.enqueue_tx("work", 1)
@@ -258,7 +258,7 @@ async def given_up(case: Case) -> None:
     "transactions.writers.bounded", decided="Transactions/One writer", group="process", seconds=60
 )
 async def writers_bounded(case: Case) -> None:
-    """Nobody waits for ever for an open transaction.
+    """No call waits indefinitely for an open transaction.
 
     With one writer the wait ends with an error that names the task that holds it; with several
     there is none.
