@@ -88,7 +88,7 @@ types: $(VENV)/.dev ## Check types: mypy --strict, pyright --verifytypes
 docs: $(VENV)/.dev ## Build the documentation into docs/_build/html
 	$(BIN)/tox run -e docs
 
-bench: $(if $(filter postgres,$(ENGINE)),$(VENV)/.dev,$(VENV)/.runtime) ## Print rates next to those of the plain sqlite3 module; of asyncpg with ENGINE=postgres
+bench: $(VENV)/.dev ## Print rates next to those of the plain sqlite3 module; of asyncpg with ENGINE=postgres
 	$(BIN)/python -m benchmarks $(ENGINE) $(ARGS)
 
 bench-peers: $(VENV)/.dev ## Compare with other job queues, installed into a scratch environment

@@ -843,7 +843,7 @@ def test_a_worker_runs_an_app_until_a_signal(do, start, tmp_path):
     _, err = process.communicate(timeout=30)
 
     assert 0 == process.returncode
-    assert "SIGTERM: ending" in err
+    assert "SIGTERM: shutting down" in err
     assert [] == do(lambda store: store.queues())
 
 

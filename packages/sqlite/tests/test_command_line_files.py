@@ -11,6 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core.cli._commands import copy_map as mapfile
+from alkstore_core.cli._open_store import name_of
 from alkstore_core.cli._root import root
 from alkstore_core.worker import App
 from alkstore_sqlite import SqliteStore
@@ -190,3 +191,9 @@ def test_a_map_that_fails_at_the_end_is_told_from_a_copy_that_is_whole(copy, tmp
     assert 74 == done.exit_code
     assert "the copy is complete, but its map is not" in done.stderr
     assert [] == [*tmp_path.glob(".*.part")]
+
+
+@pytest.mark.parametrize("url", ["sqlite:///shop.db", "sqlite:////var/lib/shop.db"])
+def test_a_database_is_named_after_its_file(url):
+    """The status page's title omits the directory."""
+    assert "shop.db" == name_of(url)

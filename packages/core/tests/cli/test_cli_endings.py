@@ -154,8 +154,6 @@ def test_a_path_is_no_url(path):
 @pytest.mark.parametrize(
     ("url", "name"),
     [
-        ("sqlite:///shop.db", "shop.db"),
-        ("sqlite:////var/lib/shop.db", "shop.db"),
         ("postgresql://host/my%20shop", "my shop"),
         ("postgresql+asyncpg://me:hunter2@host:5432/shop?sslmode=require", "shop"),
         ("postgresql://host/shop?password=hunter2/x", "shop"),
