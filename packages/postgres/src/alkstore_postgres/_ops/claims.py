@@ -139,11 +139,11 @@ _newcomer = (
 def _take_unless_due(*, sized: bool = False) -> CompoundSelect[Any]:
     """Claim jobs, or return one row of nulls if some must be made ready or set aside first."""
     checked = materialized(select(and_(*_nothing_due).label("clear")), "checked")
-    taken = _take(select(checked.c.clear).scalar_subquery(), mark=MARK_IF_SLOW, sized=sized).cte(
+    taken = _take(select(checked.c["clear"]).scalar_subquery(), mark=MARK_IF_SLOW, sized=sized).cte(
         "taken"
     )
     nulls = select(*(null().label(f"no_{n}") for n in range(len(taken.c))))
-    return select(taken).union_all(nulls.where(not_(checked.c.clear)))
+    return select(taken).union_all(nulls.where(not_(checked.c["clear"])))
 
 
 CLAIM = _take_unless_due()
