@@ -46,7 +46,7 @@ endif
 endif
 
 # The tox environments that `make test-all` adds, longest first.
-EXTENDED := slow,lowest,docs-examples,sqlalchemy20,core-py313,core-py314,django6,docs,wheels,mem-py313,mem-py314,alone-extended,alone-lowest
+EXTENDED := postgres-slow,contract-suite-slow,lowest,docs-examples,localstores-slow,sqlite-slow,compat-slow,sqlalchemy20,core-py313,core-py314,django6,docs,wheels,mem-py313,mem-py314,alone-extended,alone-lowest
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \

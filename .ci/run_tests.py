@@ -33,7 +33,6 @@ def main() -> int:
     parser.add_argument("name")
     only = parser.add_mutually_exclusive_group()
     only.add_argument("--alone", action="store_true", help="run the tests marked `alone`")
-    only.add_argument("--slow", action="store_true", help="run the tests marked `slow`")
     only.add_argument("--matching", metavar="REGEX", help="run only the files that match")
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
@@ -44,9 +43,9 @@ def main() -> int:
     pattern = options.matching
     if options.alone:
         pattern = r"mark\.alone"
-    elif options.slow:
+    elif options.name.endswith("-slow"):
         marks, pattern = f"{marks} and slow", r"mark\.slow"
-    elif pattern is None:
+    elif pattern is None and not REPEATS.search(options.name):
         marks += " and not slow"
     statuses = set()
     for path in options.paths:

@@ -20,7 +20,7 @@ jobs:
         with:
           python-version: "3.11"
       - name: Let every saboteur loose on every property, and the model on the stateful ones
-        run: make test LEGS=saboteurs
+        run: make test LEGS=saboteurs,sqlalchemy20-conformance
 
   links:
     runs-on: ubuntu-latest

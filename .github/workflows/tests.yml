@@ -26,6 +26,7 @@ jobs:
           python-version: "3.11"
       - run: make lint
       - run: make types
+      - run: make test LEGS=postgres-slow,contract-suite-slow,localstores-slow,sqlite-slow,compat-slow,django6
       - run: make test LEGS=workspace,wheels,docs-examples,docs,alone-extended
       # Runners have a Chrome and its driver.
       - run: make test LEGS=browser ALKSTORE_TEST_CHROMIUM="$(command -v google-chrome)"

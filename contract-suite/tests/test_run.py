@@ -25,6 +25,8 @@ class Engine(Engine):
             {then}
 """
 
+pytestmark = pytest.mark.slow
+
 
 def states(report):
     """Return the state of each property."""

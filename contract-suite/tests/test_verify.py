@@ -8,6 +8,8 @@ from fake_kit import SUITE, install_kit
 
 from alkstore_contract._report.schema import ReportError, read
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def report(place):

@@ -203,6 +203,7 @@ async def test_a_close_during_an_open_closes_what_that_opened(tmp_path, monkeypa
         await kv.get("k")
 
 
+@pytest.mark.slow
 def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn):
     """Puts fail, reads go on, and with room on the disk so do puts."""
     actor = spawn("actor.py", "kv", driver, tmp_path)

@@ -15,7 +15,7 @@ from alkstore_localstores._storage.guard import Guard, _lock, is_live, is_locked
 from alkstore_localstores._storage.holders import refuse_live
 
 # Files and locks, whichever interpreter it is.
-pytestmark = pytest.mark.once
+pytestmark = [pytest.mark.once, pytest.mark.slow]
 
 DRIVERS = ("sqlite3", "turso")
 INSERT = "INSERT INTO kv VALUES (?, CAST('v' AS BLOB), NULL, 'v')"

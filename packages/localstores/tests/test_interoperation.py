@@ -13,7 +13,7 @@ from alkstore_localstores._storage.files import StoreFile
 from alkstore_localstores._storage.formats import KV, QUEUE
 
 # Files and locks, whichever interpreter it is.
-pytestmark = pytest.mark.once
+pytestmark = [pytest.mark.once, pytest.mark.slow]
 
 INSERT = "INSERT INTO kv (key, value, expires_at, version) VALUES (?, CAST(? AS BLOB), NULL, 'v')"
 SEND = (

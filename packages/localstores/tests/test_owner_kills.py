@@ -18,6 +18,8 @@ CONSUMERS = 8
 ROUNDS = 6
 LEASE = 30_000
 
+pytestmark = pytest.mark.slow
+
 
 class Ledger:
     """What clients were told, and what they must not be told later."""

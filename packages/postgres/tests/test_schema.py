@@ -113,6 +113,7 @@ async def test_made_and_kept(engine, name):
     assert HEAD == await revision_of(engine, name)
 
 
+@pytest.mark.slow
 async def test_eight_processes_make_one_schema(engine, postgres_url):
     """Eight processes that open an empty database at once all succeed; there is one version."""
     running = [opening(postgres_url) for _ in range(8)]

@@ -75,6 +75,7 @@ async def transact(store):
 
 @pytest.mark.once
 @pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
+@pytest.mark.slow
 async def test_failover(pair, kind):
     """The primary dies under load and the standby is promoted: calls, transactions, subscribers
     and receivers go on there, and whatever was acknowledged is there.

@@ -26,6 +26,8 @@ KILLED = "worker process died: killed by SIGKILL"
 FULL = os.environ.get("ALKSTORE_SUPERVISOR_FULL")
 ONCE = QueueOpts(max_attempts=1)
 
+pytestmark = pytest.mark.slow
+
 
 def on(engine):
     """Choose the engines of a test."""
@@ -163,7 +165,6 @@ async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
     assert await site.jobs("task") == []
 
 
-@pytest.mark.slow
 @on("sqlite")
 @pytest.mark.parametrize(("processes", "neighbours"), [(1, 2), (2, 60)] if FULL else [(1, 2)])
 async def test_a_poison_job_is_dead_lettered_without_its_neighbours(site, processes, neighbours):
@@ -199,7 +200,6 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
     assert await site.status() == 0
 
 
-@pytest.mark.slow
 @on("postgres")
 async def test_no_process_outlives_a_killed_supervisor(site):
     """A responsive child releases its jobs, and a frozen one is killed with its subprocess."""
@@ -234,7 +234,6 @@ async def test_a_second_signal_returns_running_jobs(site):
     assert await site.jobs("plain", "pending") == [(1, error)]
 
 
-@pytest.mark.slow
 @on("postgres")
 async def test_max_jobs_is_exact_across_queues(site):
     """Jobs beyond the limit keep their only attempt for the next process."""
@@ -246,7 +245,6 @@ async def test_max_jobs_is_exact_across_queues(site):
     assert site.pids("quick-done") == [first] * 3 + [second] * 2
 
 
-@pytest.mark.slow
 @on("sqlite")
 async def test_max_memory_replaces_a_process_once_it_has_worked(site):
     """A limit that is too low does not prevent progress."""
@@ -259,7 +257,6 @@ async def test_max_memory_replaces_a_process_once_it_has_worked(site):
     assert site.log().count("exceeds --max-memory") == 1
 
 
-@pytest.mark.slow
 @on("sqlite")
 async def test_reload_runs_new_code_and_survives_a_syntax_error(site):
     """The next edit recovers from a broken one."""

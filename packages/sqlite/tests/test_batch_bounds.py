@@ -78,8 +78,17 @@ async def test_purge_searches_without_the_write_lock(store, clock, path, sql, mo
     sql("UPDATE __alkstore_dead_jobs SET died_at = 5 WHERE id % 10 IN (0, 9)")
 
     with closing(sqlite3.connect(path, isolation_level=None)) as other:
-        other.execute("BEGIN IMMEDIATE")
-        assert 0 == await store.queue("q").purge_dead(5)
+        read = _cleanup.AutoSession._rows
+
+        async def read_while_locked(*args, **kwargs):
+            other.execute("BEGIN IMMEDIATE")
+            rows = await read(*args, **kwargs)
+            other.execute("ROLLBACK")
+            return rows
+
+        with monkeypatch.context() as patch:
+            patch.setattr(_cleanup.AutoSession, "_rows", read_while_locked)
+            assert 0 == await store.queue("q").purge_dead(5)
 
     assert 3 == await store._runtime.engine.auto.purge_dead("q", 6, 3)
     assert 3 == await store.queue("q").purge_dead(6)
@@ -96,7 +105,12 @@ async def test_bulk_deletes_are_bounded_by_bytes(store, clock, writes, monkeypat
     await asyncio.gather(*map(stream.publish, payloads))
     await clock.advance(2)
 
-    for call in (queue.sweep_expired, queue.purge_dead, lambda: stream.trim_to(5)):
+    # Each search begins with an empty write, and a sweep also searches for retired jobs.
+    for call, searches in (
+        (queue.sweep_expired, 2),
+        (queue.purge_dead, 1),
+        (lambda: stream.trim_to(5), 1),
+    ):
         writes.clear()
         assert 5 == await call()
-        assert [1, 1, 1] == writes
+        assert [1] * (3 + searches) == writes

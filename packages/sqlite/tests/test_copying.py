@@ -78,6 +78,7 @@ async def buried(store):
 
 @pytest.mark.once
 @pytest.mark.timeout(900)
+@pytest.mark.slow
 async def test_a_copy_that_is_killed_ten_times_comes_out_whole(
     path, elsewhere, clock, spawn, scaled, integrity
 ):

@@ -78,6 +78,7 @@ async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, sc
 
 
 @pytest.mark.timeout(240)
+@pytest.mark.slow
 async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, scaled):
     """Jobs in flight in killed workers are handled by others; each job is acked once."""
     each = scaled(300, 6000)

@@ -104,6 +104,7 @@ async def emptied(store, within):
 
 @pytest.mark.once
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integrity, scaled):
     """SIGKILL under load: each job is handled to its end, by one handler at a time.
 
@@ -142,6 +143,7 @@ async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integ
 
 @pytest.mark.once
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 async def test_terminated_workers_give_everything_back_at_once(path, crew, scaled):
     """SIGTERM under load: they end in order, no job is left claimed, no attempt is spent."""
     rounds = scaled(2, 20)
