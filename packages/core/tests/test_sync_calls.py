@@ -258,11 +258,12 @@ class LateLock:
     def __init__(self):
         self._lock = threading.Lock()
 
-    def acquire(self):
+    def acquire(self, **_):
         self._lock.acquire()
         if LateLock.late and not self._fresh():
             LateLock.late = False
             raise KeyboardInterrupt
+        return True
 
     def release(self):
         self._lock.release()

@@ -449,3 +449,16 @@ def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
         record.message for record in caplog.records if record.name == running_module.__name__
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
+
+
+def test_a_signal_delivered_to_another_thread_stops_the_run(blocking):
+    """It does not interrupt the main thread's wait, but its handler still runs."""
+    app, stop = App(), StopToken()
+
+    @app.handler("q")
+    def work(_: int) -> None:
+        signal.pthread_kill(threading.get_ident(), signal.SIGTERM)
+
+    blocking.queue("q").enqueue(1)
+    blocking.run(app, stop=stop, schedules=False)
+    assert stop.stopped

@@ -91,7 +91,10 @@ class Call(Generic[T]):
             # From here on an interruption finds the handler below.
             self.begun = True
             submit(self._start, contextvars.copy_context())
-            self._running.acquire()
+            # A signal that arrives just before the wait, or in another thread, does not interrupt
+            # it. Its handler runs only when this thread returns to Python.
+            while not self._running.acquire(timeout=0.25):
+                pass
             if self._value:
                 return self._value[0]
         except BaseException:

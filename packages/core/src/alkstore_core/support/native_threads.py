@@ -59,13 +59,13 @@ class Latch:
         self._loop = sys.modules["gevent"].get_hub().loop
         self._event = importlib.import_module("gevent.event").Event()
 
-    def acquire(self) -> None:
-        """Wait for `release`."""
+    def acquire(self, *, timeout: float | None = None) -> bool:
+        """Wait for `release`; return false if `timeout` seconds pass first."""
         # A hub without an active watcher raises LoopExit instead of waiting.
         with self._loop.async_() as watcher:
             watcher.start(lambda: None)
             try:
-                self._event.wait()
+                return bool(self._event.wait(timeout))
             finally:
                 watcher.stop()
 
