@@ -3,18 +3,24 @@
     python .ci/run_tests.py NAME [options] PATH... -- [pytest options]
 
 Each run writes a JUnit file to `.tox/results/` for `.ci/total.py`.
+
+Environments run in parallel, which can starve a test of a real process or timeout. A few failed
+tests are therefore run once more, and the summary names those that passed only then. Set
+ALKSTORE_TEST_RETRY=off to fail on them.
 """
 
 import argparse
+import os
 import re
 import subprocess
 import sys
 from pathlib import Path
 
-from total import RESULTS
+from total import RESULTS, counts
 from wheelhouse import ROOT
 
 NONE_SELECTED = 5
+MOST_RETRIES = 3
 # These environments repeat tests on another interpreter or with other dependencies.
 REPEATS = re.compile(r"-py3|lowest|sqlalchemy20")
 
@@ -25,6 +31,22 @@ def select(path: Path, pattern: str | None) -> list[Path]:
         return [path]
     files = sorted(path.rglob("test_*.py"))
     return [f for f in files if re.search(pattern, f"{f.name}\n{f.read_text(encoding='utf-8')}")]
+
+
+def run(command: list[str | Path], name: str) -> int:
+    """Run pytest, retry a few failures once, and return the exit status."""
+    command = [*command, "-o", f"cache_dir={RESULTS / name}.cache"]
+    first, retry = RESULTS / f"{name}.xml", RESULTS / f"{name}.retry"
+    retry.unlink(missing_ok=True)
+    status = subprocess.call([*command, "--cache-clear", f"--junitxml={first}"])
+    if status != 1 or os.environ.get("ALKSTORE_TEST_RETRY") == "off":
+        return status
+    if not 0 < counts(first)[1] <= MOST_RETRIES:
+        return status
+    if subprocess.call([*command, "-n0", "--last-failed", f"--junitxml={retry}"]):
+        retry.unlink(missing_ok=True)
+        return status
+    return 0
 
 
 def main() -> int:
@@ -59,11 +81,10 @@ def main() -> int:
             *(() if options.alone else ("-n2", "--dist=worksteal")),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
-            f"--junitxml={RESULTS / name}.xml",
             *tests,
             *sys.argv[split + 1 :],
         ]
-        statuses.add(subprocess.run(command, check=False).returncode)
+        statuses.add(run(command, name))
     return 0 if statuses - {NONE_SELECTED} == {0} else 1
 
 

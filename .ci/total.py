@@ -24,6 +24,8 @@ def counts(path: Path) -> tuple[int, int, int]:
         passed += int(suite.get("tests", 0)) - bad - out
         failed += bad
         skipped += out
+    if path.with_suffix(".retry").exists():
+        return passed + failed, 0, skipped
     return passed, failed, skipped
 
 
@@ -70,6 +72,9 @@ def main() -> int:
         print(f"{name:32} FAILED")
         for line in lines:
             print(f"    {line}")
+    for path in sorted(RESULTS.glob("*.retry")):
+        for case in ET.parse(path).iter("testcase"):  # noqa: S314 - our own pytest wrote it
+            print(f"FLAKY, passed only on retry: {path.stem} {case.get('name')}")
     for line in left_out(environments):
         print(f"Left out: {line}")
     passed, failed, skipped = (

@@ -58,7 +58,8 @@ def test_calendar(moment, text):
         (b"not JSON", "not JSON", "text"),
         (b"\x00\xff\x10", "00ff10", "bytes, in hex"),
         (b"\x00\xff\x10\x80\x81", "00ff1080 81", "bytes, in hex"),
-        (b"[" * 30_000 + b"]" * 30_000, "[" * 30_000 + "]" * 30_000, "text"),
+        # Too deep to parse before Python 3.14, and incomplete from then on.
+        (b"[" * 30_000, "[" * 30_000, "text"),
     ],
 )
 def test_body(payload, text, form):
