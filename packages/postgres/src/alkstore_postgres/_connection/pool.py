@@ -212,7 +212,9 @@ class Lease:
         """
         # At once: a peer that says nothing would not say goodbye either.
         self.raw.terminate()
-        for step in (self._fairy.invalidate, self._fairy.close):
+        # If a listener makes `invalidate` fail, `detach` keeps the closed connection out of the
+        # pool. Otherwise it does nothing.
+        for step in (self._fairy.invalidate, self._fairy.detach, self._fairy.close):
             try:
                 await greenlet_spawn(step)
             except Exception:  # noqa: BLE001 - theirs
