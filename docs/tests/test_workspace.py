@@ -119,7 +119,9 @@ def test_known_to_tools(member):
     assert package in tools["coverage"]["run"]["source_pkgs"]
     tox = configparser.ConfigParser(interpolation=None)
     tox.read(ROOT / "tox.ini")
-    assert f"testenv:{member.name}{{,-py311,-py312,-py313,-py314}}" in tox.sections()
+    assert f"testenv:{member.name}{{,-py311,-py312,-py313,-py314}}" in [
+        section.replace("-slow,", "") for section in tox.sections()
+    ]
 
 
 @each_python
