@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 import re
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
+from alkstore_core._codec import accelerated
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
@@ -17,8 +18,8 @@ REF_HEADER = "alkstore-ref"
 """Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
 
 is_ref: Callable[[str], object] = re.compile(r"[0-9a-f]{32}").fullmatch
-_only_ref = re.compile(rf'\{{"{REF_HEADER}":"([0-9a-f]{{32}})"\}}').fullmatch
 
+_STR = frozenset({str})
 _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
 
@@ -61,13 +62,13 @@ def decode_headers(text: str | None) -> dict[str, str] | None:
     """
     if text is None:
         return None
-    # Most task jobs have only this header, so skip the JSON parser for it.
-    if type(text) is str and (match := _only_ref(text)):
-        return {REF_HEADER: match[1]}
     try:
-        headers = json.loads(text)
+        try:
+            headers = accelerated.decode(text)
+        except accelerated.REJECTED:
+            headers = json.loads(text)
     except (ValueError, RecursionError):
         raise CodecError("stored headers are not JSON") from None
-    if type(headers) is not dict or not all(type(value) is str for value in headers.values()):
+    if type(headers) is not dict or not _STR.issuperset(map(type, headers.values())):
         raise CodecError("stored headers are not an object of strings")
-    return cast("dict[str, str]", headers)
+    return headers

@@ -10,16 +10,14 @@ import json
 import sys
 from collections.abc import Iterable
 from decimal import Decimal
-from typing import TYPE_CHECKING, Any, Final, TypeVar, overload
+from typing import Any, Final, TypeVar, overload
 
+from alkstore_core._codec import accelerated
 from alkstore_core._codec.decoding import build_hooks
 from alkstore_core._codec.fields import difference, name_of
-from alkstore_core._codec.jsontree import MAX_DIGITS, is_plain, to_plain
+from alkstore_core._codec.jsontree import MAX_DIGITS, encoder_for, to_plain
 from alkstore_core._codec.structuring import structure_value, unstructure
 from alkstore_core.errors import CodecError, InvalidArgument
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
 
 T = TypeVar("T")
 
@@ -43,10 +41,12 @@ def encode_payload(value: Any) -> bytes:
 
     """
     try:
-        tree = value if is_plain(value) else to_plain(value)
+        tree = value
+        if (encoder := encoder_for(tree)) is None:
+            encoder = encoder_for(tree := to_plain(value))
         try:
-            data = _text(tree).encode()
-        except ValueError:
+            data = accelerated.encode(tree) if encoder == "accelerated" else _text(tree).encode()
+        except accelerated.REJECTED:
             # Says where, unless only the interpreter's own limit on digits was in the way.
             data = _exact_text(to_plain(tree)).encode()
     except RecursionError:
@@ -103,11 +103,13 @@ def decode_payload(data: bytes) -> Any:
             infinity or an integer of more than 4,300 digits.
 
     """
-    decode: Callable[[str], Any] = _decode_quickly
-    if len(data) > _ALWAYS_CONVERTIBLE and sys.get_int_max_str_digits() != MAX_DIGITS:
-        decode = _decode_exactly
+    if len(data) <= MAX_DIGITS or sys.get_int_max_str_digits() == MAX_DIGITS:
+        try:
+            return accelerated.decode(data)
+        except accelerated.REJECTED:
+            pass
     try:
-        return decode(data.decode())
+        return _decode_exactly(data.decode())
     except json.JSONDecodeError as error:
         # The error holds the whole text, so it is told, not chained; so are those below.
         problem = f"{error.msg} at character {error.pos}"
@@ -184,10 +186,6 @@ class _NotFiniteError(ValueError):
     pass
 
 
-# Every setting of the interpreter's limit lets integers of this many digits pass.
-_ALWAYS_CONVERTIBLE = sys.int_info.str_digits_check_threshold
-
-
 def _refuse_constant(_: str) -> Any:
     raise _NotFiniteError
 
@@ -210,31 +208,8 @@ def _exact_text(tree: Any) -> str:
     return _text(tree)
 
 
-def _make_encoder() -> Callable[[Any], str]:
-    # `is_plain` finds cycles, so the encoder need not look for them once more.
-    encoder = json.JSONEncoder(
-        ensure_ascii=False, check_circular=False, allow_nan=False, separators=(",", ":")
-    )
-    make = getattr(json.encoder, "c_make_encoder", None)
-    if make is None:  # An interpreter without the accelerator.
-        return encoder.encode
-    # `encode` builds this anew for each value, which takes longer than encoding a small one.
-    quote = json.encoder.encode_basestring
-    chunks = make(None, encoder.default, quote, None, ":", ",", False, False, False)
-    return lambda tree: "".join(chunks(tree, 0))
-
-
-_text = _make_encoder()
-_decoder = json.JSONDecoder(parse_constant=_refuse_constant)
-
-
-def _decode_quickly(text: str) -> Any:
-    # What we have encoded has no space around it, so nobody need look for any.
-    try:
-        value, end = _decoder.raw_decode(text)
-    except json.JSONDecodeError:
-        return _decoder.decode(text)
-    return value if end == len(text) else _decoder.decode(text)
-
-
+# `encoder_for` has already looked for cycles.
+_text = json.JSONEncoder(
+    ensure_ascii=False, check_circular=False, allow_nan=False, separators=(",", ":")
+).encode
 _decode_exactly = json.JSONDecoder(parse_constant=_refuse_constant, parse_int=_exact_int).decode

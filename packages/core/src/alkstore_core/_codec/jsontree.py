@@ -3,31 +3,34 @@
 from __future__ import annotations
 
 import math
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
+from alkstore_core._codec.accelerated import PLAIN_FLOATS
 from alkstore_core._codec.structuring import MAX_DEPTH, has_fields, unstructure
 from alkstore_core.errors import CodecError
 
 MAX_DIGITS = 4300
 _TOO_BIG = 10**MAX_DIGITS
 _SHOWN_STEPS = 20
-_SCALARS = frozenset({str, int, float, bool, type(None)})
+_EXACT = frozenset({str, int, bool, type(None)})
+_SMALLEST, _TOO_LARGE = PLAIN_FLOATS
 
 T = TypeVar("T")
 Path = tuple[str | int, ...]
 
 
-def is_plain(value: Any) -> bool:  # noqa: C901 - calls would cost more than the walk.
-    """Whether a value is made of JSON's own types, to a depth the encoder can follow.
+def encoder_for(value: Any) -> Literal["accelerated", "standard"] | None:  # noqa: C901, PLR0912 - calls would cost more than the walk.
+    """Choose the encoder for a value that consists of JSON's own types.
 
-    `False` also for cycles. Numbers and strings are not looked into: the encoder does that.
+    Return `None` for other types, cycles and too much nesting. The encoders check the contents of
+    numbers and strings.
     """
     kind = type(value)
-    if kind in _SCALARS:
-        return True
+    if kind in _EXACT:
+        return "accelerated"
     if kind is not dict and kind is not list:
-        return False
-    level = [value]
+        return "standard" if kind is float else None
+    level, exponents = [value], False
     for _ in range(MAX_DEPTH):
         deeper = []
         for container in level:
@@ -35,20 +38,23 @@ def is_plain(value: Any) -> bool:  # noqa: C901 - calls would cost more than the
             if type(container) is dict:
                 for key in container:
                     if type(key) is not str:
-                        return False
+                        return None
                 items = container.values()
             for item in items:
                 kind = type(item)
-                if kind in _SCALARS:
+                if kind in _EXACT:
                     continue
-                if kind is not dict and kind is not list:
-                    return False
-                deeper.append(item)
+                if kind is dict or kind is list:
+                    deeper.append(item)
+                elif kind is not float:
+                    return None
+                elif item and not _SMALLEST <= abs(item) < _TOO_LARGE:
+                    exponents = True
         if not deeper:
-            return True
+            return "standard" if exponents else "accelerated"
         # One of each: a cycle through several references would double the level each time.
         level = list({id(item): item for item in deeper}.values())
-    return False
+    return None
 
 
 def to_plain(value: Any) -> Any:
@@ -60,7 +66,7 @@ def to_plain(value: Any) -> Any:
     """
     if has_fields(type(value)):
         value = unstructure(value)
-        if is_plain(value):
+        if encoder_for(value):
             return value
     return _plain(value, (), frozenset())
 

@@ -18,6 +18,7 @@ from sqlalchemy import (
     tuple_,
 )
 
+from alkstore_core._codec import accelerated
 from alkstore_core.sql.dialect import NOW, Elements, unindexed
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, jobs
 
@@ -102,7 +103,11 @@ def under_claims() -> ColumnElement[bool]:
 
 def as_json(values: Iterable[Any]) -> str:
     """A JSON array parameter for `Elements`; claims become pairs."""
-    return json.dumps(list(values), ensure_ascii=False, separators=(",", ":"))
+    array = list(values)
+    try:
+        return accelerated.encode(array).decode()
+    except accelerated.REJECTED:
+        return json.dumps(array, ensure_ascii=False, separators=(",", ":"))
 
 
 def one_claim(queue: str, claim: Claim) -> dict[str, Any]:
@@ -116,7 +121,7 @@ def id_batches(ids: Sequence[int]) -> list[str]:
     SQLite saves the pages that a statement changes, and creates a temporary file for them above
     64 KB. Twenty jobs of 1 KB stay below that.
     """
-    return [json.dumps(ids[start : start + 20]) for start in range(0, len(ids), 20)]
+    return [as_json(ids[start : start + 20]) for start in range(0, len(ids), 20)]
 
 
 def many_claims(queue: str, claims: Iterable[Claim]) -> list[dict[str, Any]]:
