@@ -59,6 +59,7 @@ PLANS = {
         },
     ),
     "best": (claims.BEST, {READY}),
+    "best if small": (claims.BEST_IF_SMALL, {READY}),
     "claim": (claims.CLAIM, {BY_ID}),
     "claim many": (claims.CLAIM_MANY, {BY_ID}),
     "promote": (claims.PROMOTE, {BY_ID, f"{DELAYED} (queue=? AND run_at<?)"}),

@@ -96,10 +96,10 @@ class FileIdentity:
     def names(self, path: str) -> bool:
         """Whether `path` names this very file now."""
         try:
-            found = FileIdentity.of(path)
+            found = os.stat(path)  # noqa: PTH116 - as above
         except OSError:
             return False
-        return (found.device, found.inode) == (self.device, self.inode)
+        return found.st_ino == self.inode and found.st_dev == self.device
 
     def check(self) -> None:
         """Refuse to go on when the path names another file now.

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import sqlite3
 import threading
 import time
@@ -39,6 +40,11 @@ CONTENDED_SECONDS: Final = 0.05
 """How long calls go to the writer thread after one of them met another writer."""
 
 _CLOSE_SECONDS: Final = 1.0
+
+
+@functools.cache
+def _without_returning(sql: str) -> str:
+    return sql.rpartition(" RETURNING ")[0]
 
 
 @define(eq=False)
@@ -107,7 +113,7 @@ class DirectWriter:
             return None
 
         def execute(request: Request) -> Result:
-            cursor = connection.execute(request.sql.rpartition(" RETURNING ")[0], request.arguments)
+            cursor = connection.execute(_without_returning(request.sql), request.arguments)
             return Result([(cursor.lastrowid,)] * cursor.rowcount, cursor.rowcount)
 
         arguments = (queue, (payload,), spec)

@@ -55,16 +55,15 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.priority DESC, __alkstore_jobs.run_at, __alkstore_jobs.id
  LIMIT :limit OFFSET 0;
 
--- TOTAL_SIZE
-SELECT sum(anon_1.size) AS sum_1
-FROM (SELECT length(__alkstore_jobs.payload) AS size
+-- BEST_IF_SMALL
+SELECT __alkstore_jobs.id, CASE WHEN (length(__alkstore_jobs.payload) <= :share) THEN __alkstore_jobs.payload END AS anon_1, __alkstore_jobs.headers, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts + 1 AS anon_2, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, :now AS anon_3, CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END AS anon_4, __alkstore_jobs.last_error
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.priority DESC, __alkstore_jobs.run_at, __alkstore_jobs.id
- LIMIT :limit OFFSET 0) AS anon_1;
+ LIMIT :limit OFFSET 0;
 
 -- CLAIM
 UPDATE __alkstore_jobs SET state='processing', attempts=(__alkstore_jobs.attempts + 1), worker_id=:worker_id, claimed_at=:now, claim_expires_at=CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END WHERE __alkstore_jobs.id = :id;
 
 -- CLAIM_MANY
-UPDATE __alkstore_jobs SET state='processing', attempts=(__alkstore_jobs.attempts + 1), worker_id=:worker_id, claimed_at=:now, claim_expires_at=CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
+UPDATE OR FAIL __alkstore_jobs SET state='processing', attempts=(__alkstore_jobs.attempts + 1), worker_id=:worker_id, claimed_at=:now, claim_expires_at=CASE WHEN (__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + __alkstore_jobs.visibility_timeout_s END WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids);

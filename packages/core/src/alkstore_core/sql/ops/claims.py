@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from itertools import accumulate
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import and_, case, exists, func, or_, select, update
@@ -24,7 +25,6 @@ from alkstore_core.sql.expressions import (
     as_json,
     claim_order,
     expired,
-    id_batches,
     job_ids,
     lapsed,
     of_queue,
@@ -111,11 +111,21 @@ BEST = up_to(
     .order_by(*claim_order),
 )
 # SQLite takes the length of a blob from the row header, without reading the blob.
-SIZES = BEST.with_only_columns(func.length(jobs.c.payload).label("size"))
-# One row instead of many: the driver releases and retakes the GIL for each.
-TOTAL_SIZE = select(func.sum(SIZES.subquery().c.size))
+_size = func.length(jobs.c.payload)
+SIZES = BEST.with_only_columns(_size.label("size"))
+_if_small = case((_size <= argument("share"), jobs.c.payload))
+BEST_IF_SMALL = BEST.with_only_columns(
+    *(_if_small if column is jobs.c.payload else column for column in BEST.selected_columns)
+)
 CLAIM = update(jobs).where(jobs.c.id == argument("id")).values(_claimed)
-CLAIM_MANY = update(jobs).where(jobs.c.id.in_(select(Elements("ids").integer))).values(_claimed)
+# With OR FAIL, SQLite does not save the pages that it would need to undo this one statement.
+# After any error the driver rolls back the whole transaction.
+CLAIM_MANY = (
+    update(jobs)
+    .prefix_with("OR FAIL", dialect="sqlite")
+    .where(jobs.c.id.in_(select(Elements("ids").integer)))
+    .values(_claimed)
+)
 
 
 def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) -> Op[list[Job]]:
@@ -132,12 +142,7 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
     if due and (yield PROMOTE, chunk).count == chunk["chunk"]:
         yield PROMOTE_BEST, chunk
     while True:
-        count = limit
-        if max_bytes is not None and limit > 1:
-            count = yield from _count_within(queue, limit, max_bytes)
-            if not count:
-                return []
-        rows = (yield BEST, {"queue": queue, "limit": count}).rows
+        rows = yield from _best(queue, limit, max_bytes)
         found = [claimed_from_row(row, queue, worker_id) for row in rows]
         spent = [job.id for job in found if job.attempts > job.max_attempts]
         if not spent:
@@ -146,22 +151,21 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
         yield from bury_ids(spent, EXHAUSTED)
     if len(found) == 1:
         yield CLAIM, {"id": found[0].id, "worker_id": worker_id}
-    else:
-        for ids in id_batches([job.id for job in found]):
-            yield CLAIM_MANY, {"ids": ids, "worker_id": worker_id}
+    elif found:
+        yield CLAIM_MANY, {"ids": as_json([job.id for job in found]), "worker_id": worker_id}
     return found
 
 
-def _count_within(queue: str, limit: int, max_bytes: int) -> Op[int]:
-    """Return the limit that keeps a claim to `max_bytes`, or 0 if no job is ready."""
+def _best(queue: str, limit: int, max_bytes: int | None) -> Op[list[tuple[Any, ...]]]:
+    """Read the next jobs. Sizes are added up only if a payload exceeds its share of the bytes."""
     best = {"queue": queue, "limit": limit}
-    ((total,),) = (yield TOTAL_SIZE, best).rows
-    if total is None:
-        return 0
-    if total < max_bytes:
-        return limit
-    sizes = (yield SIZES, best).rows
-    return bisect_left(list(accumulate(size for (size,) in sizes)), max_bytes) + 1
+    if max_bytes is not None and limit > 1:
+        rows = (yield BEST_IF_SMALL, {**best, "share": max_bytes // limit}).rows
+        if None not in map(itemgetter(1), rows):
+            return rows
+        totals = list(accumulate(size for (size,) in (yield SIZES, best).rows))
+        best["limit"] = min(bisect_left(totals, max_bytes) + 1, limit)
+    return (yield BEST, best).rows
 
 
 def _turn_back(chunk: dict[str, Any]) -> Op[None]:
