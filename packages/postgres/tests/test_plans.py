@@ -46,6 +46,7 @@ PLANS = {
     "extend": (queues.EXTEND, {BY_ID}),
     "requeue": (queues.REQUEUE, {BY_ID}),
     "ack many": (queues.ACK_MANY, {BY_ID}),
+    "ack alike": (queues.ACK_ALIKE, {BY_ID}),
     "ack ids": (queues.ACK_IDS, {BY_ID}),
     "extend many": (queues.EXTEND_MANY, {BY_ID}),
     "release": (queues.RELEASE, {BY_ID}),
@@ -249,3 +250,60 @@ async def test_offsets_are_drawn_after_the_note_is_held(store, sql):
         assert "held" in [node.get("CTE Name") for node in below(drawing)], plan
         (locking,) = (n for n, output in outputs if "pg_advisory_xact_lock_shared(" in output)
         assert locking["Subplan Name"] == "CTE held", plan
+
+
+BURST = 60_000
+STALE_STATISTICS = {
+    "new": "SELECT 1",
+    "vacuumed": f"VACUUM ANALYZE {JOBS}, {EVENTS}",
+    "not truncated": f"VACUUM (ANALYZE, TRUNCATE off) {JOBS}, {EVENTS}",
+}
+PLANNER_SETTINGS = (
+    "SET LOCAL plan_cache_mode = force_custom_plan",
+    "SET LOCAL plan_cache_mode = force_generic_plan",
+    "SET LOCAL plan_cache_mode = force_generic_plan; SET LOCAL enable_seqscan = off",
+)
+
+
+def literal(value):
+    """Spell one of `ARGUMENTS` in SQL."""
+    if isinstance(value, list):
+        return f"ARRAY[{', '.join(map(literal, value))}]"
+    return "NULL" if value is None else repr(value.decode() if isinstance(value, bytes) else value)
+
+
+async def rows_read(sql, statement, settings):
+    """Run a statement, roll it back, and return the most rows that one of its scans read."""
+    text, given, _ = compiler.request(statement, {**ARGUMENTS, "chunk": 100, "since": 2**60})
+    await sql.execute(f"BEGIN; {settings}; PREPARE planned AS {text}")
+    call = f"planned ({', '.join(map(literal, given))})"
+    plan = await sql.fetchval(f"EXPLAIN (ANALYZE, TIMING off, FORMAT JSON) EXECUTE {call}")
+    await sql.execute("ROLLBACK; DEALLOCATE planned")
+    return max(
+        (node["Actual Rows"] + node.get("Rows Removed by Filter", 0)) * node["Actual Loops"]
+        for node in everywhere(json.loads(plan)[0]["Plan"])
+    )
+
+
+@pytest.mark.parametrize("statistics", STALE_STATISTICS)
+@pytest.mark.parametrize("burst", ["ready", "due"])
+async def test_burst_after_an_idle_period(store, sql, statistics, burst):
+    """No statement reads the whole backlog while the statistics describe an empty queue."""
+    put = PUT_READY if burst == "ready" else PUT_DELAYED.replace(LATER, "g")
+    puts = {JOBS: put, EVENTS: PUT_EVENTS.replace("% 100", "% 2")}
+    puts = {table: put.replace("'1'", "repeat('1', 1000)::bytea") for table, put in puts.items()}
+    for table, put in puts.items():
+        await sql.execute(f"ALTER TABLE {table} SET (autovacuum_enabled = false)")
+        await sql.execute(put, 1000)
+        await sql.execute(f"DELETE FROM {table}")
+    await sql.execute(STALE_STATISTICS[statistics])
+    for put in puts.values():
+        await sql.execute(put, BURST)
+
+    wrong = [
+        f"{name} read {rows} rows with {settings}"
+        for name, (statement, _) in PLANS.items()
+        for settings in PLANNER_SETTINGS
+        if (rows := await rows_read(sql, statement, settings)) > BURST / 30
+    ]
+    assert not wrong, "\n".join(wrong)

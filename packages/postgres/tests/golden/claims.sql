@@ -12,8 +12,8 @@ WHERE alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
  LIMIT 1 OFFSET 0) IS NOT NULL AS anon_3, (SELECT alkstore.__alkstore_jobs.id
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT 1 OFFSET 0) IS NOT NULL AS anon_4;
 
 -- CLAIM
@@ -33,7 +33,7 @@ WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.
  LIMIT 1 OFFSET 0) IS NULL AS clear),
 best AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT checked.clear
 FROM checked) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED),
@@ -48,7 +48,7 @@ WHERE NOT checked.clear;
 -- CLAIM_ANYWAY
 WITH best AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED)
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
@@ -57,7 +57,7 @@ FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.pay
 -- CLAIM_BEHIND
 WITH best AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
@@ -97,7 +97,7 @@ best AS MATERIALIZED
 (SELECT totals.id AS id
 FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT checked.clear
 FROM checked) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
@@ -115,7 +115,7 @@ WITH best AS MATERIALIZED
 (SELECT totals.id AS id
 FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
 WHERE totals.ahead < $5::BIGINT)
@@ -127,7 +127,7 @@ WITH best AS MATERIALIZED
 (SELECT totals.id AS id
 FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
-FROM alkstore.__alkstore_jobs
+FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at

@@ -260,7 +260,7 @@ async def execute(raw: asyncpg.Connection, request: Request, patience: float) ->
     """Run one statement; asyncpg prepares it once for each connection."""
     if request.gives_rows:
         rows = await raw.fetch(request.sql, *request.arguments, timeout=patience)
-        return Result([tuple(row) for row in rows], len(rows))
+        return Result(list(map(tuple, rows)), len(rows))
     status = await raw.execute(request.sql, *request.arguments, timeout=patience)
     return Result([], int(status.rpartition(" ")[2]))
 

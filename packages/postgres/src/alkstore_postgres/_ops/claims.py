@@ -38,7 +38,7 @@ from alkstore_postgres._ops.claim_cursor import (
     behind,
     newcomer,
 )
-from alkstore_postgres._ops.expressions import among, locked, materialized
+from alkstore_postgres._ops.expressions import among, in_index_order, locked, materialized
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -70,7 +70,11 @@ _delayed_expired = _first(jobs.c.expires_at, where=[jobs.c.state == DELAYED, exp
 _unexpired = func.coalesce(jobs.c.expires_at, FOREVER) > NOW
 
 # Ready all the same: another worker was faster to make what came due ready.
-_ready = _first(*claim_order, where=[jobs.c.state == READY, _unexpired])
+_next_ready = in_index_order(
+    select(jobs.c.id).where(jobs.c.state == READY, of_queue, _unexpired).order_by(*claim_order),
+    jobs,
+)
+_ready = _next_ready.limit(ONE).offset(ZERO).scalar_subquery()
 
 PROBE = select(
     _due.is_not(None),
@@ -94,12 +98,7 @@ _returned = [column for column in jobs.c if column.name not in {"queue", "state"
 def _take(
     *conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False
 ) -> Update:
-    best = up_to(
-        "limit",
-        select(jobs.c.id)
-        .where(jobs.c.state == READY, of_queue, _unexpired, *conditions)
-        .order_by(*claim_order),
-    )
+    best = up_to("limit", _next_ready.where(*conditions))
     best = best.with_for_update(of=jobs, skip_locked=True)
     if sized:
         # The length of a TOASTed value is in its pointer, so this reads no large payload.

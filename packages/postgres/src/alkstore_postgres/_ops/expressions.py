@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import ARRAY, CTE, BigInteger, any_, func, select
+from sqlalchemy import ARRAY, CTE, BigInteger, any_, func, select, true
+
+from alkstore_core.sql.expressions import ONE
 
 if TYPE_CHECKING:
     from sqlalchemy import Select, Table
@@ -18,6 +20,17 @@ if TYPE_CHECKING:
 def materialized(chosen: Select[Any], name: str) -> CTE:
     """A query that runs once, to its end, before the rest of its statement."""
     return chosen.cte(name).prefix_with("MATERIALIZED")
+
+
+def in_index_order(query: Select[Any], table: Table) -> Select[Any]:
+    """Keep the planner from reading and sorting every match of a query with ORDER BY and LIMIT.
+
+    After an idle period the statistics say that a queue is empty, so a sort looks free, and it
+    would read the whole of the next burst. This joins a single row that the planner estimates at
+    1,000. Unlike `enable_sort`, it also works on an application's engine and behind a pooler.
+    """
+    one_row = func.generate_series(ONE, select(ONE).scalar_subquery()).table_valued(name="one_row")
+    return query.select_from(table.join(one_row, true()))
 
 
 def locked(table: Table, *conditions: ColumnElement[bool], skip: bool = False) -> CTE:

@@ -45,6 +45,15 @@ under_claims = (
     unindexed(jobs.c.state) == PROCESSING,
 )
 
+under_alike_claims = (
+    jobs.c.id == any_(_arrays["id"]),
+    jobs.c.attempts == bindparam("attempt", type_=BigInteger),
+    same_time,
+    of_queue,
+    unindexed(jobs.c.state) == PROCESSING,
+)
+"""A cheaper condition for claims that share their attempt and time, as most batches do."""
+
 
 def time_of(claim: Claim) -> int | None:
     """Return when the claim was made, if it is a `TimedClaim`."""
