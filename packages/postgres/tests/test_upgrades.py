@@ -145,6 +145,26 @@ async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch
     assert 0 == await command("check", postgres_url)
 
 
+@pytest.mark.parametrize(
+    ("before", "expected"),
+    [
+        ("SELECT FROM {}", 50),
+        ("ALTER TABLE {} SET (fillfactor = 90)", 90),
+        ("BEGIN; LOCK {} IN SHARE UPDATE EXCLUSIVE MODE", 70),
+    ],
+)
+async def test_postgres_fillfactor(postgres_url, sql, monkeypatch, before, expected):
+    """The upgrade lowers it, unless an administrator chose it or a vacuum's lock is in the way."""
+    monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
+    await old_postgres(postgres_url)
+    await sql.execute(before.format("alkstore.__alkstore_jobs"))
+    async with PostgresStore(postgres_url):
+        await sql.execute("COMMIT")
+    assert "0002" == await sql.fetchval("SELECT * FROM alkstore.__alkstore_revision")
+    options = "SELECT reloptions FROM pg_class WHERE relname = '__alkstore_jobs'"
+    assert f"fillfactor={expected}" in await sql.fetchval(options)
+
+
 async def test_postgres_upgrade_script(postgres_url, sql):
     """The printed SQL is a complete upgrade."""
     await old_postgres(postgres_url)

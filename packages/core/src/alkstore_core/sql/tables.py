@@ -13,7 +13,7 @@ The columns of `jobs` stand in the order of the fields of `Job`.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
     BigInteger,
@@ -85,8 +85,10 @@ jobs: Table = Table(
 )
 
 
-def _partial_index(name: str, condition: ColumnElement[bool], *columns: object) -> None:
-    Index(PREFIX + name, *columns, sqlite_where=condition, postgresql_where=condition)  # type: ignore[arg-type]
+def _partial_index(
+    name: str, condition: ColumnElement[bool], *columns: Any, **options: Any
+) -> None:
+    Index(PREFIX + name, *columns, sqlite_where=condition, postgresql_where=condition, **options)
 
 
 # `expires_at` rides along so that a claim passes over expired rows without reading them.
@@ -151,7 +153,7 @@ def ref_of(table: Table) -> ColumnElement[str]:
     return _header_text(table, len(_REF_START) + 1, 32)
 
 
-_partial_index("jobs_ref", has_ref(jobs), ref_of(jobs))
+_partial_index("jobs_ref", has_ref(jobs), ref_of(jobs), postgresql_with={"fillfactor": 45})
 _partial_index("dead_jobs_ref", has_ref(dead_jobs), ref_of(dead_jobs))
 
 records: Table = Table(

@@ -28,7 +28,12 @@ END $alkstore$"""
 
 def grant_like(operations: Operations, schema: str, table: str, model: str) -> None:
     """Copy access from `model`. Default privileges apply only if one particular role migrates."""
-    quoted = schema.replace('"', '""').replace("'", "''").replace(":", r"\:")
     operations.execute(
-        _COPY.format(model=f"'\"{quoted}\".{model}'", target=f"'\"{quoted}\".{table}'")
+        _COPY.format(model=table_literal(schema, model), target=table_literal(schema, table))
     )
+
+
+def table_literal(schema: str, table: str) -> str:
+    """Return a table's qualified name as a string literal for `Operations.execute`."""
+    quoted = schema.replace('"', '""').replace("'", "''").replace(":", r"\:")
+    return f"'\"{quoted}\".{table}'"
