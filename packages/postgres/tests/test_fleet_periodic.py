@@ -41,7 +41,7 @@ async def deploy(store, every=HOUR, **options):
 
 
 async def test_a_removed_task_is_unlisted_and_loses_no_run(store, clock):
-    """Unlisting, by hand or after a day, keeps the position for a worker that returns."""
+    """An overdue task is listed until it is removed. A worker that returns still catches up."""
     async with store:
         fleet = Fleet(store)
         await deploy(store)
@@ -49,9 +49,9 @@ async def test_a_removed_task_is_unlisted_and_loses_no_run(store, clock):
         assert await fleet.periodic() == []
         await clock.advance(HOUR)
         assert len(await deploy(store)) == 1
-        await clock.advance(25 * HOUR - 1)
+        await clock.advance(30 * 24 * HOUR)
         assert len(await fleet.periodic()) == 1
-        await clock.advance(1)
+        assert await fleet.forget_periodic("tick")
         assert await fleet.periodic() == []
         assert await fleet.run_periodic("tick") is None
         assert len(await deploy(store, catch_up=3)) == 3

@@ -124,7 +124,7 @@ class Fleet:
         return [reading.worker_info(stored) async for stored in self._records.scan(WORKERS)]
 
     async def periodic(self) -> list[PeriodicTask]:
-        """List the periodic tasks and their next runs by name, except those a day overdue."""
+        """List the periodic tasks and their next runs by name."""
         stored = self._records.scan(keys.PERIODIC)
         tasks = [reading.periodic_task(each) async for each in stored if is_listed(each)]
         return sorted(tasks, key=lambda task: task.name)

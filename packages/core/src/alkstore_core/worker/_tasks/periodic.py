@@ -28,8 +28,6 @@ if TYPE_CHECKING:
 LEASE_S: Final = 15
 KEEP_S: Final = 366 * 86_400
 """How long after its next run the position of a task that no worker declares is kept."""
-LISTED_S: Final = 86_400
-"""How long an overdue task stays listed. A removed task looks like one whose workers are down."""
 
 
 async def enqueue_due(records: Records, task: Definition, timetable: Timetable, now: int) -> int:
@@ -63,8 +61,7 @@ async def enqueue_due(records: Records, task: Definition, timetable: Timetable, 
 
 def is_listed(stored: StoredRecord) -> bool:
     """Return whether operators see the task of a stored position."""
-    state = json.loads(stored.value)
-    return bool(state.get("listed") and stored.read_at < state["next"] + LISTED_S)
+    return bool(json.loads(stored.value).get("listed"))
 
 
 async def unlist(records: Records, name: str) -> bool:
