@@ -252,9 +252,9 @@ def _filled(cls: type[T]) -> Callable[..., T]:
     )
 
     def fill(*row: object) -> T:
-        value = twin(*row)
+        value: T = twin(*row)
         value.__class__ = cls
-        return cast("T", value)
+        return value
 
     return fill
 

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
+from alkstore_core._codec.structuring import structure_value
 from alkstore_core.jobs import JobHandle
 from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
@@ -218,7 +219,13 @@ class Callee:
             check_decodable(annotation)
         except TypeError as error:
             raise TypeError(f"handler {self.name}: {error}") from error.__cause__
-        return lambda item: carrier(item).payload_as(annotation)
+        unchanged = dict if annotation in (dict, dict[str, Any]) else None
+
+        def payload(item: Any) -> Any:
+            value = decode_payload(carrier(item).payload)
+            return value if type(value) is unchanged else structure_value(value, annotation)
+
+        return payload
 
 
 def wrapped(
@@ -244,7 +251,8 @@ def _around(
 
 async def _answer_of(call: Awaitable[object], who: str = "handler") -> object:
     """What a call returns; a cancellation that it has not met is met here."""
-    answer = _answer(await call, who)
+    if (answer := await call) is not None:
+        _answer(answer, who)
     if is_cancelled():
         await asyncio.sleep(0)
     return answer

@@ -70,6 +70,11 @@ class Settling:
         """Whether there is something to tell, and a chance that it is heard."""
         return not self._resting and self.waiting > 0
 
+    @property
+    def returns_jobs(self) -> bool:
+        """Whether a waiting outcome may put its job back in the queue."""
+        return bool(self._releases or self._others)
+
     def drop(self) -> None:
         """Nobody can be told any more."""
         self._acks, self._releases, self._others = [], [], []
@@ -150,17 +155,24 @@ class Settling:
             Closed: the store was closed; the jobs come back when their claims have lapsed.
 
         """
-        acks, self._acks = self._acks, []
-        releases, self._releases = self._releases, []
-        others, self._others = self._others, []
+        await self._send(self._take(*self._counts()))
+
+    def _counts(self) -> tuple[int, int, int]:
+        return len(self._acks), len(self._releases), len(self._others)
+
+    def _take(self, acks: int, releases: int, others: int) -> list[Awaitable[object]]:
+        """Remove the oldest outcomes of each kind and return the calls that save them."""
         works: list[Awaitable[object]] = []
         if acks:
-            works.append(self._ack(acks))
+            works.append(self._ack(self._acks[:acks]))
         if releases:
-            works.append(self.release_now(releases))
-        works += [self._settle(run, settle) for run, settle in others]
-        answers = await asyncio.gather(*works, return_exceptions=True)
-        errors = [answer for answer in answers if isinstance(answer, BaseException)]
+            works.append(self.release_now(self._releases[:releases]))
+        works += [self._settle(run, settle) for run, settle in self._others[:others]]
+        del self._acks[:acks], self._releases[:releases], self._others[:others]
+        return works
+
+    async def _send(self, works: list[Awaitable[object]]) -> None:
+        errors = await _errors_of(works)
         for error in errors:
             if isinstance(error, Closed) or not isinstance(error, Exception):
                 raise error
@@ -232,6 +244,18 @@ class Settling:
             *(self.label, count),
             extra=self._event("settling.late", count=count),
         )
+
+
+async def _errors_of(works: list[Awaitable[object]]) -> list[BaseException]:
+    """Run calls concurrently and return their exceptions. A single call needs no task."""
+    if len(works) != 1:
+        answers = await asyncio.gather(*works, return_exceptions=True)
+        return [answer for answer in answers if isinstance(answer, BaseException)]
+    try:
+        await works[0]
+    except Exception as error:  # noqa: BLE001 - returned to the caller.
+        return [error]
+    return []
 
 
 def _said(error: Retry | Fail) -> str:

@@ -22,6 +22,7 @@ from alkstore_core.worker._jobs.execution import Cause, Run
 from alkstore_core.worker._jobs.heartbeat import Pulse
 from alkstore_core.worker._jobs.intake import Intake
 from alkstore_core.worker._jobs.isolation import Isolation
+from alkstore_core.worker._jobs.linger import Linger
 from alkstore_core.worker._jobs.slots import Slots
 from alkstore_core.worker._logs import Events, job_event, source
 from alkstore_core.worker._outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
@@ -113,6 +114,7 @@ class Worker(Runner):
         self._call = wrapped(callee.call(self._threads), around)
         self._concurrency = concurrency
         self._slots = Slots(self._concurrency)
+        self._linger = Linger(self._slots, self._alarm)
         self._timeout = optional_seconds(timeout)
         self._budget = JobBudget()
         self._debugs = False
@@ -187,27 +189,29 @@ class Worker(Runner):
             # Alone it needs no task, which would begin a turn of the loop later.
             await self._claim()
             return
-        # Threads finish one after another. While they keep doing so, let them share this commit.
-        seen = 0
-        while not self._is_async and self._slots.running and seen < self._settling.waiting:
-            seen = self._settling.waiting
-            # One turn delivers a thread's result, and the next resumes its task.
-            await asyncio.sleep(0)
-            await asyncio.sleep(0)
-        claiming = None
-        if self._wants_jobs():
-            claiming = asyncio.get_running_loop().create_task(self._claim())
+        if not self._is_async:
+            await self._linger.wait()
+        if not self._wants_jobs():
+            await self._settle()
+            return
+        settling = asyncio.get_running_loop().create_task(self._settle())
         try:
-            try:
-                await self._settling.tell()
-            except Closed as error:
-                self._break(error)
-            if claiming is not None:
-                await claiming
+            if self._settling.returns_jobs:
+                # Send those first, so that they keep their place in the claim order.
+                await asyncio.sleep(0)
+            await self._claim()
+            await settling
         finally:
-            if claiming is not None:
-                # Cancelled, it gives back what it gets: nobody would tell of it here.
-                claiming.cancel()
+            settling.cancel()
+        if self._settling.due:
+            # Start the new handlers first: those that end at once can join the next commit.
+            await asyncio.sleep(0)
+
+    async def _settle(self) -> None:
+        try:
+            await self._settling.tell()
+        except Closed as error:
+            self._break(error)
 
     async def _claim(self) -> None:
         try:
@@ -227,8 +231,9 @@ class Worker(Runner):
         self._slots.take(runs)
         self._activity.started(handles)
         self._debugs = _log.isEnabledFor(logging.DEBUG)
+        extended = self._pulse.extended
         for run in runs:
-            run.handle.on_heartbeat(self._pulse.extended)
+            run.handle.on_heartbeat(extended)
             run.task = loop.create_task(self._execute(run))
         self._pulse.add(runs)
 

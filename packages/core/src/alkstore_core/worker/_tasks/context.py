@@ -26,12 +26,10 @@ if TYPE_CHECKING:
 class Delivery:
     """The state of one attempt, shared by its worker and its `CurrentJob`."""
 
-    result: str = "null"
-    cancel_requested: bool = False
-    cancel_seen: bool = False
-    overdue: bool = False
-    progress: tuple[float, str | None] | None = None
-    interruptible: asyncio.Task[Any] | None = None
+    __slots__ = (
+        *("cancel_requested", "cancel_seen", "interruptible", "job", "overdue", "progress"),
+        *("progressed", "ref", "result", "store"),
+    )
 
     def __init__(
         self, store: Store, job: Job, ref: str, progressed: Callable[[Delivery], None]
@@ -40,6 +38,12 @@ class Delivery:
         self.job: Job = job
         self.ref: str = ref
         self.progressed: Callable[[Delivery], None] = progressed
+        self.result: str = "null"
+        self.cancel_requested: bool = False
+        self.cancel_seen: bool = False
+        self.overdue: bool = False
+        self.progress: tuple[float, str | None] | None = None
+        self.interruptible: asyncio.Task[Any] | None = None
 
 
 current_delivery: Final[ContextVar[Delivery]] = ContextVar("alkstore_delivery")

@@ -7,6 +7,7 @@ import json
 import logging
 import time
 import traceback
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.error_text import storable_error
@@ -56,6 +57,7 @@ class Executor:
         self._outcomes: dict[str, RecordWrite] = {}
         self._details: dict[str, RecordWrite] = {}
         self._progressed: set[Delivery] = set()
+        self._on_report = self._note_progress  # Bound once instead of for each job.
         self._flushing = asyncio.Lock()
         self.on_progress: Callable[[], object] = lambda: None
         """Called from any thread when there is progress to `flush`."""
@@ -66,7 +68,7 @@ class Executor:
         if not (ref := ref_of(job)):
             await self._adopt(handle)
             return None
-        delivery = Delivery(self._records.store, job, ref, self._note_progress)
+        delivery = Delivery(self._records.store, job, ref, self._on_report)
         self._deliveries[handle] = delivery
         if keys.UNIQUE_HEADER in (job.headers or ()) and not task.rate:
             await self._free_key(job)
@@ -83,7 +85,7 @@ class Executor:
                 delivery.interruptible = asyncio.current_task()
                 value = await task.function(*args, **kwargs)
             else:
-                value = await self._threads.run(lambda: task.function(*args, **kwargs))
+                value = await self._threads.run(partial(task.function, *args, **kwargs))
         except (Exception, asyncio.CancelledError):
             if not delivery.cancel_requested:
                 raise
@@ -145,16 +147,21 @@ class Executor:
             key = keys.job(ref, f"error/{job.attempts % KEPT_ERRORS}")
             self._details[key] = record(key, failure, task.status_ttl, ref)
 
+    @property
+    def has_records(self) -> bool:
+        """Whether any record is not committed yet."""
+        return bool(self._outcomes or self._details or self._progressed)
+
     async def flush(self) -> None:
-        """Commit the queued records. Those that fail stay queued."""
+        """Commit the records that were queued before this call. Those that fail stay queued."""
         self._queue_progress()
-        while self._outcomes or self._details:
-            async with self._flushing:
-                queued = self._outcomes or self._details
-                writes = dict(queued)
+        async with self._flushing:
+            for queued in (self._outcomes, self._details):
+                if not (writes := dict(queued)):
+                    continue
                 if queued is self._outcomes:
                     await self._add_outcomes(writes)
-                elif writes:
+                else:
                     await (await self._records.writer()).put_records(list(writes.values()))
                 for key, write in writes.items():
                     if queued[key] is write:

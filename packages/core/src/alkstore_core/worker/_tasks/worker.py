@@ -56,19 +56,27 @@ class Shared(NamedTuple):
 
 
 class _RecordsFirst(Settling):
-    """Commits outcomes before their jobs are settled, so a crash cannot lose a result."""
+    """Commits outcomes before their jobs are settled, so a crash cannot lose a result.
+
+    Each call stores the new records and settles the jobs whose records the previous call stored.
+    """
 
     def __init__(self, executor: Executor, *parts: Any) -> None:
         super().__init__(*parts)
         self._executor = executor
+        self._stored = (0, 0, 0)
 
     async def tell(self) -> None:
-        try:
-            await self._executor.flush()
-        except DatabaseError as error:
-            self._rest(error)
+        stored, self._stored = self._stored, (0, 0, 0)
+        if self._executor.has_records:
+            await self._send([*self._take(*stored), self._flush()])
         else:
             await super().tell()
+
+    async def _flush(self) -> None:
+        waiting = self._counts()
+        await self._executor.flush()
+        self._stored = waiting
 
 
 class TaskWorker(Worker):
@@ -199,8 +207,14 @@ class TaskWorker(Worker):
         if self._intake.has_locks:
             self._freed_locks.update([lock for run in runs if (lock := lock_of(run.handle.job))])
         self._results_ready = self.task.keep_result is not None
-        if self._freed_locks or self._results_ready:
+        # If more outcomes are waiting, the wake for these results can share their commit.
+        if self._freed_locks or (self._results_ready and not self._settling.due):
             self._to_announce.ring()
+
+    async def _settle(self) -> None:
+        if self._results_ready:
+            self._to_announce.ring()
+        await super()._settle()
 
     async def _announce(self) -> None:
         """Wake the jobs and callers that wait for settled jobs, without delaying the next claim."""

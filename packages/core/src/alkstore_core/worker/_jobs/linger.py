@@ -1,0 +1,47 @@
+"""Wait briefly for short handlers in threads, so that their outcomes share a commit."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._jobs.slots import Slots
+    from alkstore_core.worker._timers import Alarm
+
+LINGER_S: Final = 0.001
+MAX_SKIPS: Final = 64
+
+
+class Linger:
+    """Waits for the running handlers, and does so ever more rarely if they take too long."""
+
+    def __init__(self, slots: Slots, handler_ended: Alarm) -> None:
+        self._slots = slots
+        self._alarm = handler_ended
+        self._skips = self._next_skips = 0
+        self._expired = False
+
+    async def wait(self) -> None:
+        """Return when no handler is running, or after `LINGER_S` at the latest."""
+        if not self._slots.running:
+            return
+        if self._skips:
+            self._skips -= 1
+            return
+        self._expired = False
+        timer = asyncio.get_running_loop().call_later(LINGER_S, self._expire)
+        try:
+            while self._slots.running and not self._expired:
+                await self._alarm.wait()
+        finally:
+            timer.cancel()
+        if self._slots.running:
+            self._skips = self._next_skips
+            self._next_skips = min(2 * self._skips + 1, MAX_SKIPS)
+        else:
+            self._next_skips = 0
+
+    def _expire(self) -> None:
+        self._expired = True
+        self._alarm.ring()
