@@ -14,7 +14,7 @@ from benchmarks.harness import PAYLOAD, WORKLOADS, Bench, fill, percentile, rate
 from benchmarks.processes import Group, in_processes
 
 JOBS = 10_000
-LATENCY_SAMPLES = 300
+LATENCY_SAMPLES = 1000
 WARM_UP = 10
 TIMEOUT = 60
 

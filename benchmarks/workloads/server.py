@@ -58,9 +58,9 @@ async def network(bench: Bench) -> AsyncIterator[Sample]:
         yield Sample(f"{name}: delayed / direct", "1/s", value, direct[name])
 
 
-async def _statements(bench: Bench, workers: int) -> tuple[float, float]:
+async def _statements(bench: Bench, workers: int, pause: float) -> tuple[float, float]:
     """Return the workers' statements per job and per idle second. The producer is not counted."""
-    jobs, handled = bench.count(40, 2), asyncio.Semaphore(0)
+    jobs, handled = bench.count(round(4 / pause), 2), asyncio.Semaphore(0)
 
     async def handle(_: dict[str, Any]) -> None:
         handled.release()
@@ -72,12 +72,12 @@ async def _statements(bench: Bench, workers: int) -> tuple[float, float]:
         for _ in range(workers):
             store = await stack.enter_async_context(open_store(counted))
             await stack.enter_async_context(running(store, handle))
-        for count in (2, jobs):  # The first pass is a warm-up.
+        for _ in range(2):  # The first pass is a warm-up.
             statements.value = 0
-            for _ in range(count):
+            for _ in range(jobs):
                 await producer.queue(QUEUE).enqueue(PAYLOAD)
                 await asyncio.wait_for(handled.acquire(), 60)
-                await asyncio.sleep(0.1)
+                await asyncio.sleep(pause)
         busy, seconds = statements.value, 5 * bench.scale
         await asyncio.sleep(seconds)
         return busy / jobs, (statements.value - busy) / seconds
@@ -87,8 +87,10 @@ async def _statements(bench: Bench, workers: int) -> tuple[float, float]:
 async def idle_workers(bench: Bench) -> AsyncIterator[Sample]:
     """Count the statements of 64 mostly idle workers on one queue, each with its own store."""
     workers = min(64, bench.count(320, 2))
-    one, many = await _statements(bench, 1), await _statements(bench, workers)
-    yield Sample(f"occasional jobs: {workers} workers / 1", "statements/job", many[0], one[0])
+    for pause in (0.01, 0.1):
+        one, many = await _statements(bench, 1, pause), await _statements(bench, workers, pause)
+        name = f"jobs {pause * 1000:g} ms apart: {workers} workers / 1"
+        yield Sample(name, "statements/job", many[0], one[0])
     yield Sample(f"no jobs: {workers} workers / 1", "statements/s", many[1], one[1])
 
 

@@ -1,6 +1,7 @@
 """The cost of the task layer, compared with raw handlers."""
 
 import asyncio
+import gc
 import time
 from collections.abc import AsyncIterator
 from typing import Any
@@ -40,6 +41,7 @@ async def _drain(store: Store, jobs: int, kind: str) -> tuple[float, float]:
                 for number in range(first, min(first + BATCH, jobs)):
                     key = number if kind == "unique" else None
                     await task.using(tx=tx, unique_key=key).enqueue(**PAYLOAD)
+    gc.collect()  # Otherwise the garbage of the enqueues is collected during some of the drains.
     wall, cpu = time.perf_counter(), time.process_time()
     await app.run(stop=stop, signals=False, schedules=False)
     return jobs / (time.perf_counter() - wall), jobs / (time.process_time() - cpu)
@@ -53,7 +55,7 @@ async def tasks(bench: Bench) -> AsyncIterator[Sample]:
         with bench.database() as url:
             async with open_store(url) as store:
                 await _drain(store, bench.count(SLOTS), kind)
-                rates[kind] = await _drain(store, bench.count(5000), kind)
+                rates[kind] = await _drain(store, bench.count(10_000), kind)
     for kind, target in TARGETS.items():
         name = f"{kind} task / raw handler"
         yield Sample(name, "jobs/s", rates[kind][0], rates["raw"][0], at_least=target)
