@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import functools
 from typing import TYPE_CHECKING, Generic, TypeVar
 
@@ -12,9 +11,9 @@ from alkstore_core._joined_store import JoinedStore
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.headers import is_ref
 from alkstore_core.support.durations import optional_seconds
-from alkstore_core.worker._tasks.status import TaskStatus, cancel, read_status
+from alkstore_core.worker._tasks.status import TaskStatus, cancel, read_outcomes, read_status
 from alkstore_core.worker._tasks.stores import call, call_sync
-from alkstore_core.worker._tasks.waiters import wait_for_job
+from alkstore_core.worker._tasks.waiters import wait_for_outcome
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -65,6 +64,7 @@ class TaskRef(Generic[R_co]):
             TaskFailed: The job is dead or has expired.
             TaskCancelled: The job was cancelled.
             ResultUnavailable: No result is kept, or the job is unknown.
+            DatabaseError: The first read failed. Later failures are retried.
 
         """
         store = await self._source.open()
@@ -110,20 +110,16 @@ class TaskRef(Generic[R_co]):
             raise ResultUnavailable(f"task {task.name!r} keeps no result; set its keep_result")
         if not is_ref(self.id):
             raise ResultUnavailable(f"there is no {label}")
-        status, outcome = await read_status(records, self.id, task.name)
-        try:
-            if not status.finished:
-                async with asyncio.timeout(optional_seconds(limit)):
-                    while not status.finished:
-                        await wait_for_job(records, task.name, self.id)
-                        status, outcome = await read_status(records, self.id, task.name)
-        except TimeoutError:
-            raise TimeoutError(
-                f"{label} is not finished after {optional_seconds(limit)} s"
-            ) from None
-        if status.state == "failed":
-            raise TaskFailed(f"{label} failed: {status.last_error}")
-        if status.state == "cancelled":
+        seconds = optional_seconds(limit)
+        if isinstance(records.store, JoinedStore):
+            outcome = (await read_outcomes(records, task.name, [self.id])).get(self.id)
+        else:
+            outcome = await wait_for_outcome(records, task.name, self.id, seconds)
+        if outcome is None:
+            raise TimeoutError(f"{label} is not finished after {seconds} s")
+        if outcome.get("state") == "failed":
+            raise TaskFailed(f"{label} failed: {outcome['error']}")
+        if outcome.get("state") == "cancelled":
             raise TaskCancelled(f"{label} was cancelled")
         if "result" not in outcome:
             raise ResultUnavailable(f"{label} is not committed, or its result has expired")

@@ -11,6 +11,8 @@ from alkstore_core.values import JobState
 from alkstore_core.worker._tasks import keys
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
+
     from alkstore_core._records import Records
     from alkstore_core.values import Job
 
@@ -88,6 +90,33 @@ async def read_status(
         last_error=last_error,
     )
     return status, outcome
+
+
+async def read_outcomes(
+    records: Records, task: str, refs: Collection[str]
+) -> dict[str, dict[str, Any]]:
+    """Return the `state` and the `result` or `error` of each finished job among `refs`.
+
+    The outcome of an unknown job, or of another task's job, is empty.
+    """
+    jobs = await records.reader().find_jobs(list(refs))
+    now = await records.store.now() if any(job.expires_at for job in jobs) else 0
+    outcomes: dict[str, dict[str, Any]] = {ref: {} for ref in refs}
+    for job in jobs:
+        ref, standing = ref_of(job), job.standing(now)
+        if job.queue != task or ref not in outcomes:
+            continue
+        if _STATES.get(standing) == "failed":
+            error = "expired" if standing == "expired" else job.last_error
+            outcomes[ref] = {"state": "failed", "error": error}
+        else:
+            del outcomes[ref]
+    # As in `read_status`, a stored outcome is read last and overrides a dead job.
+    if wanted := {keys.job(ref, "outcome"): ref for ref in outcomes}:
+        for stored in await records.reader().get_records(list(wanted)):
+            if (outcome := json.loads(stored.value)).get("task") == task:
+                outcomes[wanted[stored.key]] = outcome
+    return outcomes
 
 
 async def cancelled_refs(records: Records) -> frozenset[str]:
