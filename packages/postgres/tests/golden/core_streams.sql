@@ -1,8 +1,8 @@
 -- APPEND
-INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) VALUES ($1::VARCHAR, $2::VARCHAR, $3::BYTEA, $4::VARCHAR, (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint))) RETURNING alkstore.__alkstore_events."offset";
+INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) VALUES ($1::VARCHAR, $2::VARCHAR, $3::BYTEA, $4::VARCHAR, (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) RETURNING alkstore.__alkstore_events."offset";
 
 -- APPEND_MANY
-INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_2, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_3
+INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_2, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_3
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset";
 
 -- READ

@@ -5,7 +5,7 @@ FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
 (SELECT pg_advisory_xact_lock_shared($6::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($7::VARCHAR, concat(current_setting($7::VARCHAR, true), $8::VARCHAR, noted.tail, ';'), true) END AS recorded
 FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, $2::VARCHAR AS anon_2, $3::BYTEA AS anon_3, $4::VARCHAR AS anon_4, (SELECT coalesce($5::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_5
+ INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, $2::VARCHAR AS anon_2, $3::BYTEA AS anon_3, $4::VARCHAR AS anon_4, (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_5
 FROM held RETURNING alkstore.__alkstore_events."offset";
 
 -- APPEND_MANY
@@ -15,7 +15,7 @@ FROM alkstore.__alkstore_events_offset_seq),
 held AS MATERIALIZED
 (SELECT pg_advisory_xact_lock_shared($3::INTEGER, CAST(coalesce(noted.own, noted.tail) % 2147483648 AS INTEGER)) AS pg_advisory_xact_lock_shared_1, CASE WHEN (noted.own IS NULL) THEN set_config($4::VARCHAR, concat(current_setting($4::VARCHAR, true), $5::VARCHAR, noted.tail, ';'), true) END AS recorded
 FROM noted)
- INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_2, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($2::BIGINT, floor(extract(epoch FROM clock_timestamp()))::bigint)) AS anon_3
+ INSERT INTO alkstore.__alkstore_events (stream, key, payload, headers, created_at) SELECT $1::VARCHAR AS anon_1, (entries.value ->> 1) AS json_extract_1, convert_to((entries.value ->> 0), 'UTF8') AS anon_2, (entries.value ->> 2) AS json_extract_2, (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_3
 FROM held, (SELECT each.value, each.key FROM json_array_elements(CAST($6::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS entries ORDER BY entries.key RETURNING alkstore.__alkstore_events."offset";
 
 -- TAIL

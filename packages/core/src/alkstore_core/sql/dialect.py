@@ -65,9 +65,9 @@ def _compile_now(element: _Now, compiler: SQLCompiler, **kw: Any) -> str:
 @compiles(_Now, "postgresql")
 def _compile_now_postgresql(element: _Now, compiler: SQLCompiler, **kw: Any) -> str:
     # A sub-select is asked once for a statement; the bare call would be made for each row. And
-    # floored: a cast rounds.
+    # floored: a cast rounds. EXTRACT would return a numeric, which is slower.
     given = compiler.process(element.clauses.clauses[0], **kw)
-    clock = "floor(extract(epoch FROM clock_timestamp()))::bigint"
+    clock = "floor(date_part('epoch', clock_timestamp()))::bigint"
     return f"(SELECT coalesce({given}, {clock}))"
 
 

@@ -56,7 +56,7 @@ OLDEST: ColumnElement[int] = literal_column(
 """No transaction below it is running, nor will one be."""
 
 _searched: ColumnElement[float] = literal_column(
-    "extract(epoch FROM clock_timestamp() - statement_timestamp())", Double
+    "date_part('epoch', clock_timestamp() - statement_timestamp())", Double
 )
 
 _seen: ColumnElement[bool] = literal_column(
