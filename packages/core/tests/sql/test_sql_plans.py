@@ -29,12 +29,12 @@ STREAM_ONLY = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream"
 RECORD = "SEARCH __alkstore_records USING INDEX sqlite_autoindex___alkstore_records_1"
 BY_KEY = f"{RECORD} (key=?)"
 BY_REF = {
-    f"SEARCH __alkstore_{table} USING INDEX __alkstore_{table}_ref (<expr>=?)"
+    f"SEARCH __alkstore_{table} USING INDEX __alkstore_{table}_ref (headers>? AND headers<?)"
     for table in ("jobs", "dead_jobs")
 }
 
 PLANS = {
-    "find jobs": (job_control.FIND_JOBS, BY_REF),
+    "find jobs": (job_control.FIND_JOBS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
     "snooze": (job_control.SNOOZE, {BY_ID}),
     "promote one": (job_control.PROMOTE, {BY_ID}),
     "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
@@ -115,9 +115,9 @@ def plan(db, statement):
     """How SQLite will run a statement: its steps on our tables, and every sort."""
     sql = compiler.request(statement, defaultdict(type(None))).sql
     steps = db.connection.exec_driver_sql(f"EXPLAIN QUERY PLAN {sql}", (None,) * sql.count("?"))
-    # Which partial index counts as covering depends on SQLite's version.
+    # Which index counts as covering, and whether joins are marked, depends on SQLite's version.
     return {
-        step.replace("COVERING ", "")
+        step.replace("COVERING ", "").removesuffix(" LEFT-JOIN")
         for *_, step in steps
         if "__alkstore" in step or "TEMP B-TREE" in step
     }

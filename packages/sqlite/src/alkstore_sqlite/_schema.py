@@ -26,7 +26,9 @@ if TYPE_CHECKING:
 
 _log = logging.getLogger(__name__)
 
-_REF: Final = """(substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"'"""
+_REF: Final = (
+    """((headers)) WHERE +headers > '{"alkstore-ref":"' AND +headers < '{"alkstore-ref":#'"""
+)
 
 UPGRADES: Final[dict[int, tuple[str, ...]]] = {
     2: (

@@ -28,6 +28,7 @@ __all__ = [
     "NOW",
     "Bytes",
     "Elements",
+    "by_dialect",
     "in_rows",
     "later",
     "unindexed",
@@ -112,6 +113,21 @@ def unindexed(column: ColumnElement[Any]) -> ColumnElement[Any]:
     Postgres believes statistics of an hour when the index was empty.
     """
     return _Unindexed(column)
+
+
+class _ByDialect(FunctionElement[Any]):
+    inherit_cache = True
+
+
+@compiles(_ByDialect)
+def _compile_by_dialect(element: _ByDialect, compiler: SQLCompiler, **kw: Any) -> str:
+    default, sqlite = element.clauses.clauses
+    return f"({compiler.process(sqlite if compiler.dialect.name == 'sqlite' else default, **kw)})"
+
+
+def by_dialect(default: ColumnElement[Any], *, sqlite: ColumnElement[Any]) -> ColumnElement[Any]:
+    """Return an expression that is written differently for SQLite."""
+    return _ByDialect(default, sqlite)
 
 
 class _InRows(FunctionElement[Any]):

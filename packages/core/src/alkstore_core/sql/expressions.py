@@ -23,7 +23,7 @@ from alkstore_core.sql.dialect import NOW, Elements, unindexed
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, jobs
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable
 
     from sqlalchemy import Select
     from sqlalchemy.sql.elements import ColumnElement
@@ -115,22 +115,9 @@ def one_claim(queue: str, claim: Claim) -> dict[str, Any]:
     return {"queue": queue, "id": claim.id, "attempt": claim.attempt}
 
 
-def id_batches(ids: Sequence[int]) -> list[str]:
-    """Split ids into JSON array parameters, one for each UPDATE or DELETE.
-
-    SQLite saves the pages that a statement changes, and creates a temporary file for them above
-    64 KB. Twenty jobs of 1 KB stay below that.
-    """
-    return [as_json(ids[start : start + 20]) for start in range(0, len(ids), 20)]
-
-
 def many_claims(queue: str, claims: Iterable[Claim]) -> list[dict[str, Any]]:
     """Return the parameters of claims, in batches that share an attempt."""
     ids: dict[int, list[int]] = {}
     for id_, attempt in claims:
         ids.setdefault(attempt, []).append(id_)
-    return [
-        {"queue": queue, "ids": batch, "attempt": attempt}
-        for attempt in ids
-        for batch in id_batches(ids[attempt])
-    ]
+    return [{"queue": queue, "ids": as_json(ids[attempt]), "attempt": attempt} for attempt in ids]

@@ -24,13 +24,12 @@ from sqlalchemy import (
     PrimaryKeyConstraint,
     Table,
     Text,
-    func,
     literal_column,
 )
 from sqlalchemy.schema import CreateIndex, CreateTable
 
-from alkstore_core.headers import REF_HEADER
 from alkstore_core.sql.dialect import Bytes
+from alkstore_core.sql.refs import add_ref_index
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -85,10 +84,8 @@ jobs: Table = Table(
 )
 
 
-def _partial_index(
-    name: str, condition: ColumnElement[bool], *columns: Any, **options: Any
-) -> None:
-    Index(PREFIX + name, *columns, sqlite_where=condition, postgresql_where=condition, **options)
+def _partial_index(name: str, condition: ColumnElement[bool], *columns: Any) -> None:
+    Index(PREFIX + name, *columns, sqlite_where=condition, postgresql_where=condition)
 
 
 # `expires_at` rides along so that a claim passes over expired rows without reading them.
@@ -135,26 +132,8 @@ _partial_index(
     dead_jobs.c.retained_until,
 )
 
-_REF_START = f'{{"{REF_HEADER}":"'
-
-
-def _header_text(table: Table, start: int, length: int) -> ColumnElement[str]:
-    # Literals, because a planner matches an expression index only against the same text.
-    return func.substr(table.c.headers, literal_column(str(start)), literal_column(str(length)))
-
-
-def has_ref(table: Table) -> ColumnElement[bool]:
-    """Return the condition that a job has a ref. Other jobs are not in the ref index."""
-    return _header_text(table, 1, len(_REF_START)) == literal_column(f"'{_REF_START}'", Text)
-
-
-def ref_of(table: Table) -> ColumnElement[str]:
-    """Return the ref of a job that has one."""
-    return _header_text(table, len(_REF_START) + 1, 32)
-
-
-_partial_index("jobs_ref", has_ref(jobs), ref_of(jobs), postgresql_with={"fillfactor": 45})
-_partial_index("dead_jobs_ref", has_ref(dead_jobs), ref_of(dead_jobs))
+add_ref_index(jobs, postgresql_with={"fillfactor": 45})
+add_ref_index(dead_jobs)
 
 records: Table = Table(
     PREFIX + "records",

@@ -40,9 +40,9 @@ FROM __alkstore_records
 WHERE __alkstore_records."key" IN (SELECT keys.value AS value_1
 FROM json_each(:keys) AS keys) AND __alkstore_records.expires_at + 0 <= :now) AND NOT ((SELECT count(*) AS count_1
 FROM __alkstore_jobs
-WHERE substr(__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(__alkstore_jobs.headers, 18, 32) = +__alkstore_records.owner) > 0 OR (SELECT count(*) AS count_2
+WHERE (+__alkstore_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_jobs.headers < '{"alkstore-ref":#' AND __alkstore_jobs.headers > ('{"alkstore-ref":"' || __alkstore_records.owner || '"') AND __alkstore_jobs.headers < ('{"alkstore-ref":"' || __alkstore_records.owner || '#'))) > 0 OR (SELECT count(*) AS count_2
 FROM __alkstore_dead_jobs
-WHERE substr(__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(__alkstore_dead_jobs.headers, 18, 32) = +__alkstore_records.owner) > 0);
+WHERE (+__alkstore_dead_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_dead_jobs.headers < '{"alkstore-ref":#' AND __alkstore_dead_jobs.headers > ('{"alkstore-ref":"' || __alkstore_records.owner || '"') AND __alkstore_dead_jobs.headers < ('{"alkstore-ref":"' || __alkstore_records.owner || '#'))) > 0);
 
 -- KEEP_OWNED
 UPDATE __alkstore_records SET expires_at=CASE WHEN (3600 > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + 3600 END WHERE __alkstore_records."key" IN (SELECT __alkstore_records."key"

@@ -37,7 +37,7 @@ CREATE TABLE __alkstore_dead_jobs (
 	PRIMARY KEY (id)
 );
 CREATE INDEX __alkstore_dead_jobs_queue ON __alkstore_dead_jobs (queue, id);
-CREATE INDEX __alkstore_dead_jobs_ref ON __alkstore_dead_jobs (substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"';
+CREATE INDEX __alkstore_dead_jobs_ref ON __alkstore_dead_jobs ((headers)) WHERE +headers > '{"alkstore-ref":"' AND +headers < '{"alkstore-ref":#';
 CREATE INDEX __alkstore_dead_jobs_retention ON __alkstore_dead_jobs (queue, retained_until) WHERE retained_until IS NOT NULL;
 
 CREATE TABLE __alkstore_events (
@@ -74,7 +74,7 @@ CREATE INDEX __alkstore_jobs_delayed ON __alkstore_jobs (queue, run_at, priority
 CREATE INDEX __alkstore_jobs_expiry ON __alkstore_jobs (queue, state, expires_at) WHERE expires_at IS NOT NULL;
 CREATE INDEX __alkstore_jobs_processing ON __alkstore_jobs (queue, claim_expires_at) WHERE state = 'processing';
 CREATE INDEX __alkstore_jobs_ready ON __alkstore_jobs (queue, priority DESC, run_at, id, expires_at) WHERE state = 'ready';
-CREATE INDEX __alkstore_jobs_ref ON __alkstore_jobs (substr(headers, 18, 32)) WHERE substr(headers, 1, 17) = '{"alkstore-ref":"';
+CREATE INDEX __alkstore_jobs_ref ON __alkstore_jobs ((headers)) WHERE +headers > '{"alkstore-ref":"' AND +headers < '{"alkstore-ref":#';
 
 CREATE TABLE __alkstore_locks (
 	name TEXT NOT NULL,

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from sqlalchemy import delete, or_, select, union_all, update
 
-from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, unindexed
+from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
     argument,
     as_json,
@@ -16,8 +16,9 @@ from alkstore_core.sql.expressions import (
     unlapsed,
 )
 from alkstore_core.sql.ops.queues import given_back
+from alkstore_core.sql.refs import has_any_ref
 from alkstore_core.sql.rows import job_from_row
-from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, has_ref, jobs, ref_of
+from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -26,13 +27,13 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_core.values import Job
 
-_refs = select(Elements("refs").text)
+_refs = Elements("refs")
 _the_job = (jobs.c.id == argument("id"), of_queue)
 
 FIND_JOBS = union_all(
-    select(*job_columns).where(has_ref(jobs), in_rows(ref_of(jobs), _refs)),
+    select(*job_columns).where(has_any_ref(jobs, _refs)),
     select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
-        has_ref(dead_jobs), in_rows(ref_of(dead_jobs), _refs)
+        has_any_ref(dead_jobs, _refs)
     ),
 )
 SNOOZE = (

@@ -19,9 +19,10 @@ from sqlalchemy import (
 )
 
 from alkstore_core.spi import StoredRecord
-from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, unindexed, upsert
+from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, as_json, up_to
-from alkstore_core.sql.tables import dead_jobs, has_ref, jobs, records, ref_of
+from alkstore_core.sql.refs import has_ref
+from alkstore_core.sql.tables import dead_jobs, jobs, records
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -77,14 +78,10 @@ SWAP = (
 )
 DELETE = delete(records).where(_expected)
 
-# Postgres may answer EXISTS by hashing every job, and SQLite does not use an expression index
-# against a bare text column.
+# Postgres may answer EXISTS by hashing every job.
 _owned = or_(
     *(
-        select(func.count())
-        .where(has_ref(table), ref_of(table) == unindexed(_c.owner))
-        .correlate(records)
-        .scalar_subquery()
+        select(func.count()).where(has_ref(table, _c.owner)).correlate(records).scalar_subquery()
         > ZERO
         for table in (jobs, dead_jobs)
     )

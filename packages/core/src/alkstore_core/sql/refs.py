@@ -1,0 +1,80 @@
+"""Index and find jobs by the ref at the start of their headers.
+
+Postgres indexes the ref itself. SQLite indexes the whole headers, because a function call in an
+index makes every DELETE of several rows save the changed pages in a statement journal.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from sqlalchemy import Index, Text, and_, func, literal_column, select
+
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.sql.dialect import by_dialect, in_rows, unindexed
+
+if TYPE_CHECKING:
+    from sqlalchemy import Table
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.sql.dialect import Elements
+
+_KEY = f'{{"{REF_HEADER}":'
+_START = _KEY + '"'
+
+
+def _literal(text: str) -> ColumnElement[str]:
+    # Not a parameter, because a planner matches an index only against the same text.
+    return literal_column(f"'{text}'", Text)
+
+
+def _part(table: Table, start: int, length: int) -> ColumnElement[str]:
+    return func.substr(table.c.headers, literal_column(str(start)), literal_column(str(length)))
+
+
+def _ref(table: Table) -> ColumnElement[str]:
+    return _part(table, len(_START) + 1, 32)
+
+
+def _starts_with_ref(table: Table) -> ColumnElement[bool]:
+    return _part(table, 1, len(_START)) == _literal(_START)
+
+
+def _in_ref_range(table: Table) -> ColumnElement[bool]:
+    # "#" is the character after the quotation mark.
+    headers = unindexed(table.c.headers)
+    return and_(headers > _literal(_START), headers < _literal(_KEY + "#"))
+
+
+def add_ref_index(table: Table, **options: Any) -> None:
+    """Add the index in each dialect's form. Jobs without a ref are not in it."""
+    Index(
+        f"{table.name}_ref",
+        by_dialect(_ref(table), sqlite=table.c.headers),
+        postgresql_where=_starts_with_ref(table),
+        sqlite_where=_in_ref_range(table),
+        **options,
+    )
+
+
+def has_ref(table: Table, ref: ColumnElement[str]) -> ColumnElement[bool]:
+    """Return the condition that a job has this ref."""
+    start, headers = _literal(_START).concat(ref), table.c.headers
+    return by_dialect(
+        and_(_starts_with_ref(table), _ref(table) == unindexed(ref)),
+        sqlite=and_(
+            _in_ref_range(table),
+            headers > start.concat(_literal('"')),
+            headers < start.concat(_literal("#")),
+        ),
+    )
+
+
+def has_any_ref(table: Table, refs: Elements) -> ColumnElement[bool]:
+    """Return the condition that a job has one of these refs."""
+    # SQLite may reorder an inner join, and then scans the index.
+    ids = select(table.c.id).select_from(refs.table.outerjoin(table, has_ref(table, refs.text)))
+    return by_dialect(
+        and_(_starts_with_ref(table), in_rows(_ref(table), select(refs.text))),
+        sqlite=table.c.id.in_(ids.correlate(None)),
+    )
