@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from typing import Any
 
-from alkstore_core import Queue, open_store
+from alkstore_core import Queue, Store, open_store
 from benchmarks.harness import PAYLOAD, QUEUE, Bench, Sample, fill, percentile, rate, workload
 from benchmarks.proxy import proxy
 from benchmarks.workers import drain, running
@@ -119,3 +119,32 @@ async def old_snapshot(bench: Bench) -> AsyncIterator[Sample]:
             await drain(store, jobs, concurrency=100)
             after = await _claim_p95(queue, claims)
     yield Sample("old snapshot, claim p95: after / before", "ms", after, before, at_most=5)
+
+
+async def _drain_burst(bench: Bench, url: str, store: Store) -> float:
+    async with store, connect(url) as connection:
+        await connection.execute("ALTER TABLE alkstore.__alkstore_jobs SET (autovacuum_enabled=0)")
+        await store.queue("other").enqueue(PAYLOAD)
+        await connection.execute("VACUUM ANALYZE")
+        queue = store.queue(QUEUE)
+        for _ in range(30):
+            await fill(queue, 2, {})
+            await drain(store, 2)
+        await fill(queue, bench.count(100_000))
+        return await drain(store, bench.count(20_000), concurrency=10)
+
+
+@workload("burst", engines=["postgres"], default=False)
+async def burst(bench: Bench) -> AsyncIterator[Sample]:
+    """Process a burst of 100,000 jobs with plans that were cached for an idle queue."""
+    from sqlalchemy.ext.asyncio import create_async_engine  # noqa: PLC0415
+
+    from alkstore_postgres import PostgresStore  # noqa: PLC0415
+
+    with bench.database() as url:
+        own = await _drain_burst(bench, url, PostgresStore(url))
+    with bench.database() as url:
+        engine = create_async_engine(url.replace("postgresql:", "postgresql+asyncpg:", 1))
+        shared = await _drain_burst(bench, url, PostgresStore(engine))
+        await engine.dispose()
+    yield Sample("burst: application's engine / own pool", "jobs/s", shared, own)

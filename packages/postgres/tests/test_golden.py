@@ -33,6 +33,7 @@ MODULES = (
     "alkstore_postgres._diagnosis",
     "alkstore_postgres._ops.locks",
     "alkstore_postgres._ops.queues",
+    "alkstore_postgres._ops.stale_plans",
     "alkstore_postgres._ops.streams",
 )
 

@@ -182,6 +182,7 @@ class PostgresEngine(SqlEngine):
             self._connections,
             self._compiler,
             self.read_clock,
+            schema=opts.schema,
             stepwise=STEPWISE | {diagnose, look, missing_indexes, notify_committed, read_now},
             merges=BATCHING,
             **options,

@@ -19,6 +19,7 @@ from alkstore_postgres._connection.driver import TRIES, execute
 from alkstore_postgres._connection.hosts import STANDBY, UnfitError
 from alkstore_postgres._connection.pool import GRACE, forgot, judge, unsent
 from alkstore_postgres._connection.tx_connection import RollbackWatch, TxConnection
+from alkstore_postgres._ops.stale_plans import PlanMonitor
 from alkstore_postgres._session import PostgresTxSession
 
 if TYPE_CHECKING:
@@ -97,15 +98,16 @@ class Transactions:
                     raise
                 if not was_dead or not tries:
                     raise refused(self._describe, error) from error
+        record = await connection.get_raw_connection()
+        plans = PlanMonitor.of(record.info, self._schema)
         session = PostgresTxSession(
             self._schema,
-            RawDriver(raw, watch, self._compiler, self._now, self._timeout, self._describe),
+            RawDriver(raw, watch, plans, self._compiler, self._now, self._timeout, self._describe),
             self._fire,
             connection,
             lambda: self._commit(connection, raw, watch),
             lambda: self._roll_back(connection, raw),
         )
-        record = await connection.get_raw_connection()
         record.info[_LOSE] = session.lose
         return session
 
@@ -226,6 +228,7 @@ class RawDriver(Driver):
         self,
         raw: asyncpg.Connection,
         watch: RollbackWatch,
+        plans: PlanMonitor,
         compiler: Compiler,
         now: Callable[[], int | None],
         timeout: float,
@@ -233,6 +236,7 @@ class RawDriver(Driver):
     ) -> None:
         self._raw = raw
         self._watch = watch
+        self._plans = plans
         self._compiler = compiler
         self._now = now
         self._timeout = timeout
@@ -249,7 +253,7 @@ class RawDriver(Driver):
                 "this transaction is no longer active: it was lost, or ended directly on its "
                 "connection; begin another one"
             )
-        steps = self._compiler.requests(op, args, self._now)
+        steps = self._compiler.requests(self._plans.run, (op, *args), self._now)
         try:
             request = next(steps)
             while True:

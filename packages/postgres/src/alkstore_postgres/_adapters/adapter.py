@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.sql.joining.adapters import Adapter, ConnectionState
+from alkstore_postgres._ops.stale_plans import PlanMonitor
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core.sql.op import Mode, Op
     from alkstore_postgres._identity import Home
+
+T = TypeVar("T")
 
 
 class PostgresAdapter(Adapter):
@@ -26,3 +29,6 @@ class PostgresAdapter(Adapter):
 
     async def prepare(self, mode: Mode, op: Callable[..., Op[Any]]) -> str | None:  # noqa: ARG002
         return None if self.in_transaction else "BEGIN ISOLATION LEVEL READ COMMITTED"
+
+    def steps(self, op: Callable[..., Op[T]], *args: Any) -> Op[T]:
+        return PlanMonitor.of(self.state.cache, self._home.schema).run(op, *args)

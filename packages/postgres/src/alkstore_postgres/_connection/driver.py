@@ -15,6 +15,7 @@ from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
 from alkstore_postgres._connection.batching import Coalescer, RefusedError
 from alkstore_postgres._connection.pool import BEGIN, GRACE, forgot, judge, unsent
+from alkstore_postgres._ops.stale_plans import PlanMonitor
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Generator, Mapping, Sequence
@@ -49,6 +50,7 @@ class AutoDriver(Driver):
         compiler: Compiler,
         now: Callable[[], int | None],
         *,
+        schema: str,
         stepwise: frozenset[Callable[..., Op[Any]]],
         merges: Mapping[Callable[..., Op[Any]], Batching],
         timeout: float,
@@ -62,6 +64,7 @@ class AutoDriver(Driver):
         self._connections = connections
         self._compiler = compiler
         self._now = now
+        self._schema = schema
         self._stepwise = stepwise
         self._timeout = timeout + GRACE
         self._describe = describe
@@ -171,7 +174,9 @@ class AutoDriver(Driver):
         return refused(self._describe, error)
 
     async def _attempt(self, lease: Lease, op: Callable[..., Op[T]], args: Sequence[Any]) -> T:
-        steps = self._compiler.requests(op, args, self._now)
+        plans = PlanMonitor.of(lease.info, self._schema)
+        steps: Generator[Request, Result, T]
+        steps = self._compiler.requests(plans.run, (op, *args), self._now)
         try:
             if op not in self._stepwise:
                 value = await self._in_transaction(lease.raw, steps)
@@ -262,7 +267,8 @@ async def execute(raw: asyncpg.Connection, request: Request, patience: float) ->
         rows = await raw.fetch(request.sql, *request.arguments, timeout=patience)
         return Result(list(map(tuple, rows)), len(rows))
     status = await raw.execute(request.sql, *request.arguments, timeout=patience)
-    return Result([], int(status.rpartition(" ")[2]))
+    count = status.rpartition(" ")[2]
+    return Result([], int(count) if count.isdecimal() else 0)
 
 
 _UNDONE = (

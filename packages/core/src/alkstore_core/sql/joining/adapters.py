@@ -87,6 +87,10 @@ class Adapter(ABC):
     async def execute(self, request: Request) -> Result:
         """Execute one statement and return plain tuples of built-in types."""
 
+    def steps(self, op: Callable[..., Op[T]], *args: Any) -> Op[T]:
+        """Return the statements of an op. An engine may add statements of its own."""
+        return op(*args)
+
     async def command(self, sql: str) -> None:
         """Execute a statement that has no parameters and returns no rows."""
         await self.execute(Request(sql, (), gives_rows=False))

@@ -92,7 +92,8 @@ class JoinedCall(Driver):
             self._must_commit = True
             self._owner.began()
             await adapter.command(begin)
-        steps = compiler_for(adapter.dialect, engine.schema).requests(op, args, engine.read_clock)
+        compiler = compiler_for(adapter.dialect, engine.schema)
+        steps = compiler.requests(adapter.steps, (op, *args), engine.read_clock)
         try:
             request = next(steps)
             while True:

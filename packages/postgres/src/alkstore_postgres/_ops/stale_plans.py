@@ -1,0 +1,117 @@
+"""Replace cached query plans that their tables have outgrown.
+
+A statement that was planned for a nearly empty table scans all of it, and Postgres keeps that plan
+until the next vacuum or analyze, however many rows arrive. Planner settings prevent this only on
+connections and in transactions that the application does not share.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import defaultdict
+from functools import cache
+from time import perf_counter
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from attrs import define
+from sqlalchemy import (
+    Boolean,
+    Table,
+    Text,
+    bindparam,
+    column,
+    exists,
+    func,
+    literal_column,
+    select,
+    table,
+    text,
+)
+from sqlalchemy.sql.visitors import iterate
+
+from alkstore_core.sql.expressions import ZERO
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from sqlalchemy import Executable
+
+    from alkstore_core.sql.op import Op
+
+T = TypeVar("T")
+
+SLOW_FACTOR: Final = 3
+"""An execution is slow if it takes this many times as long as the statement's fastest."""
+
+CHECK_SECONDS: Final = 0.25
+"""The time that a statement spends in slow executions before its tables are checked."""
+
+_classes = table("pg_class", column("oid"), schema="pg_catalog")
+_prepared = table("pg_prepared_statements", column("generic_plans"), schema="pg_catalog")
+
+# `relpages` is the size at the last vacuum or analyze, which also replaced the plans.
+OUTGROWN = select(
+    literal_column("pg_catalog.pg_relation_size(oid) / 8192 / 2 > relpages + 16", Boolean)
+).where(
+    _classes.c.oid == func.to_regclass(bindparam("table", type_=Text)),
+    exists().where(_prepared.c.generic_plans > ZERO),
+)
+DISCARD = text("DISCARD PLANS")
+
+
+@define
+class _Timing:
+    fastest: float = math.inf
+    slow_seconds: float = 0.0
+
+
+class PlanMonitor:
+    """Times the statements of one connection, and has it plan again when they have become slow."""
+
+    def __init__(self, schema: str) -> None:
+        self._schema = schema.replace('"', '""')
+        self._timings: defaultdict[Executable, _Timing] = defaultdict(_Timing)
+
+    @classmethod
+    def of(cls, info: dict[str, Any], schema: str) -> PlanMonitor:
+        """Return the monitor in `info`, a dictionary that lives as long as the connection."""
+        key = f"alkstore_postgres_plans:{schema}"
+        monitor: PlanMonitor | None = info.get(key)
+        if monitor is None:
+            monitor = info[key] = cls(schema)
+        return monitor
+
+    def run(self, op: Callable[..., Op[T]], *args: Any) -> Op[T]:
+        """Run an op, with a check before each statement that has been slow for long enough."""
+        steps = op(*args)
+        try:
+            statement, given = next(steps)
+            while True:
+                timing = self._timings[statement]
+                # Not afterwards: a failed check would hide the result of a committed statement.
+                if timing.slow_seconds >= CHECK_SECONDS:
+                    timing.slow_seconds = 0.0
+                    yield from self._check(statement)
+                start = perf_counter()
+                result = yield statement, given
+                elapsed = perf_counter() - start
+                if elapsed < timing.fastest:
+                    timing.fastest = elapsed
+                elif elapsed > SLOW_FACTOR * timing.fastest:
+                    timing.slow_seconds += elapsed
+                statement, given = steps.send(result)
+        except StopIteration as stop:
+            value: T = stop.value
+            return value
+
+    def _check(self, statement: Executable) -> Op[None]:
+        # Reading a size takes a lock, so only of tables that the statement is about to lock anyway.
+        for name in _table_names(statement):
+            if (yield OUTGROWN, {"table": f'"{self._schema}".{name}'}).rows == [(True,)]:
+                yield DISCARD, {}
+                return
+
+
+@cache
+def _table_names(statement: Any) -> list[str]:
+    return sorted({part.name for part in iterate(statement) if isinstance(part, Table)})
