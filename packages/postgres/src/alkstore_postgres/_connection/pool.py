@@ -19,6 +19,7 @@ from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.current_lease import CURRENT_LEASE
 from alkstore_postgres._connection.dedicated import DEAD_CLIENT_SETTINGS
 from alkstore_postgres._connection.hosts import STANDBY, Servers, UnfitError, is_standby
+from alkstore_postgres._connection.overflow import OverflowGuard
 from alkstore_postgres._connection.urls import application_name
 from alkstore_postgres._ops.eviction import mark_sql
 
@@ -147,7 +148,7 @@ def unsent(error: BaseException) -> bool:
 class Lease:
     """A connection for one piece of work."""
 
-    __slots__ = ("_direct", "_fairy", "_keep", "bare", "raw")
+    __slots__ = ("_direct", "_fairy", "_guard", "_keep", "bare", "raw")
 
     def __init__(
         self,
@@ -155,11 +156,15 @@ class Lease:
         *,
         direct: bool,
         keep: Callable[[Lease], bool] | None = None,
+        guard: OverflowGuard | None = None,
     ) -> None:
         """Prepare. `keep` may take it over when it is given back."""
         self._fairy = fairy
         self._direct = direct
         self._keep = keep
+        self._guard = guard
+        if guard is not None:
+            guard.taken(self)
         self.raw: asyncpg.Connection = fairy.driver_connection
         self.bare: bool = False
         """Whether a statement alone is a transaction at READ COMMITTED."""
@@ -200,6 +205,12 @@ class Lease:
         except Exception:  # noqa: BLE001 - theirs
             _log.exception("cannot return a connection to the pool")
             self.raw.terminate()
+        finally:
+            self._returned()
+
+    def _returned(self) -> None:
+        if self._guard is not None:
+            self._guard.returned(self)
 
     def put_back(self) -> None:
         """Into a pool of our own: nothing there has to wait for the server."""
@@ -212,6 +223,7 @@ class Lease:
         """
         # At once: a peer that says nothing would not say goodbye either.
         self.raw.terminate()
+        self._returned()
         # If a listener makes `invalidate` fail, `detach` keeps the closed connection out of the
         # pool. Otherwise it does nothing.
         for step in (self._fairy.invalidate, self._fairy.detach, self._fairy.close):
@@ -242,6 +254,7 @@ class Connections:
         self.patience = patience
         """Seconds until a connection is there or it is an error."""
         self._apart: AsyncEngine | None = None
+        self._guard = None if own else OverflowGuard()
         self._at_hand: list[Lease] = []
         self._end_of_lingering: asyncio.TimerHandle | None = None
 
@@ -340,11 +353,14 @@ class Connections:
     async def _take(self) -> Lease:
         engine = self.callers_engine
         keep = self._keep if self._bare and engine is self.engine else None
+        guard = self._guard if engine is self.engine else None
+        if guard is not None:
+            await guard.wait(engine.sync_engine.pool)
         try:
             # What is asked on a new connection has no time-out of its own.
             async with asyncio.timeout(self.patience):
                 fairy = await greenlet_spawn(engine.sync_engine.pool.connect)
-            lease = Lease(fairy, direct=self._own, keep=keep)
+            lease = Lease(fairy, direct=self._own, keep=keep, guard=guard)
         except AlkstoreError:
             raise
         except exc.TimeoutError as error:
@@ -384,4 +400,6 @@ class Connections:
         if known is None:
             known = await lease.raw.fetchval("SHOW default_transaction_isolation", timeout=GRACE)
             lease.info[_ISOLATION] = known
+            if self._guard is not None:
+                self._guard.opened(self.engine.sync_engine.pool)
         return known

@@ -1,0 +1,78 @@
+"""Avoid opening overflow connections in the application's pool for short calls.
+
+SQLAlchemy closes an overflow connection as soon as demand drops. A worker's calls come in bursts,
+so it would connect and prepare its statements again many times a second.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections import deque
+from typing import Final
+
+from sqlalchemy.pool import Pool, QueuePool
+
+WAIT_SECONDS: Final = 0.05
+"""The longest wait: about the cost of a new connection and of preparing statements on it."""
+
+CHURN: Final = 100
+"""New connections within a minute at which the store warns, once."""
+
+_log = logging.getLogger(__name__)
+
+
+class OverflowGuard:
+    """Lets a call wait briefly for a connection that another call of the store is using."""
+
+    def __init__(self) -> None:
+        self._in_use: set[object] = set()
+        self._waiting: dict[asyncio.Future[None], None] = {}
+        self._opened: deque[float] = deque(maxlen=CHURN)
+        self._warned = False
+
+    async def wait(self, pool: Pool) -> None:
+        """Return when the caller should check a connection out of `pool`."""
+        if not (self._in_use and _would_overflow(pool)):
+            return
+        turn = asyncio.get_running_loop().create_future()
+        self._waiting[turn] = None
+        try:
+            await asyncio.wait([turn], timeout=WAIT_SECONDS)
+        finally:
+            self._waiting.pop(turn, None)
+
+    def opened(self, pool: Pool) -> None:
+        """Count a new connection, and warn if the pool keeps replacing them."""
+        if self._warned or not isinstance(pool, QueuePool) or not 0 < pool.size() < CHURN / 2:
+            return
+        self._opened.append(now := time.monotonic())
+        if len(self._opened) == CHURN and self._opened[0] > now - 60:
+            self._warned = True
+            _log.warning(
+                "the application's engine opened %d connections within a minute, which slows the "
+                "store down; raise its pool_size (now %d) above the number of concurrent "
+                "transactions, or open the store by URL",
+                CHURN,
+                pool.size(),
+            )
+
+    def taken(self, connection: object) -> None:
+        """Record that a call has checked out a connection."""
+        self._in_use.add(connection)
+
+    def returned(self, connection: object) -> None:
+        """Record that a connection is back in the pool or closed, and wake the oldest waiter."""
+        self._in_use.discard(connection)
+        if self._waiting:
+            turn = next(iter(self._waiting))
+            del self._waiting[turn]
+            turn.set_result(None)
+
+
+def _would_overflow(pool: Pool) -> bool:
+    if not isinstance(pool, QueuePool) or not pool.size() or pool.checkedin():
+        return False
+    # A pool at its limit queues callers itself. The limit has no public accessor.
+    return 0 <= pool.overflow() != getattr(pool, "_max_overflow", None)

@@ -1,0 +1,60 @@
+"""The store is sparing with the overflow connections of an application's pool."""
+
+import asyncio
+
+import pytest
+from server import sqlalchemy_url
+from sqlalchemy import event
+from sqlalchemy.ext.asyncio import create_async_engine
+
+from alkstore_postgres import PostgresStore
+from alkstore_postgres._connection import overflow
+
+
+@pytest.fixture
+async def engine(postgres_url):
+    """An engine that keeps one connection and may open ten more."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), pool_size=1)
+    yield engine
+    await engine.dispose()
+
+
+async def test_concurrent_calls_reuse_a_connection(engine, monkeypatch):
+    """Bursts of short calls open no connection, even if one caller gives up."""
+    monkeypatch.setattr(overflow, "WAIT_SECONDS", 600)
+    opened = []
+    async with PostgresStore(engine) as store:
+        queue = store.queue("q")
+        ids = await queue.enqueue_many(range(8))
+        event.listen(engine.sync_engine, "connect", lambda *_: opened.append(1))
+        for _ in range(5):
+            calls = [asyncio.ensure_future(queue.get_job(id_)) for id_ in [1, *ids]]
+            await asyncio.sleep(0)
+            calls.pop(1).cancel()
+            assert ids == [job.id for job in await asyncio.gather(*calls)]
+        assert not opened
+
+
+async def test_blocked_call_does_not_block_others(engine, sql):
+    """While one call waits for a lock, the next one gets an overflow connection."""
+    async with PostgresStore(engine) as store:
+        async with sql.transaction():
+            await sql.execute("LOCK alkstore.__alkstore_events")
+            blocked = asyncio.ensure_future(store.stream("s").publish(1))
+            await asyncio.sleep(0.1)
+            assert 1 == await store.queue("q").enqueue(1)
+            assert not blocked.done()
+        assert 1 == await blocked
+
+
+async def test_reconnecting_is_reported_once(engine, monkeypatch, caplog):
+    """A pool that is too small for the application's own work causes one warning."""
+    monkeypatch.setattr(overflow, "CHURN", 6)
+    async with PostgresStore(engine) as store:
+        for _ in range(20):
+            await store.queue("q").get_job(1)
+        assert "pool_size" not in caplog.text
+        for _ in range(10):
+            async with engine.connect():
+                await store.queue("q").get_job(1)
+    assert 1 == caplog.text.count("raise its pool_size (now 1)")
