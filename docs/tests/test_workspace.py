@@ -1,5 +1,6 @@
 """The distributions, their pins and the lock fit each other."""
 
+import ast
 import configparser
 import itertools
 import json
@@ -144,6 +145,19 @@ def test_lock_names_no_index():
     for name, entry in pins(text):
         assert "--hash=sha256:" in entry, name
         assert name not in NAMES
+
+
+def test_no_assertion_is_a_bare_conditional():
+    """`assert a if c else b == x` compares nothing when `c` is true, so no test may use it."""
+    folders = [ROOT / "docs/tests", *(member / "tests" for member in PROJECTS)]
+    found = [
+        f"{path.relative_to(ROOT)}:{node.lineno}"
+        for folder in folders
+        for path in folder.rglob("*.py")
+        for node in ast.walk(ast.parse(path.read_bytes()))
+        if isinstance(node, ast.Assert) and isinstance(node.test, ast.IfExp)
+    ]
+    assert not found, "put the conditional in parentheses and compare its value"
 
 
 def test_a_leg_that_failed_without_a_test_fails_the_total(tmp_path, monkeypatch, capsys):

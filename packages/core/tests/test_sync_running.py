@@ -392,11 +392,8 @@ def test_a_lifespan_that_hangs_is_given_up_at_a_signal(blocking, where):
     blocking.run(App(lifespan=first), other, stop=stop, schedules=False)
 
     assert where == told[0]
-    assert (
-        [1]
-        if where == "entered"
-        else [] == [job.payload_as(int) for job in blocking.queue("q").jobs()]
-    )
+    waiting = [job.payload_as(int) for job in blocking.queue("q").jobs()]
+    assert ([1] if where == "entered" else []) == waiting
 
 
 def test_an_error_outlives_the_lifespan_that_is_given_up(blocking):
