@@ -1,0 +1,341 @@
+"""The documented behaviour of groups, with many jobs and groups, and on repeated use."""
+
+import asyncio
+import threading
+import uuid
+
+import pytest
+from flow_rig import redrive, settle, stored_job
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core import InvalidArgument, open_store
+from alkstore_core.copying import copy_store
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, Fail, current_job
+from alkstore_mem.testing import drain
+
+
+@pytest.fixture
+def started():
+    """The arguments of the `hold` jobs that have started, in order."""
+    return []
+
+
+@pytest.fixture
+def hold(app, started):
+    """A task whose jobs stay in progress until they get the signal `end`."""
+
+    @app.task(name="hold", visibility_timeout=10**6)
+    async def hold(label: int) -> None:
+        await current_job().step("start", started.append, label)
+        if await current_job().wait_for("end") == "fail":
+            raise Fail
+
+    return hold
+
+
+@pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+class TestOnEveryEngine(OnEveryEngine):
+    """Promises that depend on how an engine sorts and stores."""
+
+    async def test_order_when_a_group_refills(self, app):
+        """A group of more than ten jobs runs in order each time that it fills and empties."""
+        calls = []
+        work = app.task(lambda number: calls.append(number), name="work")  # noqa: PLW0108
+        for end in (12, 15, 18):
+            await app.enqueue_many(
+                work.using(group="g", priority=n).bind(n) for n in range(len(calls), end)
+            )
+            await drain(app)
+            assert calls == list(range(end))
+
+    async def test_concurrency_above_ten(self, app, hold, started):
+        """Exactly `group_concurrency` jobs are in progress, and each ending admits one more."""
+        grouped = hold.using(group="g", group_concurrency=12)
+        refs = await app.enqueue_many(grouped.bind(n) for n in range(16))
+        for ending, total in [([], 12), ([10], 13), ([2, 12], 15)]:
+            for number in ending:
+                await refs[number].signal("end")
+            await drain(app)
+            assert sorted(started) == list(range(total))
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+class TestOnPostgres(OnEveryEngine):
+    """Promises that need an engine with concurrent writers."""
+
+    async def test_overlapping_transactions(self, app, store, hold, started):
+        """An open transaction blocks no job of its group, and its job later waits for its turn."""
+        async with store.transaction() as tx:
+            await hold.using(group="g", tx=tx).enqueue(0)
+            committed = await hold.using(group="g").enqueue(1)
+            await asyncio.create_task(drain(app))
+            assert started == [1]
+        await drain(app)
+        assert started == [1]
+        await committed.signal("end")
+        await drain(app)
+        assert started == [1, 0]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+class TestInMemory(OnEveryEngine):
+    """Promises that do not depend on the engine."""
+
+    @pytest.mark.parametrize(
+        ("limits", "totals"),
+        [
+            ([1, 5, 5], [1, 3]),
+            ([2, 5, 5, 5, 5], [2, 5]),
+            ([5, 2, 5, 5, 5], [2, 3, 5]),
+            ([5, 3, 5, 5, 5, 5], [3, 4, 6]),
+            ([10, 2, 10, 10, 10], [2, 3, 5]),
+            ([5, 5, 2, 5], [2, 3, 4]),
+            ([None, 5, 5], [1, 3]),
+        ],
+    )
+    async def test_lowest_concurrency_counts(self, app, hold, started, limits, totals):
+        """The lowest limit of the jobs in progress applies, until the job that has it ends."""
+        refs = await app.enqueue_many(
+            hold.using(group="g", group_concurrency=limit).bind(n) for n, limit in enumerate(limits)
+        )
+        for oldest, total in zip(refs, totals, strict=False):
+            await drain(app)
+            assert sorted(started) == list(range(total))
+            await oldest.signal("end")
+
+    async def test_highest_concurrency(self, app, hold, started):
+        """`group_concurrency` can be 1,000 and no more."""
+        await app.enqueue_many([hold.using(group="g", group_concurrency=1000).bind(0)] * 2)
+        with pytest.raises(InvalidArgument, match="1001"):
+            await hold.using(group="g", group_concurrency=1001).enqueue(1)
+        await drain(app)
+        assert started == [0, 0]
+
+    async def test_groups_are_independent(self, app, hold, started):
+        """Each of many groups advances on its own, even if their names are similar."""
+        names = [1, 10, 11, 2, "a", "A", "a/", "a/b", "a%", "é", uuid.UUID(int=1), uuid.UUID(int=2)]
+        refs = await app.enqueue_many(
+            hold.using(group=name).bind(n) for n, name in enumerate(names * 3)
+        )
+        await drain(app)
+        assert sorted(started) == list(range(12))
+        for number in [*reversed(range(12)), *range(12, 24)]:
+            started.clear()
+            await refs[number].signal("end")
+            await drain(app)
+            assert started == [number + 12]
+
+    async def test_backlog_is_delayed(self, app, store, hold, started):
+        """Jobs that wait for their turn count as delayed, cannot be claimed and delay no others."""
+        refs = await app.enqueue_many(hold.using(group="busy").bind(n) for n in range(12))
+        await drain(app)
+        queue = store.queue("hold")
+        assert ((await queue.stats()).delayed, await queue.claim_one("other")) == (12, None)
+        await hold.using(group="quiet").enqueue(99)
+        assert (len(await drain(app)), started) == (1, [0, 99])
+        assert {(await ref.status()).attempts for ref in refs} == {0}
+
+    @pytest.mark.parametrize("how", ["retry", "step retry", "sleep", "child", "crash"])
+    async def test_place_is_kept_repeatedly(self, app, store, clock, how):
+        """No job passes one that is interrupted several times, also if that is not the first."""
+        calls = []
+        child = app.task(lambda: None, name="child").using(delay=5)
+
+        def flaky(name):
+            calls.append(name)
+            if how.endswith("retry") and calls.count(name) < 4:
+                raise ConnectionError
+
+        @app.task(name="work", max_attempts=4, visibility_timeout=5)
+        def work(name: str) -> None:
+            job = current_job()
+            if how == "retry":
+                flaky(name)
+            else:
+                job.step_sync("flaky", flaky, name)
+            for n in range(3):
+                if how == "sleep":
+                    job.sleep_sync(f"sleep-{n}", 5)
+                elif how == "child":
+                    job.call_sync(f"call-{n}", child.bind())
+            calls.append(name.upper())
+
+        await app.enqueue_many(work.using(group="g").bind(name) for name in "abc")
+        for _ in range(3 if how == "crash" else 0):
+            await drain(child)
+            assert await store.queue("work").claim_one("killed")
+            assert await drain(app) == []
+            await clock.advance(6)
+        await settle(app)
+        tries = 4 if how.endswith("retry") else 1
+        assert "".join(calls) == "".join(name * tries + name.upper() for name in "abc")
+
+    @pytest.mark.parametrize("how", ["success", "death", "cancellation"])
+    async def test_each_ending_starts_the_next_job(self, app, hold, started, how):
+        """A worker continues the group after every ending, without a periodic check."""
+        refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(12))
+        async with running(app):
+            for number, ref in enumerate(refs):
+                await until(lambda number=number: number in started)
+                await reaches(ref, state="pending")
+                assert started == list(range(number + 1))
+                if how == "cancellation":
+                    await ref.cancel()
+                else:
+                    await ref.signal("end", "fail" if how == "death" else None)
+
+    async def test_expiry_during_a_wait(self, app, hold, started):
+        """Each job that expires while it is in progress frees its place."""
+        await app.enqueue_many(
+            hold.using(group="g", expires=100 * (n + 1)).bind(n) for n in range(3)
+        )
+        for seconds, expected in [(99, [0]), (2, [0, 1]), (100, [0, 1, 2])]:
+            await drain(app, advance=seconds)
+            assert started == expected
+
+    async def test_each_redrive_joins_at_the_back(self, app, store, hold, started):
+        """A job that dies and is redriven twice waits behind the group's other jobs both times."""
+
+        @app.task
+        def broken() -> None:
+            started.append("broken")
+            raise Fail
+
+        ref = await broken.using(group="g").enqueue()
+        await drain(app)
+        for first in (0, 2):
+            others = [await hold.using(group="g").enqueue(n) for n in (first, first + 1)]
+            await redrive(store, ref)
+            for other in others:
+                await drain(app)
+                await other.signal("end")
+            await drain(app)
+        assert started == ["broken", 0, 1, "broken", 2, 3, "broken"]
+
+    async def test_run_now_keeps_the_order(self, app, store, hold, started):
+        """Repeating "Run now" neither starts a job before its turn nor loses its place."""
+        refs = await app.enqueue_many(hold.using(group="g").bind(n) for n in range(4))
+        for number in (2, 2, 1):
+            await drain(app)
+            await Fleet(store).run_now("hold", (await stored_job(store, refs[number])).id)
+        for number, ref in enumerate(refs):
+            await drain(app)
+            assert started == list(range(number + 1))
+            await ref.signal("end")
+
+    async def test_timed_out_function_keeps_its_turn(self, app, clock):
+        """The next job waits until a plain function that has timed out returns."""
+        jobs, events, proceed = [], [], threading.Event()
+
+        @app.task(timeout=5, max_attempts=1, visibility_timeout=10**6)
+        def stuck() -> None:
+            jobs.append(current_job())
+            proceed.wait(60)
+            events.append("returned")
+
+        @app.task(keep_result=600)
+        async def note(text: str) -> None:
+            events.append(text)
+
+        await stuck.using(group="g").enqueue()
+        second = await note.using(group="g").enqueue("next")
+        async with running(app):
+            try:
+                await until(lambda: jobs)
+                await clock.advance(6)
+                await until(lambda: jobs[0].cancelled)
+                for _ in range(2):
+                    await (await note.using(group="other").enqueue("other")).result()
+            finally:
+                proceed.set()
+            await second.result()
+        assert events == ["other", "other", "returned", "next"]
+
+    async def test_rate_limit_of_each_group(self, app, store, clock):
+        """Groups with the same rate each get all of it, and no more, in every period."""
+        start, times = clock.now(), {"a": [], "b": []}
+
+        @app.task(name="work", visibility_timeout=10**6)
+        async def work(group: str) -> None:
+            times[group].append(clock.now() - start)
+
+        limited = work.using(group_concurrency=20, group_rate_limit="11/100s")
+        await app.enqueue_many(limited.using(group=group).bind(group) for group in "ab" * 24)
+
+        async def done():
+            if not (await store.queue("work").stats()).processing:
+                await clock.advance(10)
+            return all(len(each) == 24 for each in times.values())
+
+        async with running(app):
+            await until(lambda: all(len(each) >= 11 for each in times.values()))
+            await until(done)
+        for each in times.values():
+            assert all(time >= 100 * (n // 11) for n, time in enumerate(each))
+
+    @pytest.mark.parametrize("how", ["deleted", "ended"])
+    async def test_check_every_five_seconds(self, app, store, clock, hold, started, how):
+        """A group continues within five seconds of each ending that no worker has seen."""
+        remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
+        refs = []
+        for number in range(3):
+            await remote.using(group="g").enqueue()
+            refs.append(await hold.using(group="g").enqueue(number))
+        async with running(app):
+            for number, ref in enumerate(refs):
+                claim = await until(lambda: queue.claim_one("other"))
+                await (queue.cancel(claim.job.id) if how == "deleted" else claim.ack())
+                await clock.advance(5)
+                await until(lambda number=number: number in started)
+                await ref.signal("end")
+
+    async def test_check_reaches_every_group(self, app, store, clock, hold, started):
+        """With more groups than one check covers, later checks reach the rest and start over."""
+        remote = App(store).task(lambda: None, name="remote")
+        heads = await app.enqueue_many(remote.using(group=n).bind() for n in range(600))
+        await app.enqueue_many(hold.using(group=n).bind(n) for n in range(0, 600, 10))
+        await drain(app)
+
+        async def continued(numbers):
+            await clock.advance(5)
+            return set(numbers) <= set(started)
+
+        async with running(app):
+            for numbers in (range(0, 600, 20), range(10, 600, 20)):
+                for number in numbers:
+                    await store.queue("remote").cancel((await stored_job(store, heads[number])).id)
+                await until(lambda numbers=numbers: continued(numbers))
+
+    async def test_copies_keep_order_and_concurrency(self, app, store, clock, hold, started):
+        """In a copy of a copy, a long group continues in order and with its limit."""
+        grouped = hold.using(group="g", group_concurrency=2)
+        refs = await app.enqueue_many(grouped.bind(n) for n in range(12))
+        await drain(app)
+        async with open_store("mem:", clock=clock) as one, open_store("mem:", clock=clock) as two:
+            for source, target in [(store, one), (one, two)]:
+                await copy_store(source, target)
+                with app.use_store(target):
+                    refs.append(await grouped.enqueue(len(refs)))
+            with app.use_store(two):
+                for number, ref in enumerate(refs[:-1]):
+                    await drain(app)
+                    assert sorted(started) == list(range(number + 2))
+                    await app.ref(ref.id).signal("end")
+
+
+async def test_each_shard_has_its_own_groups():
+    """A group's name in one shard does not hold back its jobs in another."""
+    async with open_store("mem:") as main, open_store("mem:") as eu:
+        app, started = App(main, shards={"eu": eu}), []
+
+        @app.task
+        async def hold(label: str) -> None:
+            started.append(label)
+            await current_job().wait_for("end")
+
+        for number, shard in enumerate(["main", "eu"] * 2):
+            await hold.using(group="g", shard=shard).enqueue(f"{shard} {number}")
+        await drain(app)
+        assert sorted(started) == ["eu 1", "main 0"]
