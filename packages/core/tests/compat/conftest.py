@@ -4,16 +4,16 @@ import functools
 import os
 import sys
 import tarfile
+import uuid
 from pathlib import Path
 
 import psycopg
 import pytest
+from peer_processes import Calls
 from releases import RELEASES
 from sample_data import NOW
 
-from alkstore_core import ManualClock
-from alkstore_postgres import PostgresStore
-from alkstore_sqlite import SqliteStore
+from alkstore_core import ManualClock, open_store
 
 sys.path.append(str(Path(__file__).parents[3] / "postgres/tests"))
 
@@ -39,15 +39,26 @@ def clock():
 
 
 @pytest.fixture
-def store(release, engine, clock, request, tmp_path):
+def restored(release, engine, request, tmp_path):
+    """Return a function that copies a recorded database and returns the copy's URL."""
+    url = request.getfixturevalue("postgres_url") if engine == "postgres" else None
+
+    def restore(name):
+        if url is None:
+            release.copy_files(tmp_path)
+            return f"sqlite:///{tmp_path}/{name}.sqlite"
+        script = release.directory / ("postgres.sql" if name == "store" else f"{name}.sql")
+        with psycopg.connect(url) as connection:
+            connection.execute(script.read_bytes())
+        return url
+
+    return restore
+
+
+@pytest.fixture
+def store(restored, clock):
     """Return an unopened store on a copy of the recorded database."""
-    if engine == "sqlite":
-        release.copy_files(tmp_path)
-        return SqliteStore(tmp_path / "store.sqlite", clock=clock)
-    url = request.getfixturevalue("postgres_url")
-    with psycopg.connect(url) as connection:
-        connection.execute((release.directory / "postgres.sql").read_bytes())
-    return PostgresStore(url, clock=clock)
+    return open_store(restored("store"), clock=clock)
 
 
 @pytest.fixture(scope="session")
@@ -59,6 +70,27 @@ def environment_of(tmp_path_factory):
         directory = tmp_path_factory.mktemp("release")
         with tarfile.open(release.directory / "code.tar.xz") as archive:
             archive.extractall(directory, filter="data")
-        return os.environ | {"PYTHONPATH": str(directory)}
+        return os.environ | {"PYTHONPATH": str(directory), "COMPAT_RELEASE": str(directory)}
 
     return environment
+
+
+@pytest.fixture(params=["old first", "current first"])
+def pair(request, peers):
+    """Return both processes, and stop their workers after the test."""
+    old, current, _ = peers
+    yield (old, current) if request.param == "old first" else (current, old)
+    old.serve()
+    current.serve()
+
+
+@pytest.fixture
+def calls(peers):
+    """Return the calls of this test."""
+    return Calls(peers[2])
+
+
+@pytest.fixture
+def name():
+    """Return a task name that no other test uses."""
+    return uuid.uuid4().hex

@@ -8,17 +8,23 @@ with one line. Each call of a task appends a line to DIRECTORY/calls.
 
 import asyncio
 import json
+import os
 import sys
 import time
 from pathlib import Path
 
 import attrs
 
-from alkstore_core import AlkstoreError, StopToken, __version__, open_store
+import alkstore_core
+from alkstore_core import AlkstoreError, StopToken, open_store
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, Retry, current_job
 
+# The current code has the version number of the latest release until that is raised.
+IS_ARCHIVED = str(Path(alkstore_core.__file__).parents[1]) == os.environ.get("COMPAT_RELEASE")
+VERSION = alkstore_core.__version__ if IS_ARCHIVED else "current"
 OPTIONS = {
+    "mail": {"queue": "mail"},
     "capped": {"global_concurrency": 1},
     "metered": {"rate_limit": "2/h"},
     "periodic": {"every": 1, "catch_up": 100},
@@ -33,15 +39,27 @@ class Peer:
         self._stop, self._worker = StopToken(), None
 
     def _task(self, name, app=None):
-        options = OPTIONS.get(name.split(maxsplit=1)[0], {})
-        return (app or App(self._store)).task(self._call, name=name, keep_result=600, **options)
+        kind = name.split(maxsplit=1)[0]
+        function, options = (
+            self._workflow if kind == "workflow" else self._call,
+            OPTIONS.get(kind, {}),
+        )
+        return (app or App(self._store)).task(function, name=name, keep_result=600, **options)
+
+    async def _workflow(self, label: str, then: str) -> str:
+        job = current_job()
+        values = [await job.step("before", self._call, "before")]
+        values += [await job.wait_for("approval", str)]
+        values += [await job.step("approved", self._call, "approved")]
+        values += await job.gather("children", [self._task(label).bind("child", then)] * 2)
+        return " ".join([*values, await job.step("after", self._call, "after")])
 
     async def _call(self, label: str = "", then: str = "return") -> str:
         job = current_job()
         async with self._store.transaction() as tx:
             first = await job.once(tx, "effect")
         label = label or str(int(job.scheduled_at.timestamp()))
-        call = {"label": label, "version": __version__, "once": first, "at": time.time()}
+        call = {"label": label, "version": VERSION, "once": first, "at": time.time()}
         with (self._directory / "calls").open("a") as calls:
             calls.write(json.dumps(call) + "\n")
         if then == "fail":
@@ -52,18 +70,20 @@ class Peer:
             await job.progress(0.5, "holding")
             while not (self._directory / label).exists():  # noqa: ASYNC110 - set by the test.
                 await asyncio.sleep(0.01)
-        return __version__
+        return VERSION
 
     async def version(self):
         """Return the release that this process runs."""
-        return __version__
+        return VERSION
 
     async def serve(self, *names):
         """Stop the worker, and start one for these tasks, if any."""
         if self._worker is not None:
             self._stop.stop()
             await self._worker
-        app, self._stop, self._worker = App(self._store, grace=0), StopToken(), None
+        # One job at a time shows the order of a named queue. Release 0.2 has none.
+        queues = {"queues": {"mail": 1}} if any(n.startswith("mail ") for n in names) else {}
+        app, self._stop, self._worker = App(self._store, grace=0, **queues), StopToken(), None
         for name in names:
             self._task(name, app)
         if names:
@@ -95,6 +115,11 @@ class Peer:
         """Return a job's state, attempts, progress message and errors."""
         status = await self._task(name).ref(ref).status()
         return status.state, status.attempts, status.message, [e.error for e in status.errors]
+
+    async def waiting_for(self, ref):
+        """Return the checkpoints at which a workflow waits. Release 0.2 cannot."""
+        details = await Fleet(self._store).workflow(ref)
+        return details and [step.name for step in details.waiting_for]
 
     async def cancel(self, name, ref):
         """Cancel a job."""

@@ -57,14 +57,14 @@ def json_keys(value, path=""):
         yield path
 
 
-def execute(line, postgres_url=""):
+def execute(line, postgres_url="", **variables):
     """Run a console script in this process; return its exit code, stdout and stderr."""
     arguments = shlex.split(line)
     (script,) = entry_points(group="console_scripts", name=arguments[0])
     environment = {"ALKSTORE_URL": "sqlite:///store.sqlite", "ALKSTORE_POSTGRES_URL": postgres_url}
     with (
         mock.patch("sys.argv", arguments),
-        mock.patch.dict("os.environ", environment, NO_COLOR="1"),
+        mock.patch.dict("os.environ", environment | variables, NO_COLOR="1"),
         contextlib.redirect_stdout(io.StringIO()) as out,
         contextlib.redirect_stderr(io.StringIO()) as err,
     ):
@@ -78,7 +78,8 @@ def execute(line, postgres_url=""):
 def command(release, line, postgres_url=""):
     """Run commands separated by `;` on fresh data, and return the facts about the last one."""
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
-        release.copy_files(directory)
+        if "--help" not in line:
+            release.copy_files(directory)
         for part in line.split(";"):
             code, out, err = execute(part, postgres_url)
     facts = {f"exit {code}"}
@@ -95,7 +96,8 @@ def command(release, line, postgres_url=""):
     return sorted(facts)
 
 
-def _response(response):
+def response_facts(response):
+    """Return the status, content type and JSON keys of a response."""
     kind = response.headers.get("content-type", "no content").partition(";")[0]
     keys = json_keys(response.json()) if kind == "application/json" else ()
     return sorted({f"status {response.status_code}", kind, *keys})
@@ -109,10 +111,10 @@ async def status_page(release, directory):
         found = {"routes": sorted(f"{m} {r.path}" for r in app.routes for m in r.methods)}
         transport = httpx.ASGITransport(app)
         async with httpx.AsyncClient(transport=transport, base_url="http://localhost") as client:
-            found["/ without a token"] = _response(await client.get("/"))
+            found["/ without a token"] = response_facts(await client.get("/"))
             client.headers["Authorization"] = f"Bearer {TOKEN}"
             for path in PAGES + (TASK_PAGES if release.has_tasks else ()):
-                found[path] = _response(await client.get(path))
+                found[path] = response_facts(await client.get(path))
     return found
 
 
@@ -127,7 +129,7 @@ async def queue_owner(_release, directory):
 
         async def call(operation, **fields):
             response = await client.post("/queues/jobs", json={"operation": operation, **fields})
-            found[operation] = _response(response)
+            found[operation] = response_facts(response)
             return response.json()
 
         await call("without a token")

@@ -3,14 +3,18 @@
     CHECKOUT/.venv/bin/python packages/core/tests/compat/record.py CHECKOUT
 
 CHECKOUT is a checkout of a commit listed in `releases.py`, in which `make dev` has been run.
+For a new release, first copy `commands.json` from the previous one and add command lines to it.
 """
 
+import argparse
 import asyncio
 import contextlib
 import enum
 import importlib
 import inspect
 import json
+import multiprocessing
+import os
 import pkgutil
 import re
 import shutil
@@ -23,7 +27,7 @@ import zipfile
 from functools import partial
 from importlib.metadata import distribution
 from pathlib import Path
-from traceback import format_exception
+from traceback import format_exception, print_exc
 from unittest import mock
 
 import attrs
@@ -49,6 +53,9 @@ MODULES = {
 }
 if RELEASE.has_tasks:
     MODULES["alkstore_core"] += " fleet"
+if RELEASE.has_flows:
+    MODULES["alkstore_core"] += " extensions"
+    MODULES["alkstore_celery"] = ""
 # These need a project's settings or Django 6, so `test_compat_django.py` checks them.
 CONFIGURED = {"alkstore_core.django:app", "alkstore_core.django:AlkstoreBackend"}
 # The reference hides these constructors, but engines and tests call them.
@@ -61,6 +68,19 @@ def save(name, values):
     """Write a JSON object with one entry per line."""
     lines = (f"{json.dumps(key)}: {json.dumps(value)}" for key, value in values.items())
     (RELEASE.directory / f"{name}.json").write_text("{\n" + ",\n".join(lines) + "\n}\n")
+
+
+def anonymize():
+    """Keep this machine's name and directories out of what this process stores."""
+
+    def without_directories(*error, **options):
+        return [
+            re.sub(r'File ".*/', 'File "', text) for text in format_exception(*error, **options)
+        ]
+
+    mock.patch("traceback.format_exception", without_directories).start()
+    for name in ("platform.node", "socket.gethostname"):
+        mock.patch(name, return_value="host").start()
 
 
 def public_names(checkout):
@@ -126,7 +146,8 @@ async def write_tasks(store, clock, stack):
     tasks = importlib.import_module("sample_tasks")
     sample = tasks.Sample(store, recording=True)
     executor = pkgutil.resolve_name("alkstore_core.worker._tasks.executor:Executor")
-    flush = executor.flush
+    # From 0.3, a result commits with the acknowledgement, so a worker cannot stop between them.
+    flush = executor.flush if RELEASE.version == "0.2" else None
 
     async def stop_before_the_acknowledgement(self):
         stops = self._task.name == "unacknowledged" and self.has_records
@@ -134,11 +155,8 @@ async def write_tasks(store, clock, stack):
         if stops:
             await sample.crashed.wait()
 
-    def without_directories(error):
-        return [re.sub(r'File ".*/', 'File "', text) for text in format_exception(error)]
-
-    stack.enter_context(mock.patch("traceback.format_exception", without_directories))
-    stack.enter_context(mock.patch.object(executor, "flush", stop_before_the_acknowledgement))
+    if flush:
+        stack.enter_context(mock.patch.object(executor, "flush", stop_before_the_acknowledgement))
     await stack.enter_async_context(sample.working())
     await asyncio.sleep(3)
     await sample_data.write_store(store, clock)
@@ -156,12 +174,167 @@ def archive_code(checkout):
         return None if "__pycache__" in entry.name else entry
 
     with tarfile.open(RELEASE.directory / "code.tar.xz", "w:xz") as archive:
-        for part in ("core", "postgres", "sqlite"):
+        for part in ("core", "postgres", "sqlite", *(["celery"] if RELEASE.has_flows else [])):
             name = f"alkstore_{part}"
             archive.add(checkout / f"packages/{part}/src/{name}", name, filter=portable)
             for file in distribution(name).files:
                 if file.name in {"METADATA", "entry_points.txt"}:
                     archive.add(file.locate(), str(file), filter=portable)
+
+
+def dump(pg_dump, url, name):
+    """Save a Postgres database as SQL."""
+    text = subprocess.check_output([pg_dump, "--inserts", "--no-owner", url], text=True)
+    # Drop psql commands, and settings that older servers do not have.
+    text = re.sub(r"^(--.*|\\.*|SET \w+_timeout .*|)\n", "", text, flags=re.MULTILINE)
+    (RELEASE.directory / f"{name}.sql").write_text(text)
+
+
+def back_up(path):
+    """Save a SQLite database."""
+    with (
+        contextlib.closing(sqlite3.connect(path)) as source,
+        contextlib.closing(sqlite3.connect(RELEASE.directory / "files" / path.name)) as target,
+    ):
+        source.backup(target)
+
+
+def in_process(function, *arguments):
+    """Call a function in a new process, which can end as if it was killed."""
+    process = multiprocessing.get_context("spawn").Process(target=function, args=arguments)
+    process.start()
+    process.join()
+    if process.exitcode:
+        sys.exit(f"{function.__name__} failed")
+
+
+def run_flows(name, url):
+    """Run the sample workflows, save their refs, and end the process with the worker running."""
+    anonymize()
+    sample, writing = map(importlib.import_module, ("sample_flows", "write_flows"))
+
+    def stall():
+        handle = "alkstore_core.worker._flows.watcher.Watcher._handle"
+        mock.patch(handle, side_effect=asyncio.Event().wait).start()
+
+    async def work():
+        clock = alkstore_core.ManualClock(sample.MIDNIGHT - 10)
+        async with alkstore_core.open_store(url, clock=clock) as store:
+            flows = sample.Flows(store, recording=True)
+            async with flows.working():
+                try:
+                    save(name, await writing.before_the_kill(flows, clock, stall))
+                except Exception:  # noqa: BLE001 - the worker would wait for its jobs forever.
+                    print_exc()
+                    os._exit(1)
+                os._exit(0)
+
+    asyncio.run(work())
+
+
+async def record_flows(name, url):
+    """Fill a store with workflows, and record what this release reads of them."""
+    sample, writing = map(importlib.import_module, ("sample_flows", "write_flows"))
+    in_process(run_flows, name, url)
+    refs, clock = RELEASE.recorded(name), alkstore_core.ManualClock(sample.MIDNIGHT)
+    async with alkstore_core.open_store(url, clock=clock) as store:
+        flows = sample.Flows(store, recording=True)
+        await writing.after_the_kill(flows, clock, refs)
+        save(name, {"refs": refs} | await writing.read(flows, refs))
+
+
+def run_celery(url, with_worker):
+    """Use the Celery project at the time of the recordings, so that its claims have expired."""
+    anonymize()
+    opener = partial(alkstore_core.open_store, clock=alkstore_core.ManualClock(START))
+    mock.patch("alkstore_celery._database.open_store", opener).start()
+    mock.patch("alkstore_celery._messages.time", mock.Mock(time=lambda: START)).start()
+    project = importlib.import_module("celery_project").Project(url, recording=True)
+    if with_worker:
+        project.beside_a_worker(project.start)
+    project.send()
+
+
+async def record_later_features(scratch, databases, pg_dump):
+    """Write the databases with workflows and with Celery's data, and record their routes."""
+    for name in ("flows", "celery"):
+        path = scratch / f"{name}.sqlite"
+        with databases.empty() as postgres:
+            for engine, url in (("sqlite", f"sqlite:///{path}"), ("postgres", postgres)):
+                if name == "flows":
+                    await record_flows(f"{engine}_flows", url)
+                else:
+                    in_process(run_celery, url, True)
+                    in_process(run_celery, url, False)
+            back_up(path)
+            dump(pg_dump, postgres, name)
+    routes = importlib.import_module("route_probes")
+    for probe in (routes.sharded_page, routes.metrics):
+        save(probe.__name__, await probe(RELEASE, scratch / probe.__name__))
+
+
+def record_names(checkout, scratch):
+    """Record the names of exceptions, loggers and settings."""
+    names = public_names(checkout)[0].items()
+    errors = {n: v for n, v in names if inspect.isclass(v) and issubclass(v, BaseException)}
+    save("exceptions", {n: f"{v.__module__}.{v.__qualname__}" for n, v in errors.items()})
+    project = [sys.executable, Path(__file__).with_name("django_settings_project.py"), scratch]
+    facts = json.loads(subprocess.check_output(project))
+    save("django", facts)
+    # Take the settings from the release's own tables, so that the tests cannot miss one.
+    sources = (
+        *checkout.glob("packages/*/src/**/*.py"),
+        *checkout.glob("contract-suite/src/**/*.py"),
+    )
+    text = "".join(source.read_text() for source in sources)
+    settings = {
+        "django": list(pkgutil.resolve_name("alkstore_core.django._settings:_DEFAULTS")),
+        "environment": sorted(set(re.findall(r'"(_?ALKSTORE_[A-Z_]+)"', text))),
+        "celery": list(attrs.fields_dict(pkgutil.resolve_name("alkstore_celery._options:Options"))),
+        "sqlite url": sorted(pkgutil.resolve_name("alkstore_sqlite._urls:_DRIVER_OPTIONS")),
+        "postgres schemes": pkgutil.resolve_name("alkstore_postgres._connection.urls:_SCHEMES"),
+        "ignored in a postgres url": pkgutil.resolve_name(
+            "alkstore_postgres._connection.url_parameters:_IGNORED"
+        ),
+    }
+    save("settings", settings)
+
+
+def flags():
+    """Return the flags that the parser of each command has, by the line that prints its help."""
+    found = {}
+
+    def visit(words, parser):
+        if isinstance(parser, argparse.ArgumentParser):
+            own = [flag for action in parser._actions for flag in action.option_strings]
+            groups = [a.choices for a in parser._actions if isinstance(a.choices, dict)]
+            commands = groups[0] if groups else {}
+        else:
+            options = [param for param in parser.params if param.param_type_name == "option"]
+            own = [flag for param in options for flag in (*param.opts, *param.secondary_opts)]
+            commands = getattr(parser, "commands", {})
+        found[f"{words} --help"] = own
+        for name, command in commands.items():
+            visit(f"{words} {name}", command)
+
+    visit("alkstore", pkgutil.resolve_name("alkstore_core.cli._root:root"))
+    for name, builder in (
+        ("postgres", "_parser"),
+        ("localstores", "parser"),
+        ("contract", "_parser"),
+    ):
+        visit(f"alkstore-{name}", pkgutil.resolve_name(f"alkstore_{name}.cli:{builder}")())
+    return found
+
+
+def record_commands(url):
+    """Run the keys of `commands.json` and the help of every command. Fail if a flag is missed."""
+    expected = flags() if RELEASE.has_flows else {}
+    lines = expected | RELEASE.recorded("commands")
+    facts = {line: probes.command(RELEASE, line, url) for line in lines}
+    save("commands", facts)
+    if missed := [(line, f) for line, own in expected.items() for f in own if f not in facts[line]]:
+        sys.exit(f"the help does not show these flags: {missed}")
 
 
 async def record_data(scratch, url, pg_dump):
@@ -170,21 +343,10 @@ async def record_data(scratch, url, pg_dump):
     shutil.rmtree(files, ignore_errors=True)
     files.mkdir()
 
-    def dump():
-        text = subprocess.check_output([pg_dump, "--inserts", "--no-owner", url], text=True)
-        # Drop psql commands, and settings that older servers do not have.
-        text = re.sub(r"^(--.*|\\.*|SET \w+_timeout .*|)\n", "", text, flags=re.MULTILINE)
-        (RELEASE.directory / "postgres.sql").write_text(text)
-
-    def back_up():
-        with (
-            contextlib.closing(sqlite3.connect(path)) as source,
-            contextlib.closing(sqlite3.connect(files / path.name)) as target,
-        ):
-            source.backup(target)
-
-    await record_store("sqlite", partial(SqliteStore, path), back_up)
-    await record_store("postgres", partial(PostgresStore, url), dump)
+    await record_store("sqlite", partial(SqliteStore, path), partial(back_up, path))
+    await record_store(
+        "postgres", partial(PostgresStore, url), partial(dump, pg_dump, url, "postgres")
+    )
     async with (
         LocalKv(scratch, clock=lambda: START * 1000) as kv,
         LocalQueue(scratch, clock=lambda: START * 1000) as queue,
@@ -197,10 +359,11 @@ async def record_data(scratch, url, pg_dump):
 
 
 def main():
-    """Record everything; the command lines to run are the keys of `commands.json`."""
+    """Record everything."""
     checkout = Path(sys.argv[1]).resolve()
     if not Path(alkstore_core.__file__).is_relative_to(checkout):
         sys.exit(f"run this with the Python environment of {checkout}")
+    anonymize()
     sys.path.append(str(checkout / "packages/postgres/tests"))
     servers = importlib.import_module("server")
     save("api", api(checkout))
@@ -220,8 +383,11 @@ def main():
         stack.callback(server.stop)
         scratch = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         asyncio.run(record_data(scratch, server.url, cluster.bin / "pg_dump"))
-        lines = RELEASE.recorded("commands")
-        save("commands", {line: probes.command(RELEASE, line, server.url) for line in lines})
+        if RELEASE.has_flows:
+            databases = stack.enter_context(contextlib.closing(servers.Databases(server.url)))
+            asyncio.run(record_later_features(scratch, databases, cluster.bin / "pg_dump"))
+            record_names(checkout, scratch)
+        record_commands(server.url)
 
 
 if __name__ == "__main__":

@@ -24,6 +24,11 @@ class Release:
         """Whether the release has tasks, `Fleet` and the Django integration."""
         return self.version != "0.1"
 
+    @property
+    def has_flows(self):
+        """Whether the release has workflows, groups, named queues, shards and `alkstore-celery`."""
+        return self.version not in {"0.1", "0.2"}
+
     def recorded(self, name):
         """Load a JSON recording."""
         return json.loads((self.directory / f"{name}.json").read_bytes())
@@ -33,5 +38,7 @@ class Release:
         shutil.copytree(self.directory / "files", directory, dirs_exist_ok=True)
 
 
-RELEASES = {each.version: each for each in (Release("0.1", "cce6f71"), Release("0.2", "e5216be"))}
+COMMITS = {"0.1": "cce6f71", "0.2": "e5216be", "0.3": "81dd458"}
+RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
+WITH_FLOWS = [version for version, release in RELEASES.items() if release.has_flows]
 WITH_TASKS = [version for version, release in RELEASES.items() if release.has_tasks]

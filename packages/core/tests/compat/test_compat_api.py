@@ -1,13 +1,26 @@
 """Programs and scripts written against an earlier release keep working."""
 
+import itertools
 from importlib.metadata import distribution
 
 import probes
 import pytest
+import route_probes
 from api_snapshot import breaks, narrowings
-from releases import RELEASES
+from releases import RELEASES, WITH_FLOWS
 
-COMMANDS = [(v, line) for v, release in RELEASES.items() for line in release.recorded("commands")]
+FACTS = {version: release.recorded("commands") for version, release in RELEASES.items()}
+# To save time, leave out what 0.3 recorded exactly as 0.2 did.
+COMMANDS = [
+    (version, line)
+    for version, lines in FACTS.items()
+    for line, facts in lines.items()
+    if version != "0.3" or facts != FACTS["0.2"].get(line)
+]
+HTTP = [
+    *itertools.product(RELEASES, [probes.status_page, probes.queue_owner]),
+    *itertools.product(WITH_FLOWS, [route_probes.sharded_page, route_probes.metrics]),
+]
 
 
 def test_python_api(release):
@@ -31,7 +44,7 @@ def test_command(release, line, request):
     assert set(release.recorded("commands")[line]) <= set(probes.command(release, line, url))
 
 
-@pytest.mark.parametrize("probe", [probes.status_page, probes.queue_owner])
+@pytest.mark.parametrize(("release", "probe"), HTTP, indirect=["release"])
 async def test_http(release, probe, tmp_path):
     """A route keeps its method, query parameters, status, content type and JSON keys."""
     found = await probe(release, tmp_path)

@@ -9,11 +9,14 @@ import json
 import os
 import subprocess
 import sys
+import zipfile
 from pathlib import Path
 
+import probes
 import pytest
-from releases import WITH_TASKS
+from releases import RELEASES, WITH_FLOWS, WITH_TASKS
 from sample_data import DECADES, NOW
+from sample_flows import WAIT, Flows, eventually
 from sample_tasks import INVOICE, Sample
 
 from alkstore_core import ManualClock, NotSupported, StopToken, copy_store
@@ -26,24 +29,27 @@ LATER = NOW + DECADES
 
 
 @pytest.fixture
-async def store(release, monkeypatch):
+def clock():
+    """Return the frozen engine's clock."""
+    return ManualClock(LATER)
+
+
+@pytest.fixture
+async def store(release, clock, monkeypatch):
     """Return an open store on the frozen engine."""
     engine = release.directory / "dictstore.zip"
     monkeypatch.syspath_prepend(engine)
     dictstore = importlib.import_module("dictstore")
     assert Path(dictstore.__file__).is_relative_to(engine)
-    async with dictstore.DictStore(dictstore.DictDatabase(), clock=ManualClock(LATER)) as opened:
+    async with dictstore.DictStore(dictstore.DictDatabase(), clock=clock) as opened:
         yield opened
     # Each release's engine has the same module name.
     for name in [name for name in sys.modules if name.partition(".")[0] == "dictstore"]:
         del sys.modules[name]
 
 
-@pytest.mark.slow
-@pytest.mark.timeout(600)
-def test_conformance(release, tmp_path):
-    """The engine is certified for its own contract, which still has every property it had."""
-    ids = release.recorded("properties")["ids"]
+def certify(release, tmp_path, *options):
+    """Run the conformance suite on a release's engine. Return its report and its output."""
     script = Path(sys.executable).with_name("alkstore-contract")
     report = tmp_path / "report.json"
     metadata = tmp_path / "dictstore-0.1.0.dist-info/METADATA"
@@ -51,7 +57,7 @@ def test_conformance(release, tmp_path):
     core = f"alkstore-core>={release.version}.0,<0.{int(release.version[2:]) + 1}"
     metadata.write_text(f"Name: dictstore\nVersion: 0.1.0\nRequires-Dist: {core}")
     done = subprocess.run(
-        [script, "run", "dictstore.harness:DictHarness", "--report", report],
+        [script, "run", "dictstore.harness:DictHarness", "--report", report, *options],
         env=os.environ | {"PYTHONPATH": f"{release.directory}/dictstore.zip{os.pathsep}{tmp_path}"},
         cwd=tmp_path,
         capture_output=True,
@@ -59,9 +65,42 @@ def test_conformance(release, tmp_path):
         check=False,
     )
     assert report.exists(), done.stderr
-    found = json.loads(report.read_bytes())["canonical"]
-    assert (release.version, "conforms") == (found["contract"], found["verdict"]), done.stdout
-    assert set(ids) <= found["outcomes"].keys()
+    return json.loads(report.read_bytes())["canonical"], done.stdout
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(600)
+@pytest.mark.parametrize("release", ["0.1", "0.2"], indirect=True)
+def test_conformance(release, tmp_path):
+    """The engine is certified for its own contract, which still has every property it had."""
+    found, output = certify(release, tmp_path)
+    assert (release.version, "conforms") == (found["contract"], found["verdict"]), output
+    assert set(release.recorded("properties")["ids"]) <= found["outcomes"].keys()
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(600)
+def test_conformance_to_0_3(tmp_path):
+    """The engine passes the properties that 0.3 added. It is that of 0.2, which runs the others."""
+    previous, release = RELEASES["0.2"], RELEASES["0.3"]
+    assert _sources(previous) == _sources(release)
+    added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
+    found, output = certify(release, tmp_path, "--jobs=1", *(f"--select={each}" for each in added))
+    assert release.version == found["contract"]
+    assert dict.fromkeys(added, "held") == {k: found["outcomes"][k]["state"] for k in added}, output
+
+
+def _sources(release):
+    with zipfile.ZipFile(release.directory / "dictstore.zip") as archive:
+        return {name: archive.read(name) for name in archive.namelist()}
+
+
+def test_property_ids(release):
+    """Each property keeps its id, and belongs to no later contract than it did."""
+    listed = json.loads(probes.execute("alkstore-contract list --json")[1])
+    versions = list(RELEASES)[: list(RELEASES).index(release.version) + 1]
+    kept = {each["id"] for each in listed if each["since"] in versions}
+    assert set(release.recorded("properties")["ids"]) <= kept
 
 
 @pytest.mark.parametrize("release", ["0.1"], indirect=True)
@@ -126,6 +165,34 @@ async def test_tasks(store):
         assert "continued" == await paused.result(30)
     with pytest.raises(TaskCancelled):
         await cancelled.result(0)
+
+
+@pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
+async def test_workflows(store, clock):
+    """Each kind of checkpoint, groups, task schedules and `on_dead` work."""
+    flows = Flows(store)
+    flow, plain = (flows.tasks[name].using(group="group") for name in ("flow", "plain"))
+    await flows.tasks["fragile"].enqueue("dies", "exhaust")
+    await flows.tasks["tick"].bind("tick").schedule("tick", every=WAIT)
+    ref = await flow.enqueue("first", "step transaction signal gather call sleep", ("step",))
+    last = await plain.using(priority=1, queue="mail").enqueue("second", "step")
+    await ref.signal("signal", "yes")
+
+    async def waits():
+        details = await Fleet(store).workflow(ref.id)
+        return details and [step.name for step in details.waiting_for], len(flows.alerts)
+
+    async def ended():
+        return (await last.status()).state, bool(flows.ticks)
+
+    async with flows.working():
+        await eventually(clock, waits, (["sleep"], 1))
+    assert "pending" == (await last.status()).state
+    await clock.advance(WAIT)
+    async with flows.working():
+        await eventually(clock, ended, ("succeeded", True))
+    expected = "step:new transaction:new signal:yes [step:new] (step:new) sleep"
+    assert expected == await ref.result(30)
 
 
 async def test_consumer(store):

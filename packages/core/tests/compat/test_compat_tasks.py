@@ -10,7 +10,9 @@ from sample_tasks import INVOICE, KEY, LEASE, Sample, until
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
 
-pytestmark = pytest.mark.parametrize("release", WITH_TASKS, indirect=True)
+each_release = pytest.mark.parametrize("release", WITH_TASKS, indirect=True)
+# From 0.3, a result commits with the acknowledgement.
+only_0_2 = pytest.mark.parametrize("release", ["0.2"], indirect=True)
 
 
 class Recorded(Sample):
@@ -37,6 +39,7 @@ async def sample(release, engine, store):
         yield Recorded(store, release.recorded(f"{engine}_tasks"))
 
 
+@each_release
 async def test_state_reads_the_same(sample):
     """States, errors, progress, results, pauses, schedules, workers and history are unchanged."""
     assert sample.expected == known_fields(await sample.read(sample.refs), sample.expected)
@@ -47,6 +50,7 @@ async def test_state_reads_the_same(sample):
         await sample.ref("cancelled").result(30)
 
 
+@each_release
 async def test_unique_keys(sample):
     """Keys that were held are still held by the same jobs, and freed keys are free."""
     task = sample.tasks["plain"]
@@ -60,6 +64,7 @@ async def test_unique_keys(sample):
         assert not (await task.using(unique_key=key).enqueue("again")).duplicate
 
 
+@each_release
 async def test_redrive_takes_its_key_back(sample):
     """A redriven job holds its unique key again, and does not repeat its effect."""
     queue = sample.store.queue("plain")
@@ -82,6 +87,7 @@ async def _failed(ref):
     return (await ref.status()).state == "failed"
 
 
+@each_release
 async def test_restrictions_still_hold(sample):
     """While the recorded claims last, no lock, limit, pause or past occurrence lets a job start."""
     async with sample.working():
@@ -93,6 +99,7 @@ async def test_restrictions_still_hold(sample):
     assert ["free"] == sample.calls
 
 
+@each_release
 async def test_work_continues(sample, clock):
     """Once the claims expire, each job runs once, and no effect or occurrence is repeated."""
     await clock.advance(LEASE + 1)
@@ -124,6 +131,7 @@ def _times(sample):
     return sorted(int(call.timestamp()) for call in sample.calls if not isinstance(call, str))
 
 
+@only_0_2
 async def test_result_stored_before_the_acknowledgement(sample, clock):
     """A result whose worker was killed before it acknowledged stands, and the job goes away."""
     await clock.advance(LEASE + 1)
@@ -134,6 +142,7 @@ async def test_result_stored_before_the_acknowledgement(sample, clock):
     assert "succeeded" == (await sample.ref("unacknowledged").status()).state
 
 
+@only_0_2
 async def test_result_of_a_last_attempt(sample, clock):
     """Such a result is also read when the job dies because it has no attempt left."""
     await clock.advance(LEASE + 1)
@@ -142,6 +151,7 @@ async def test_result_of_a_last_attempt(sample, clock):
     assert "succeeded" == (await sample.ref("unacknowledged").status()).state
 
 
+@each_release
 async def test_pause_and_rate_limit_end(sample, clock):
     """A recorded pause can be resumed, and recorded starts leave the rate limit's window."""
     await clock.advance(3601)

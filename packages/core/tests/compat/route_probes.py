@@ -1,0 +1,89 @@
+"""Observe the HTTP routes of release 0.3 on the recorded workflows, as `probes.py` does."""
+
+import html
+import re
+
+import httpx
+from probes import PAGES, TASK_PAGES, TOKEN, response_facts
+
+from alkstore_core.prometheus import metrics_app
+from alkstore_core.web import status_app
+from alkstore_core.worker import App
+from alkstore_sqlite import SqliteStore
+
+ASSETS = ("/style.css", "/live.js", "/icon.svg")
+FLOW_PAGES = (
+    "/tasks?period=day&sort=backlog&reverse&filter=flow",
+    "/schedules?prefix=e&after=a",
+    "/queue?queue=urgent",
+    "/queue?queue=plain@urgent",
+    "/job?queue=flow&id=3&after=1",
+    "/job?queue=flow&ref={ref}",
+    "/search?q={ref}",
+)
+# In an order in which each one has something to act on.
+ACTIONS = {
+    "/pause?queue=mail": {},
+    "/resume?queue=mail": {},
+    "/run-now?queue=emails&id=8": {},
+    "/cancel?queue=emails&id=10": {},
+    "/run-periodic?task=rarely": {},
+    "/run-periodic?schedule=later": {},
+    "/redrive?queue=emails": {"one": "2"},
+    "/purge?outbox=hooks": {"age": "all", "sure": "yes"},
+}
+FLOW_ACTIONS = {"/run-schedule?name=each": {}, "/unschedule?name=each": {}}
+
+
+def _client(app):
+    headers = {"Alkstore-Token": TOKEN}
+    transport = httpx.ASGITransport(app)
+    return httpx.AsyncClient(transport=transport, base_url="http://localhost", headers=headers)
+
+
+async def _post(client, path, fields):
+    return response_facts(await client.post(path, data={"form_token": ""} | fields))
+
+
+async def sharded_page(release, directory):
+    """Return the facts about each page and action of an App with a shard."""
+    release.copy_files(directory)
+    ref, found = release.recorded("sqlite_flows")["refs"]["at a gather"], {}
+    async with (
+        SqliteStore(directory / "store.sqlite") as main,
+        SqliteStore(directory / "flows.sqlite") as shard,
+        _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
+    ):
+        paths = [*PAGES, *TASK_PAGES, *ASSETS, "/shards/eu", "/shards/missing/"]
+        paths += [f"/shards/eu{page}" for page in ("/", "/workers", *ASSETS, *FLOW_PAGES)]
+        for path in (*paths, "/search?q=eu-{ref}"):
+            response = await client.get(path.format(ref=ref))
+            found[path] = response_facts(response)
+            if location := response.headers.get("location", "").partition("?")[0]:
+                found[path].append(f"location {location}")
+        for path, fields in (
+            ACTIONS | {f"/shards/eu{p}": f for p, f in FLOW_ACTIONS.items()}
+        ).items():
+            found[path] = await _post(client, path, fields)
+        errors = html.unescape((await client.get("/shards/eu/errors")).text)
+        action = re.search(r'redrive-group\?[^"]+', errors)[0]
+        found["/shards/eu/redrive-group"] = await _post(client, f"/shards/eu/{action}", {})
+        found["/shards/eu/redrive-group"] += re.findall(r"(\w+)=", action)
+        found["/logout"] = await _post(client, "/logout", {})
+        del client.headers["Alkstore-Token"]
+        found["/shards/eu/ without a token"] = response_facts(await client.get("/shards/eu/"))
+        found["/login"] = await _post(client, "/login", {"token": TOKEN})
+    return found
+
+
+async def metrics(release, directory):
+    """Return the facts about a scrape, including the name and labels of each metric."""
+    release.copy_files(directory)
+    async with (
+        SqliteStore(directory / "store.sqlite") as store,
+        _client(metrics_app(store, registry=None, shard="eu")) as client,
+    ):
+        response = await client.get("/")
+    samples = re.findall(r"^(\w+)\{(.*)\}", response.text, re.MULTILINE)
+    labels = {f"{name} {label}" for name, text in samples for label in re.findall(r'(\w+)="', text)}
+    return {"/": response_facts(response), "labels": sorted(labels)}

@@ -1,0 +1,87 @@
+"""Celery's messages, results and chords from an earlier release are finished by a real worker.
+
+In a result, `:old` marks a value that the recorded release computed. A task that is passed values,
+such as the body of a chord, returns them after its own.
+"""
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from releases import WITH_FLOWS
+
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)]
+
+# Each task's state before and after the worker ran, and its result.
+SENT = {
+    "waiting": ["PENDING", "SUCCESS", ["waiting:new", 1]],
+    "compressed": ["PENDING", "SUCCESS", ["compressed:new", "Decimal('1')"]],
+    "due": ["PENDING", "SUCCESS", "due:new"],
+    "not due": ["PENDING", "PENDING", None],
+    "routed": ["PENDING", "SUCCESS", "routed:new"],
+    "new chord": ["PENDING", "SUCCESS", ["new chord:new", ["new chord 0:new", "new chord 1:new"]]],
+}
+SENT_CALLS = ["waiting", "compressed", "due", "routed", "new chord", "new chord 0", "new chord 1"]
+NESTED = [[f"nested chord {n}:{age}", "nested chord 0:old"] for n, age in ((1, "old"), (2, "new"))]
+STARTED = {
+    "succeeded": ["SUCCESS", "SUCCESS", ["succeeded:old", "naïve ☃", "Decimal('10.50')"]],
+    "failed": ["FAILURE", "FAILURE", "ValueError('déclined')"],
+    "retrying": ["RETRY", "SUCCESS", "retrying:new"],
+    "running": ["PROGRESS", "SUCCESS", "running:new"],
+    "dead": ["FAILURE", "SUCCESS", "dead:new"],
+    "chain 2": ["PENDING", "SUCCESS", ["chain 2:new", ["chain 1:new", "chain 0:old"]]],
+    "finished chord": [
+        *("SUCCESS", "SUCCESS"),
+        ["finished chord:old", ["finished chord 0:old", "finished chord 1:old"]],
+    ],
+    "chord": [
+        *("PENDING", "SUCCESS"),
+        ["chord:new", ["chord 0:new", "chord 1:old", "chord 2:new", "chord 3:old"]],
+    ],
+    "nested chord": ["PENDING", "SUCCESS", ["nested chord:new", ["nested chord 3:old", NESTED]]],
+    "failing chord": [
+        *("PENDING", "FAILURE"),
+        """ChordError("Dependency failing chord 0 raised ValueError('déclined')")""",
+    ],
+}
+STARTED_CALLS = ["retrying", "running", "dead", "chain 1", "chain 2", "chord 0", "chord 2", "chord"]
+STARTED_CALLS += ["nested chord 2", "nested chord", "failing chord 1"]
+# The live and dead jobs of each queue. One message is not due.
+LEFT = [[1, 0], [0, 0]]
+
+
+def project(*arguments, env=None):
+    """Run a command of the Celery project, and return what it prints."""
+    command = [sys.executable, Path(__file__).with_name("celery_project.py"), *arguments]
+    done = subprocess.run(command, env=env, stdout=subprocess.PIPE, timeout=110, check=True)
+    return json.loads(done.stdout)
+
+
+def test_all_work_is_finished(restored):
+    """Each unfinished task runs once, and each chord's body gets its header's values in order."""
+    found = project(restored("celery"), "finish", *SENT, *STARTED)
+    assert SENT | STARTED == found["tasks"]
+    assert sorted(SENT_CALLS + STARTED_CALLS) == found["calls"]
+    assert ["succeeded", "another"] == found["saved group"]
+    assert ("{1, 2}", LEFT) == (found["pickled result"], found["left"])
+
+
+def test_an_old_worker_runs_new_messages(release, environment_of, tmp_path):
+    """During a deploy, an old worker finishes the tasks and chords that the current code sends."""
+    url = f"sqlite:///{tmp_path}/shop.db"
+    project(url, "send")
+    found = project(url, "finish", *SENT, env=environment_of(release))
+    assert (SENT, sorted(SENT_CALLS), LEFT) == (found["tasks"], found["calls"], found["left"])
+    assert "{1, 2}" == found["pickled result"]
+
+
+def test_options(release, tmp_path):
+    """Each option of the transport and the backend is still read, and keeps its default."""
+    assert {
+        "validated": release.recorded("settings")["celery"],
+        "celery": [60, 10, None, 3],
+        "shop.celery": [7000, 4, 99, -3],
+        "retries": 2,
+    } == project(f"sqlite:///{tmp_path}/shop.db", "options")

@@ -1,0 +1,178 @@
+"""The settings, environment variables, URL options and names of release 0.3 keep their meaning."""
+
+import json
+import os
+import pkgutil
+import re
+import subprocess
+import sys
+from pathlib import Path
+from urllib.parse import urlencode, urlsplit
+
+import httpx
+import probes
+import pytest
+from peer_processes import until
+from releases import RELEASES
+from sqlalchemy import text
+
+import alkstore_contract
+from alkstore_core import InvalidArgument, NotSupported, open_store
+from alkstore_core.worker import App
+from alkstore_localstores import LocalKv
+
+RELEASE = RELEASES["0.3"]
+SETTINGS = RELEASE.recorded("settings")
+APP = """
+from alkstore_core.worker import App
+
+app = App(shards={"eu": "sqlite:///flows.sqlite"})
+app.task(print, name="print")
+"""
+# For each variable: a value, a command, and its exit code and part of its output with that value.
+COMMANDS = {
+    "ALKSTORE_URL": ("sqlite:///flows.sqlite", "alkstore jobs flow --json", 0, "at a signal"),
+    "ALKSTORE_APP": ("shop:app", "alkstore jobs flow --shard eu --json", 0, "at a signal"),
+    "ALKSTORE_WAIT_FOR_DATABASE": ("soon", "alkstore worker shop:app --burst", 2, "soon"),
+    "ALKSTORE_WEB_TOKEN": ("short", "alkstore web --port 0 --url sqlite:///no.db", 2, "16"),
+    "ALKSTORE_POSTGRES_URL": ("odd://", "alkstore-postgres current", 2, "odd://"),
+    # Installed completion scripts set it. An unknown shell gets 1, and no command would get 2.
+    "_ALKSTORE_COMPLETE": ("unknown_source", "alkstore", 1, ""),
+}
+
+
+@pytest.fixture
+def project(tmp_path, monkeypatch):
+    """Change to a directory with the recorded databases and the module `shop`."""
+    RELEASE.copy_files(tmp_path)
+    (tmp_path / "shop.py").write_text(APP)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.syspath_prepend(tmp_path)
+    yield
+    sys.modules.pop("shop", None)
+
+
+def test_every_setting_has_a_check():
+    """The checks name each variable and Django setting that the release's code reads."""
+    tested = {*COMMANDS, "ALKSTORE_TEST_POSTGRES", "ALKSTORE_HISTORIES"}
+    assert set(SETTINGS["environment"]) == tested
+    assert SETTINGS["django"] == RELEASE.recorded("django")["keys"]
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_variable_of_a_command(project, name):
+    """A command reads its environment variable."""
+    value, line, expected, part = COMMANDS[name]
+    code, out, err = probes.execute(line, **{name: value})
+    assert (expected, True) == (code, part in out + err), out + err
+
+
+async def test_variables_of_the_library(tmp_path, monkeypatch):
+    """An App and a local store find their databases in the environment."""
+    monkeypatch.setenv("ALKSTORE_URL", f"sqlite:///{tmp_path}/app.db")
+    binding = {"service": "local-kv", "dataDir": str(tmp_path)}
+    monkeypatch.setenv("ALIEN_MY_CACHE_BINDING", json.dumps(binding))
+    app = App()
+    await app.open()
+    await app.close()
+    async with LocalKv.from_binding("my-cache") as kv:
+        await kv.put("key", b"")
+    assert {"app.db", "localkv.sqlite"} <= {path.name for path in tmp_path.iterdir()}
+
+
+def test_variables_of_the_conformance_suite(postgres_url, monkeypatch):
+    """The Postgres harness reads its server's URL, and the suite still names its other settings."""
+    monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", postgres_url)
+    assert postgres_url == pkgutil.resolve_name("alkstore_postgres.contract:PostgresHarness")().url
+    # Observing these would take a run of the suite.
+    sources = Path(alkstore_contract.__file__).parent.rglob("*.py")
+    code = "".join(source.read_text(encoding="utf-8") for source in sources)
+    for name in ("ALKSTORE_HISTORIES", "--alkstore-harness", "alkstore_harness"):
+        assert f'"{name}"' in code
+
+
+async def test_sqlite_url(tmp_path):
+    """A SQLite URL takes a driver's name and options, and they are not part of the file's name."""
+    queries = [f"{name}=1" for name in SETTINGS["sqlite url"]]
+    for query in (*queries, "uri=1&mode=rwc&cache=shared"):
+        for scheme in ("sqlite", "sqlite3", "sqlite+aiosqlite"):
+            open_store(f"{scheme}:///{tmp_path}/app.db?{query}")
+    async with open_store(f"sqlite:///{tmp_path}/app.db?{'&'.join(queries)}"):
+        assert (tmp_path / "app.db").exists()
+    with pytest.raises(InvalidArgument, match="timeout"):
+        open_store(f"sqlite:///{tmp_path}/app.db?timeout=soon")
+
+
+async def test_postgres_url(postgres_url):
+    """A Postgres URL takes each scheme and option. The server would reject an unknown one."""
+    for scheme in SETTINGS["postgres schemes"]:
+        open_store(postgres_url.replace("postgresql", f"{scheme}+psycopg", 1))
+    options = dict.fromkeys(SETTINGS["ignored in a postgres url"], "1")
+    options |= {"connect_timeout": 30, "timeout": 30, "target_session_attrs": "read-write"}
+    options |= {"keepalives": 1, "keepalives_idle": 60, "keepalives_interval": 60}
+    options |= {"keepalives_count": 9, "tcp_user_timeout": 60_000, "min_protocol_version": "3.0"}
+    options |= {"vacuum": "false", "pgbouncer": "false", "listen_url": postgres_url}
+    options |= {"schema": "shop", "currentSchema": "shop", "fallback_application_name": "till"}
+    options |= {"channel_binding": "prefer", "gssencmode": "prefer", "sslsni": 1, "requiressl": 0}
+    async with open_store(_with(postgres_url, options)) as store, store.transaction() as tx:
+        query = "SELECT current_setting('search_path'), current_setting('application_name')"
+        path, name = (await tx.connection.execute(text(query))).one()
+    assert ("shop", "till") == (path.strip('"'), name)
+
+
+@pytest.mark.parametrize("options", [{"poll_interval": 0.5}, {"pgbouncer": "true"}])
+async def test_postgres_url_that_polls(postgres_url, options):
+    """These options replace LISTEN with polling."""
+    async with open_store(_with(postgres_url, options)) as store:
+        with pytest.raises(NotSupported):
+            await store.listen("news")
+
+
+def test_postgres_url_with_tls(postgres_url):
+    """The TLS options are accepted. Creating a store rejects unknown ones without connecting."""
+    files = dict.fromkeys(("sslrootcert", "sslcert", "sslkey", "sslcrl", "sslpassword"), "file")
+    versions = dict.fromkeys(("ssl_min_protocol_version", "ssl_max_protocol_version"), "TLSv1.3")
+    modes = {"sslmode": "verify-full", "ssl": "true", "sslnegotiation": "postgres"}
+    open_store(_with(postgres_url, files | versions | modes))
+    open_store(_with(postgres_url, {"sslrootcert": "system"}))
+
+
+def _with(url, options):
+    return f"{url}{'&' if urlsplit(url).query else '?'}{urlencode(options)}"
+
+
+def test_exception_names():
+    """Tracebacks, traces, pickles and Celery's results name each public exception as before."""
+    expected = RELEASE.recorded("exceptions")
+    classes = {name: pkgutil.resolve_name(name) for name in expected}
+    assert expected == {n: f"{each.__module__}.{each.__qualname__}" for n, each in classes.items()}
+    # Unpickling imports a class by that name.
+    assert classes == {name: pkgutil.resolve_name(stored) for name, stored in expected.items()}
+
+
+@pytest.mark.slow
+def test_django_settings_and_loggers(tmp_path):
+    """Each Django setting has its effect, and the admin's routes and all logger names remain."""
+    command = [sys.executable, Path(__file__).with_name("django_settings_project.py"), tmp_path]
+    found = json.loads(subprocess.check_output(command, timeout=110))
+    expected = RELEASE.recorded("django")
+    assert {} == {k: lost for k, old in expected.items() if (lost := set(old) - set(found[k]))}
+
+
+@pytest.mark.slow
+def test_health_routes(project):
+    """A worker answers `/live` and `/ready`."""
+    script = Path(sys.executable).with_name("alkstore")
+    command = [script, "worker", "shop:app", "--shard=main", "--health-port=0"]
+    env = os.environ | {"ALKSTORE_URL": "sqlite:///new.db"}
+    with subprocess.Popen(command, env=env, stderr=subprocess.PIPE, text=True) as worker:
+        try:
+            addresses = (re.search(r"127\.0\.0\.1:\d+", line) for line in worker.stderr)
+            url = f"http://{next(filter(None, addresses))[0]}"
+            with httpx.Client(base_url=url, trust_env=False, timeout=60) as client:
+                until(lambda: client.get("/ready").status_code == 200)
+                until(lambda: client.get("/live").status_code == 200)
+                assert 404 == client.get("/other").status_code
+        finally:
+            worker.terminate()
+            worker.communicate()

@@ -1,0 +1,79 @@
+"""A worker of release 0.3 and a current one hand work to each other on one database.
+
+Tests that take `pair` run twice: with the old release as `one`, and with the current code.
+"""
+
+import pytest
+from peer_processes import running_peers, until
+from releases import RELEASES
+
+# Of the checks against 0.2, repeat the quick ones in which a job changes release.
+from test_compat_shared import (  # noqa: F401 - pytest collects them here too.
+    test_lock_waiters_change_workers,
+    test_once,
+    test_unique_key,
+)
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(scope="module", params=["sqlite", "postgres"])
+def peers(request):
+    """Start an old and a current process on one database, and return them with their directory."""
+    with running_peers(request, RELEASES["0.3"]) as started:
+        yield started
+
+
+def test_workflow(pair, calls, name):
+    """A workflow changes release at each wait, runs its children on the other, and repeats none."""
+    one, other = pair
+    flow, child = f"workflow {name}", f"mail {name}"
+    one.serve(flow)
+    ref = other.put(flow, child)
+    until(lambda: other.waiting_for(ref) == ["approval"])
+    one.serve()
+    other.serve(flow)
+    assert one.fleet("signal", ref, "approval", "yes")
+    until(lambda: one.waiting_for(ref) == ["children"])
+    other.serve()
+    one.serve(child)
+    until(lambda: one.fleet("workflow", ref)["child_states"] == {"succeeded": 2})
+    one.serve(flow)
+    first, second = one.version(), other.version()
+    assert f"{first} yes {second} {first} {first} {first}" == other.result(flow, ref)
+    assert ["before", "approved", "child", "child", "after"] == calls.labels()
+
+
+def test_group(pair, calls, name):
+    """The jobs that both releases add to a group run in order, on each release in turn."""
+    tasks = [f"{name} {n}" for n in range(2)]
+    refs = [
+        pair[n // 2 % 2].put(tasks[n % 2], f"job {n}", group=name, priority=n) for n in range(6)
+    ]
+    for peer, task in zip(pair, tasks, strict=True):
+        peer.serve(task)
+    results = [pair[0].result(tasks[n % 2], ref) for n, ref in enumerate(refs)]
+    assert [peer.version() for peer in pair] * 3 == results
+    assert [f"job {n}" for n in range(6)] == calls.labels()
+
+
+def test_named_queue(pair, calls, name):
+    """One release runs a named queue's jobs from both releases, by priority across its tasks."""
+    one, other = pair
+    tasks = [f"mail {name} {n}" for n in range(2)]
+    refs = [pair[n // 2].put(tasks[n % 2], f"job {n}", priority=n) for n in range(4)]
+    other.serve(*tasks)
+    assert {other.version()} == {one.result(tasks[n % 2], ref) for n, ref in enumerate(refs)}
+    assert [f"job {n}" for n in (3, 2, 1, 0)] == calls.labels()
+
+
+def test_schedule(pair, calls, name):
+    """One release fires the schedule that the other has saved."""
+    one, other = pair
+    one.schedule(name, "scheduled")
+    try:
+        other.serve(name)
+        until(calls.all)
+    finally:
+        assert one.schedule(name, None)
+    assert {("scheduled", other.version())} == {(c["label"], c["version"]) for c in calls.all()}
