@@ -216,3 +216,7 @@ async def _finish_the_rest(flows):
     flows.assert_in_order("ordered", "behind a workflow", "behind a retry")
     assert (ticks, ledger) == await rest()
     assert len(alerts) == len(flows.alerts)
+    assert await flows.app.unschedule("each")
+    assert [("latest", 3 * WAIT), ("nächtlich", WAIT + 86_400)] == [
+        (each.name, each.next_run_at - MIDNIGHT) for each in await flows.app.schedules()
+    ]
