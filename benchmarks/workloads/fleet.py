@@ -8,9 +8,10 @@ from unittest import mock
 
 from alkstore_core import NotSupported, open_store
 from alkstore_core._records import Records
+from alkstore_core._state.statistics import history
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._reporting import history, reporter
-from alkstore_core.worker._reporting.activity import Activity
+from alkstore_core.worker._loop.reporting import reporter
+from alkstore_core.worker._loop.reporting.activity import Activity
 from benchmarks.harness import QUEUE, Bench, Sample, fill, workload
 from benchmarks.workers import drain
 

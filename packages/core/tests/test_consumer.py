@@ -18,8 +18,8 @@ from alkstore_core import (
     StreamEvent,
     TxHandle,
 )
+from alkstore_core.support.timers import Backoff
 from alkstore_core.worker import Consumer, Fail, Outcome, PoisonedEvent, Retry, ending
-from alkstore_core.worker._timers import Backoff
 
 
 @attrs.frozen

@@ -12,7 +12,7 @@ from dict_engine import DictEngine, until
 
 from alkstore_core import Closed, DatabaseError, JobState, LeadershipLost, StopToken, Store
 from alkstore_core.worker import App, Consumer, Fail, PoisonedEvent, Worker, run
-from alkstore_core.worker import _service as running_module
+from alkstore_core.worker._loop import service as running_module
 
 pytestmark = pytest.mark.usefixtures("every_signal_counts")
 

@@ -10,7 +10,7 @@ import pytest
 from alkstore_core import DatabaseError, StopToken
 from alkstore_core.sync import SyncJobHandle
 from alkstore_core.worker import App, PoisonedEvent, Worker
-from alkstore_core.worker import _service as running_module
+from alkstore_core.worker._loop import service as running_module
 
 pytestmark = pytest.mark.usefixtures("every_signal_counts")
 

@@ -8,8 +8,8 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from alkstore_core._state.timetable import Timetable
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._tasks.timetable import Timetable
 
 
 def _pay(cents: int, order: UUID | None = None, rate: float = 1.0) -> None:

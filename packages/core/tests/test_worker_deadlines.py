@@ -8,7 +8,7 @@ from dict_engine import until
 
 from alkstore_core import DatabaseError, JobHandle, JobState, QueueOpts
 from alkstore_core.worker import ClaimLost
-from alkstore_core.worker._jobs import heartbeat
+from alkstore_core.worker._loop.jobs import heartbeat
 
 
 def job(engine, number=1):

@@ -8,8 +8,8 @@ import pytest
 
 from alkstore_core import DatabaseError, QueueOpts
 from alkstore_core.worker import Retry, Worker
-from alkstore_core.worker._jobs import isolation as _isolation
-from alkstore_core.worker._jobs import slots as _slots
+from alkstore_core.worker._loop.jobs import isolation as _isolation
+from alkstore_core.worker._loop.jobs import slots as _slots
 
 
 async def eventually(condition):

@@ -8,7 +8,7 @@ import pytest
 from dict_engine import until
 
 from alkstore_core import DatabaseError, JobState
-from alkstore_core.worker import _runner as runner_module
+from alkstore_core.worker._loop import runner as runner_module
 
 
 def job(engine, number=1):

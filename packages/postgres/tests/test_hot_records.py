@@ -7,8 +7,8 @@ import pytest
 from waiting import until
 
 from alkstore_core._records import Records, new_id, record
+from alkstore_core._state.limits import Limiter, Limits, Rate
 from alkstore_core.spi import RecordWrite
-from alkstore_core.worker._tasks.limits import Limiter, Limits, Rate
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 TABLE = "alkstore.__alkstore_records"

@@ -10,7 +10,7 @@ from waiting import until
 from alkstore_core import EnqueueOpts, StopToken
 from alkstore_core._records import Records
 from alkstore_core.worker import App, Worker
-from alkstore_core.worker._jobs import intake, rotation, standby
+from alkstore_core.worker._loop.jobs import intake, rotation, standby
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from alkstore_core._task_names import TaskNames
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import QueueStats
 

@@ -6,24 +6,24 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._app.shard_runner import flattened
 from alkstore_core._records import Records
+from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._supervisor.recovery import reported_queue
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.logs import event
+from alkstore_core.support.shards import in_shard
 from alkstore_core.worker import Consumer
-from alkstore_core.worker._flows.burst import resume_all
-from alkstore_core.worker._jobs.budget import JobBudget
-from alkstore_core.worker._jobs.loop import Loop
-from alkstore_core.worker._logs import event
-from alkstore_core.worker._shards.names import in_shard
-from alkstore_core.worker._shards.runner import flattened
-from alkstore_core.worker._tasks.exclusion import promote_waiters
+from alkstore_core.worker._loop.jobs.budget import JobBudget
+from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._tasks.worker import TaskWorker
+from alkstore_core.worker._tasks.workflows.burst import resume_all
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
-    from alkstore_core.worker._jobs.loop import Snapshot
-    from alkstore_core.worker._runner import Runner
+    from alkstore_core.worker._loop.jobs.loop import Snapshot
+    from alkstore_core.worker._loop.runner import Runner
 
 POLL_S: Final = 0.1
 

@@ -12,20 +12,20 @@ from typing import TYPE_CHECKING
 
 import click
 
+from alkstore_core._app.shard_runner import ShardRunner
 from alkstore_core.errors import DatabaseError
 from alkstore_core.overview import overview
 from alkstore_core.support.names import split_task_queue
+from alkstore_core.tasks._definition.naming import other_names
 from alkstore_core.worker import App
-from alkstore_core.worker._shards.runner import ShardRunner
 from alkstore_core.worker._tasks.coordinator import Coordinator
-from alkstore_core.worker._tasks.naming import other_names
 from alkstore_core.worker._tasks.worker import TaskWorker
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
 
     from alkstore_core.store import Store
-    from alkstore_core.worker._runner import Runner
+    from alkstore_core.worker._loop.runner import Runner
 
 _log = logging.getLogger("alkstore_core.cli._commands.worker")
 

@@ -26,7 +26,7 @@ from alkstore_core._supervisor.activity import POLL_S
 from alkstore_core._supervisor.process import FORWARDED, ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
-from alkstore_core.worker._logs import event
+from alkstore_core.support.logs import event
 
 if TYPE_CHECKING:
     from alkstore_core._supervisor.activity import Activity

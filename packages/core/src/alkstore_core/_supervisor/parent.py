@@ -19,20 +19,20 @@ from alkstore_core._supervisor.recovery import recover
 from alkstore_core._supervisor.reloading import watch_sources
 from alkstore_core.errors import DatabaseError
 from alkstore_core.stop import StopToken
+from alkstore_core.support.logs import event
 from alkstore_core.support.os_signals import ENDS, StopRequests, on_signals
-from alkstore_core.worker._jobs.suspects import CRASHED
-from alkstore_core.worker._logs import event
-from alkstore_core.worker._shards.names import in_shard
-from alkstore_core.worker._tasks.stores import call
-from alkstore_core.worker._timers import until_stopped_or
+from alkstore_core.support.shards import in_shard
+from alkstore_core.support.timers import until_stopped_or
+from alkstore_core.tasks._stores.stores import call
+from alkstore_core.worker._loop.jobs.suspects import CRASHED
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Sequence
 
+    from alkstore_core._app.shard_runner import ShardRunner
     from alkstore_core._supervisor.process import WorkerProcess
     from alkstore_core._supervisor.settings import Settings
     from alkstore_core.store import Store
-    from alkstore_core.worker._shards.runner import ShardRunner
 
 FIRST_DELAY_S: Final = 0.1
 LONGEST_DELAY_S: Final = 30.0

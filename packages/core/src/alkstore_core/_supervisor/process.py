@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 import psutil
 from attrs import evolve, frozen
 
-from alkstore_core.worker._logs import event
+from alkstore_core.support.logs import event
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence

@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._records import Records
+from alkstore_core._state.statistics.failures import failure_record
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.jobs import JobHandle
+from alkstore_core.support.decision import Failure
+from alkstore_core.support.logs import event, source
+from alkstore_core.support.shards import active_shard
+from alkstore_core.support.timers import Backoff
 from alkstore_core.values import JobState
-from alkstore_core.worker._jobs.decision import Failure
-from alkstore_core.worker._logs import event, source
-from alkstore_core.worker._reporting.crashes import report_crash
-from alkstore_core.worker._reporting.failures import failure_record
-from alkstore_core.worker._shards.names import active_shard
-from alkstore_core.worker._timers import Backoff
+from alkstore_core.worker._loop.reporting.crashes import report_crash
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator

@@ -10,7 +10,7 @@ from alkstore_core.cli._errors import Refused
 from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.fleet import Fleet
 from alkstore_core.headers import is_ref
-from alkstore_core.worker._shards.names import split_id
+from alkstore_core.support.shards import split_id
 
 if TYPE_CHECKING:
     from alkstore_core import Store

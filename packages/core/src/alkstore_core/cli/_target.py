@@ -12,7 +12,7 @@ from attrs import frozen
 
 from alkstore_core._supervisor.application import load
 from alkstore_core.cli._open_store import AppStore
-from alkstore_core.worker._shards.names import MAIN, public_id, split_id
+from alkstore_core.support.shards import MAIN, public_id, split_id
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -64,7 +64,7 @@ async def _scan(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
 
 async def _as_copied(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
     # Imported late, so that `import alkstore_core` does not load the worker.
-    from alkstore_core.worker._flows.layout import for_copy  # noqa: PLC0415
+    from alkstore_core._state.flows.layout import for_copy  # noqa: PLC0415
 
     async for stored in _scan(session):
         yield for_copy(stored)

@@ -12,7 +12,7 @@ from django.db import connections
 from django.utils.log import AdminEmailHandler
 
 from alkstore_core.support.log_handlers import handlers_of
-from alkstore_core.worker._logs import LOOP_LOGGER
+from alkstore_core.support.logs import LOOP_LOGGER
 
 if TYPE_CHECKING:
     import logging

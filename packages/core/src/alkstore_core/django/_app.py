@@ -29,8 +29,8 @@ from alkstore_core.django._settings import (
 from alkstore_core.django._shards import DjangoShards, in_chosen_shard
 from alkstore_core.django._stores import DjangoSource
 from alkstore_core.django._testing import empty_on_rollback
+from alkstore_core.support.validation import checked_middlewares
 from alkstore_core.worker import App
-from alkstore_core.worker._validation import checked_middlewares
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Generator, Iterable

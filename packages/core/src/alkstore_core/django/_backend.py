@@ -29,7 +29,7 @@ from alkstore_core.django._tasks_api import (
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration
-from alkstore_core.worker._tasks.stores import call_sync
+from alkstore_core.tasks._stores.stores import call_sync
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence

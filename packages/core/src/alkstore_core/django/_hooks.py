@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from alkstore_core.django._settings import imported
-from alkstore_core.worker._tasks.hooks import Hooks
+from alkstore_core.tasks._definition.hooks import Hooks
 
 
 class SettingsHooks(Hooks):

@@ -14,8 +14,8 @@ from django.apps import apps
 from django.conf import settings
 
 from alkstore_core._records import record
+from alkstore_core._state import keys
 from alkstore_core.django._tasks_api import InvalidTask, Task, TaskError, new_result, normalize_json
-from alkstore_core.worker._tasks import keys
 
 if TYPE_CHECKING:
     from collections.abc import Callable

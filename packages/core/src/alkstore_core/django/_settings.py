@@ -13,9 +13,9 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 from django.utils.module_loading import import_string
 
-from alkstore_core.worker._shards.names import check_shard_name
-from alkstore_core.worker._tasks.hooks import checked_functions, checked_on_dead
-from alkstore_core.worker._tasks.timetable import Timetable
+from alkstore_core._state.timetable import Timetable
+from alkstore_core.support.shards import check_shard_name
+from alkstore_core.tasks._definition.hooks import checked_functions, checked_on_dead
 
 IN_MEMORY: Final = "sqlite:///:memory:"
 

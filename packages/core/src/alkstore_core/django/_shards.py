@@ -14,14 +14,14 @@ from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.worker._shards.directory import Shards
-from alkstore_core.worker._shards.names import DEFAULT, active_shard, in_shard
+from alkstore_core.support.shards import DEFAULT, active_shard, in_shard
+from alkstore_core.tasks._stores.directory import Shards
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Sequence
 
     from alkstore_core.django._stores import DjangoSource
-    from alkstore_core.worker._tasks.stores import StoreSource
+    from alkstore_core.tasks._stores.stores import StoreSource
 
 _is_chosen: Final = ContextVar("alkstore_django_shard_chosen", default=False)
 

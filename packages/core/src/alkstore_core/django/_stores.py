@@ -19,7 +19,7 @@ from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
-from alkstore_core.worker._tasks.stores import StoreSource
+from alkstore_core.tasks._stores.stores import StoreSource
 
 if TYPE_CHECKING:
     from alkstore_core.clock import Clock

@@ -5,10 +5,12 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._pauses import read_paused, set_paused
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._records import Records, ref_of
 from alkstore_core._selection import Selection, select
+from alkstore_core._state import keys, status
+from alkstore_core._state.pauses import read_paused, set_paused
+from alkstore_core._state.statistics.history import MINUTE, read_minutes
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
@@ -19,14 +21,13 @@ from alkstore_core.queues import JobSource
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
 from alkstore_core.support.names import check_name
+from alkstore_core.support.shards import split_id
+from alkstore_core.tasks._refs.signals import Signal
+from alkstore_core.tasks._schedules import schedules
 from alkstore_core.values import ScheduleOpts
-from alkstore_core.worker._flows.signals import Signal
-from alkstore_core.worker._reporting.history import MINUTE, read_minutes
-from alkstore_core.worker._reporting.reporter import WORKERS
-from alkstore_core.worker._shards.names import split_id
-from alkstore_core.worker._tasks import keys, schedules, status
-from alkstore_core.worker._tasks.firing import ScheduleRunner
-from alkstore_core.worker._tasks.periodic import enqueue_extra, is_listed, unlist
+from alkstore_core.worker._loop.reporting.reporter import WORKERS
+from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
+from alkstore_core.worker._tasks.schedules.periodic import enqueue_extra, is_listed, unlist
 
 if TYPE_CHECKING:
     from datetime import timedelta

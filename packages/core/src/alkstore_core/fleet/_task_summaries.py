@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._pauses import read_paused
 from alkstore_core._selection import pauses_of, total
-from alkstore_core._task_names import DAY, TaskNames
+from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.statistics.history import HOUR, MINUTE, Totals, read_outcomes
+from alkstore_core._state.statistics.run_times import RunTimes, read_run_times
+from alkstore_core._state.task_names import DAY, TaskNames
 from alkstore_core.errors import InvalidArgument
-from alkstore_core.worker._reporting.history import HOUR, MINUTE, Totals, read_outcomes
-from alkstore_core.worker._reporting.run_times import RunTimes, read_run_times
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

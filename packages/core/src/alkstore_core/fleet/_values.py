@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 from attrs import frozen
 
 if TYPE_CHECKING:
+    from alkstore_core._state.status import TaskStatus
     from alkstore_core.values import Job
-    from alkstore_core.worker._tasks.status import TaskStatus
 
 
 @frozen

@@ -6,10 +6,10 @@ import contextlib
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import ref_of
+from alkstore_core._state.flows import layout
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._workflows import is_waiting
-from alkstore_core.worker._flows import layout
 
 if TYPE_CHECKING:
     from alkstore_core.fleet._values import WorkflowDetails

@@ -13,10 +13,10 @@ from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._records import PAGE, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.releasing import locate
 from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
-from alkstore_core.worker._flows import layout
-from alkstore_core.worker._flows.releasing import locate
-from alkstore_core.worker._tasks import keys
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence

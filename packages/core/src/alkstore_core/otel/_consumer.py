@@ -28,9 +28,9 @@ from alkstore_core.otel._attributes import (
 from alkstore_core.otel._error_guard import Guard, error_text
 from alkstore_core.otel._propagation import creation_context, extracted
 from alkstore_core.otel._workflows import link_runs
-from alkstore_core.worker._exceptions import Snooze
-from alkstore_core.worker._outcomes import Outcome, attempt_under_way, ending
-from alkstore_core.worker._shards.names import active_shard
+from alkstore_core.support.exceptions import Snooze
+from alkstore_core.support.outcomes import Outcome, attempt_under_way, ending
+from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
     from opentelemetry.context import Context
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._handlers import CallNext, Middleware
+    from alkstore_core.worker._loop.handlers import CallNext, Middleware
 
 _FAILED = frozenset({Outcome.RETRIED, Outcome.DEAD})
 

@@ -6,7 +6,7 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.worker._exceptions import Fail, Retry
+from alkstore_core.support.exceptions import Fail, Retry
 
 if TYPE_CHECKING:
     from types import TracebackType

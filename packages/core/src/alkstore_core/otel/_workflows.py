@@ -9,9 +9,9 @@ from opentelemetry import trace
 from opentelemetry.context import Context
 
 from alkstore_core._records import record
+from alkstore_core._state.flows import layout
 from alkstore_core.otel._propagation import carrier_of, creation_context
-from alkstore_core.worker._flows import layout
-from alkstore_core.worker._tasks.context import running_job
+from alkstore_core.tasks._running.context import running_job
 
 if TYPE_CHECKING:
     from opentelemetry.trace import Span

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client import REGISTRY, Counter, Histogram
 
 from alkstore_core.support.names import outbox_behind
-from alkstore_core.worker._outcomes import attempt_under_way, ending
-from alkstore_core.worker._shards.names import active_shard
+from alkstore_core.support.outcomes import attempt_under_way, ending
+from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._handlers import CallNext
+    from alkstore_core.worker._loop.handlers import CallNext
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)
 """Histogram bucket bounds in seconds, for handlers that take from 5 ms to 15 minutes."""

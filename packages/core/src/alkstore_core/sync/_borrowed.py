@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core.sync._store import SyncStore
-from alkstore_core.worker._tasks.stores import block_on_store
+from alkstore_core.tasks._stores.stores import block_on_store
 
 if TYPE_CHECKING:
     from alkstore_core._blocking.calls import Call

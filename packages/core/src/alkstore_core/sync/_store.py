@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from alkstore_core.sync._workers import Application
     from alkstore_core.transactions import BeginTx, Transaction
     from alkstore_core.values import Finding, LockInfo, QueueOpts, Schedule, ScheduleOpts
-    from alkstore_core.worker._runner import Runner
+    from alkstore_core.worker._loop.runner import Runner
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
 from alkstore_core.stop import StopToken
 from alkstore_core.support.native_threads import SPAWN, spawner
-from alkstore_core.worker._service import check_runners, run_together
-from alkstore_core.worker._shutdown import Shutdown, cancelled_at
+from alkstore_core.support.shutdown import Shutdown, cancelled_at
+from alkstore_core.worker._loop.service import check_runners, run_together
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from alkstore_core._blocking.bridge import Bridge
     from alkstore_core.store import Store
-    from alkstore_core.worker._runner import Runner
+    from alkstore_core.worker._loop.runner import Runner
 
 
 @runtime_checkable

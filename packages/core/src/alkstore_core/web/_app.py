@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from starlette.applications import Starlette
 
     from alkstore_core.store import Store
-    from alkstore_core.worker._tasks.stores import StoreSource
+    from alkstore_core.tasks._stores.stores import StoreSource
 
 
 def status_app(

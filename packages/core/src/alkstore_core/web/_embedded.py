@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Final
 from attrs import Factory, define
 
 from alkstore_core.clock import SystemClock
+from alkstore_core.support.shards import MAIN
 from alkstore_core.web._access import Access, Visit
 from alkstore_core.web._rendering import Pages, see_other
 from alkstore_core.web._routes import build_app, unavailable_page
-from alkstore_core.worker._shards.names import MAIN
 
 if TYPE_CHECKING:
     from starlette.requests import Request

@@ -10,7 +10,7 @@ from urllib.parse import parse_qs
 
 from attrs import frozen
 
-from alkstore_core.worker._shards.names import MAIN, public_id, split_id
+from alkstore_core.support.shards import MAIN, public_id, split_id
 
 _ID_PARAMETERS: Final = {"search": "q", "job": "ref"}
 

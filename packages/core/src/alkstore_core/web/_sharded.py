@@ -18,6 +18,7 @@ from starlette.routing import Route
 from alkstore_core._runtime.singleflight import SingleFlight
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import AlkstoreError
+from alkstore_core.tasks._stores.stores import call
 from alkstore_core.web import _routes
 from alkstore_core.web._access import Access
 from alkstore_core.web._embedded import EmbeddedPage, detour, unavailable
@@ -25,7 +26,6 @@ from alkstore_core.web._login import LoginPages, own_form
 from alkstore_core.web._places import Place, directory
 from alkstore_core.web._rendering import ASSETS, Pages, see_other
 from alkstore_core.web._secret import shared_secret
-from alkstore_core.worker._tasks.stores import call
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Mapping

@@ -21,11 +21,12 @@ from alkstore_core import (
     open_store,
 )
 from alkstore_core._records import Records
+from alkstore_core._state.statistics import history
+from alkstore_core._state.statistics.history import Totals
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, OutboxWorker, Snooze, TaskCancelled, Worker, current_job
-from alkstore_core.worker._reporting import history, reporter
-from alkstore_core.worker._reporting.crashes import report_crash
-from alkstore_core.worker._reporting.history import Totals
+from alkstore_core.worker._loop.reporting import reporter
+from alkstore_core.worker._loop.reporting.crashes import report_crash
 from alkstore_mem import MemStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 

@@ -14,14 +14,14 @@ from waiting import until
 
 from alkstore_core import ManualClock
 from alkstore_core._records import Records
-from alkstore_core._task_names import DAY, declare_tasks
+from alkstore_core._state.statistics import history
+from alkstore_core._state.task_names import DAY, declare_tasks
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._reporting import history
 
 TASKS = {"send": "mail", "digest": "mail", "report": None, "send@v2": None}
 """`send@v2` is a task of its own, as release 0.2 allowed."""

@@ -11,14 +11,15 @@ from waiting import until
 
 from alkstore_core import InvalidArgument, ManualClock, StopToken, open_store
 from alkstore_core._records import Records, record
-from alkstore_core._task_names import declare_tasks
+from alkstore_core._state.statistics import history, run_times
+from alkstore_core._state.statistics.history import Totals
+from alkstore_core._state.statistics.run_times import RunTimes
+from alkstore_core._state.task_names import declare_tasks
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail
-from alkstore_core.worker._reporting import history, reporter, run_times
-from alkstore_core.worker._reporting.history import Totals
-from alkstore_core.worker._reporting.run_times import RunTimes
+from alkstore_core.worker._loop.reporting import reporter
 
 START = 1_800_000_000
 """The start of an hour."""

@@ -5,12 +5,12 @@ import asyncio
 import pytest
 
 from alkstore_core import ManualClock, StopToken
+from alkstore_core._state.limits import Limiter
 from alkstore_core._supervisor.activity import Activity
 from alkstore_core.worker import App, current_job, run
-from alkstore_core.worker._jobs.isolation import Isolation
+from alkstore_core.worker._loop.jobs.isolation import Isolation
 from alkstore_core.worker._tasks import worker
-from alkstore_core.worker._tasks.admission import TaskAdmission
-from alkstore_core.worker._tasks.limits import Limiter
+from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteStore
 

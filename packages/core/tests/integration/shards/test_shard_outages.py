@@ -9,14 +9,13 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import DatabaseError, StopToken
+from alkstore_core._app.shard_runner import app_runners
 from alkstore_core._supervisor.activity import Activity
+from alkstore_core.support.shards import active_shard
+from alkstore_core.tasks._stores.stores import StoreSource
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._jobs import completer, intake, isolation
-from alkstore_core.worker._service import run_together
-from alkstore_core.worker._shards import pool
-from alkstore_core.worker._shards.names import active_shard
-from alkstore_core.worker._shards.runner import app_runners
-from alkstore_core.worker._tasks.stores import StoreSource
+from alkstore_core.worker._loop.jobs import completer, intake, isolation, pool
+from alkstore_core.worker._loop.service import run_together
 from alkstore_mem import MemStore
 
 

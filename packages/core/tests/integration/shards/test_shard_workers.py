@@ -16,7 +16,7 @@ from waiting import until
 
 from alkstore_core import DatabaseError
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._shards import pool
+from alkstore_core.worker._loop.jobs import pool
 
 NAMES = (None, "eu", "us")
 

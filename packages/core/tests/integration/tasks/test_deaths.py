@@ -19,9 +19,9 @@ from alkstore_core._supervisor.recovery import recover
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import DeadJob
-from alkstore_core.worker._jobs import completer
-from alkstore_core.worker._jobs.deaths import report_deaths
-from alkstore_core.worker._jobs.loop import Loop
+from alkstore_core.worker._loop.jobs import completer
+from alkstore_core.worker._loop.jobs.deaths import report_deaths
+from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteStore
 

@@ -14,8 +14,8 @@ from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
 from alkstore_core._records import Records
+from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
 from alkstore_core.worker import App, ClaimLost, current_job
-from alkstore_core.worker._tasks.unique import busy_keys, confirm_keys, free_keys
 from alkstore_postgres._session import JoinedSession
 
 SNAPSHOT_LEVELS = ["REPEATABLE READ", "SERIALIZABLE"]

@@ -10,8 +10,8 @@ from waiting import until
 from alkstore_core import App, current_job, open_store
 from alkstore_core._records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._jobs.fairness import divide
-from alkstore_core.worker._jobs.state import Executor, Group, Route
+from alkstore_core.worker._loop.jobs.fairness import divide
+from alkstore_core.worker._loop.state import Executor, Group, Route
 from alkstore_mem.testing import assert_enqueued, drain
 
 

@@ -10,8 +10,8 @@ import pytest
 from alkstore_core import ManualClock
 from alkstore_core._records import Records, record
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker._tasks.definition import Definition
-from alkstore_core.worker._tasks.periodic import enqueue_due, retire_schedules
+from alkstore_core.tasks._definition.definition import Definition
+from alkstore_core.worker._tasks.schedules.periodic import enqueue_due, retire_schedules
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 1_799_150_400

@@ -11,8 +11,8 @@ from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument, InvalidName
 from alkstore_core._records import Records
+from alkstore_core._state.status import cancel, cancelled_refs
 from alkstore_core.worker import App, ResultUnavailable, TaskCancelled, TaskFailed, current_job
-from alkstore_core.worker._tasks.status import cancel, cancelled_refs
 from alkstore_mem.testing import drain
 
 OPTIONS = {"priority": 7, "max_attempts": 1, "visibility_timeout": 90, "backoff": 11}

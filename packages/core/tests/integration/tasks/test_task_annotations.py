@@ -18,8 +18,8 @@ from task_rig import OnEveryEngine, running
 from waiting import until
 
 from alkstore_core.errors import CodecError
+from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.worker import App
-from alkstore_core.worker._tasks.annotations import codec_of, return_codec
 
 UNUSABLE = ["Missing", "json.missing", "not valid(", "1 / 0", "list[Missing]", "len[int]", json]
 

@@ -15,7 +15,7 @@ from alkstore_core._records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import JobInterrupted, Outcome
-from alkstore_core.worker._tasks.interruption import Interrupter
+from alkstore_core.worker._tasks.execution.interruption import Interrupter
 from alkstore_mem.testing import drain
 
 tenant = contextvars.ContextVar("tenant", default=None)

@@ -61,7 +61,7 @@ class TestLimits(OnEveryEngine):
 
     async def test_share_passes_on_at_once(self, app, monkeypatch):
         """A worker need not poll for the share of a job that it has finished itself."""
-        monkeypatch.setattr("alkstore_core.worker._tasks.limits.RECHECK_S", 3600)
+        monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 3600)
 
         @app.task(global_concurrency=1, keep_result=60)
         async def step(number: int) -> int:
@@ -357,7 +357,7 @@ class TestOutages(OnEveryEngine):
             await gate.wait()
 
         refs = [await hold.enqueue() for _ in range(2)]
-        monkeypatch.setattr("alkstore_core.worker._tasks.limits.RECHECK_S", 0.01)
+        monkeypatch.setattr("alkstore_core._state.limits.RECHECK_S", 0.01)
         async with running(app):
             await until(lambda: started)
             fail_once(monkeypatch, session, "get_records", "limit/")
@@ -374,8 +374,8 @@ class TestOutages(OnEveryEngine):
             await asyncio.sleep(0)
             raise DatabaseError("injected")
 
-        monkeypatch.setattr("alkstore_core.worker._timers.Backoff.FIRST", 3600)
-        monkeypatch.setattr("alkstore_core.worker._jobs.intake.claim_many", failing)
+        monkeypatch.setattr("alkstore_core.support.timers.Backoff.FIRST", 3600)
+        monkeypatch.setattr("alkstore_core.worker._loop.jobs.intake.claim_many", failing)
         await probe.enqueue()
         async with running(app):
             await until(lambda: claims)

@@ -9,7 +9,7 @@ import pytest
 from task_rig import OnEveryEngine, reaches, running
 
 from alkstore_core._records import Records
-from alkstore_core._task_names import declare_tasks
+from alkstore_core._state.task_names import declare_tasks
 from alkstore_core.worker import App
 
 JOBS = """

@@ -10,8 +10,8 @@ from waiting import until
 
 from alkstore_core import Closed, DatabaseError
 from alkstore_core._records import Records, ref_of
-from alkstore_core.worker._tasks import waiters
-from alkstore_core.worker._timers import Backoff
+from alkstore_core.support.timers import Backoff
+from alkstore_core.tasks._refs import waiters
 
 
 class TestOutcomes(OnEveryEngine):

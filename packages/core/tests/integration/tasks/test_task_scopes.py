@@ -9,7 +9,7 @@ from waiting import until
 
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._jobs.intake import Intake
+from alkstore_core.worker._loop.jobs.intake import Intake
 
 HOUR = 3600
 LONG_CLAIM = {"visibility_timeout": 30 * 86_400}

@@ -10,12 +10,13 @@ import pytest
 
 from alkstore_core import EnqueueOpts, copy_store
 from alkstore_core._records import PREVIEW_LENGTH, Records, new_id, record
+from alkstore_core._state import keys
+from alkstore_core._state.status import cancel, read_outcomes, read_status
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.ops import record_pruning
+from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker import App
-from alkstore_core.worker._tasks import keys, waiters
-from alkstore_core.worker._tasks.status import cancel, read_outcomes, read_status
 from alkstore_sqlite import SqliteStore, _cleanup
 
 MB = 1_000_000

@@ -39,7 +39,7 @@ class TestWorkers(OnEveryEngine):
     async def test_capacity_is_shared(self, app, monkeypatch, limit):
         """One task's slots and payload bytes count against the others."""
         if limit == "bytes":
-            monkeypatch.setattr("alkstore_core.worker._jobs.slots.HELD_BYTES", 1)
+            monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.HELD_BYTES", 1)
         gate, started = asyncio.Event(), []
 
         async def hold():
@@ -161,7 +161,7 @@ class TestWorkers(OnEveryEngine):
             await asyncio.Event().wait()
 
         monkeypatch.setattr("alkstore_core.worker._tasks.worker.LAST_WAKES_S", 0.01)
-        monkeypatch.setattr("alkstore_core.worker._tasks.admission.has_waiters", promote)
+        monkeypatch.setattr("alkstore_core.worker._tasks.admission.checks.has_waiters", promote)
         ref = await app.task(lambda: 1, keep_result=60).using(lock="a").enqueue()
         async with running(app):
             await stuck.wait()

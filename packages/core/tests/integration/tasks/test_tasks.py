@@ -139,7 +139,7 @@ class TestCalls(OnEveryEngine):
 
     async def test_many_waiters(self, app, monkeypatch):
         """Every waiter is woken with its own result, also after others have given up."""
-        monkeypatch.setattr("alkstore_core.worker._tasks.waiters.RECHECK_S", 1000)
+        monkeypatch.setattr("alkstore_core.tasks._refs.waiters.RECHECK_S", 1000)
         echo = app.task(_echo, keep_result=60)
         refs = await asyncio.gather(*map(echo.enqueue, range(100)))
         results = asyncio.gather(*(ref.result() for ref in refs))

@@ -12,20 +12,20 @@ from waiting import until
 
 from alkstore_core import App, DatabaseError, Snooze, StopToken, current_job, open_store
 from alkstore_core._records import Records, record
-from alkstore_core._supervisor.activity import Activity
-from alkstore_core.fleet import Fleet
-from alkstore_core.worker import run
-from alkstore_core.worker._drain import handler_route
-from alkstore_core.worker._jobs.completer import commit
-from alkstore_core.worker._jobs.state import Run
-from alkstore_core.worker._tasks import keys
-from alkstore_core.worker._tasks.exclusion import (
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import (
     WAITERS_PER_READ,
     acquire,
     lock_of,
     parked,
     promote_waiters,
 )
+from alkstore_core._supervisor.activity import Activity
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import run
+from alkstore_core.worker._loop.jobs.completer import commit
+from alkstore_core.worker._loop.state import Run
+from alkstore_core.worker._tasks.drain import handler_route
 
 
 async def counted_starts(store, task):
@@ -344,7 +344,7 @@ async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
             failures.append(1)
             raise DatabaseError("the disk is full")
 
-        monkeypatch.setattr("alkstore_core.worker._timers.Backoff.FIRST", 60)
+        monkeypatch.setattr("alkstore_core.support.timers.Backoff.FIRST", 60)
         monkeypatch.setattr(Records(store).reader(), "claim_many", fail)
         async with running(app):
             await until(lambda: failures)

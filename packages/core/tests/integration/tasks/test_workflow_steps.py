@@ -14,8 +14,9 @@ from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument
 from alkstore_core._records import Records
+from alkstore_core._state.flows import layout
 from alkstore_core.worker import App, Fail, Retry, Snooze, TaskFailed, current_job
-from alkstore_core.worker._flows import layout, watcher, workflow
+from alkstore_core.worker._tasks.workflows import watcher, workflow
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

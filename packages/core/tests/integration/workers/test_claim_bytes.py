@@ -8,7 +8,7 @@ import pytest
 from alkstore_core import EnqueueOpts, StopToken, open_store
 from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.worker import Worker
-from alkstore_core.worker._jobs import slots as _slots
+from alkstore_core.worker._loop.jobs import slots as _slots
 from alkstore_postgres._ops import claims
 
 

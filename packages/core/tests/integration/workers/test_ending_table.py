@@ -13,10 +13,10 @@ from waiting import until
 
 from alkstore_core import App, QueueOpts, Retry, Snooze, current_job, open_store
 from alkstore_core._records import Records
-from alkstore_core.worker._drain import handler_route
-from alkstore_core.worker._jobs.completer import commit
-from alkstore_core.worker._jobs.settlements import in_batches, settlement_of
-from alkstore_core.worker._jobs.state import Run
+from alkstore_core.worker._loop.jobs.completer import commit
+from alkstore_core.worker._loop.jobs.settlements import in_batches, settlement_of
+from alkstore_core.worker._loop.state import Run
+from alkstore_core.worker._tasks.drain import handler_route
 from alkstore_mem.testing import drain
 
 
@@ -224,7 +224,7 @@ class TestTasks(OnEveryEngine):
         async def report() -> str:
             return "x" * 400
 
-        monkeypatch.setattr("alkstore_core.worker._jobs.settlements.BATCH_BYTES", 1000)
+        monkeypatch.setattr("alkstore_core.worker._loop.jobs.settlements.BATCH_BYTES", 1000)
         monkeypatch.setattr(session, "settle", measured)
         refs = [await report.enqueue() for _ in range(10)]
         async with running(app):

@@ -19,9 +19,9 @@ from sqlalchemy import make_url
 from task_rig import running
 
 from alkstore_core import DatabaseError, StopToken, open_store
+from alkstore_core._app.database_wait import VARIABLE, is_unavailable
 from alkstore_core.support import os_signals
 from alkstore_core.worker import App
-from alkstore_core.worker._database_wait import VARIABLE, is_unavailable
 
 COMMAND = [str(Path(sys.executable).with_name("alkstore")), "worker", "jobs:app"]
 MODES = {

@@ -11,8 +11,8 @@ from alkstore_core import Job, JobState, Store, StreamEvent, SystemClock, decode
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.durations import optional_seconds, unix_time, whole_seconds
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
-from alkstore_core.support.testing import call, call_sync, loop_is_running, ref_of
 from alkstore_core.sync import SyncStore
+from alkstore_core.testing_support import call, call_sync, loop_is_running, ref_of
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import ANYTHING, Anything, alike, pattern
 from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, source_of, store_of

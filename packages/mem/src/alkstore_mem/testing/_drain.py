@@ -10,7 +10,8 @@ from alkstore_core import Job, JobHandle, Store
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.support.durations import whole_seconds
-from alkstore_core.support.testing import (
+from alkstore_core.sync import SyncStore
+from alkstore_core.testing_support import (
     Callee,
     Drain,
     JoinedStore,
@@ -19,7 +20,6 @@ from alkstore_core.support.testing import (
     handler_route,
     loop_is_running,
 )
-from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Draining, Handled, Options, raised

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core import ManualClock, Store, open_store
 from alkstore_core.support.native_threads import SPAWN
-from alkstore_core.support.testing import (
+from alkstore_core.testing_support import (
     Drain,
     Host,
     JoinedStore,

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
-from alkstore_core.support.testing import error_of, is_parked
+from alkstore_core.testing_support import error_of, is_parked
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core.support.testing import Drain, Run
+    from alkstore_core.testing_support import Drain, Run
     from alkstore_core.worker import Outcome
 
 PAGE: Final = 1000

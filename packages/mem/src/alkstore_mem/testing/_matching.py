@@ -10,7 +10,7 @@ from typing import Any, Final, final, get_type_hints
 import attrs
 
 from alkstore_core import decode_payload, encode_payload
-from alkstore_core.support.testing import has_fields, unstructure
+from alkstore_core.testing_support import has_fields, unstructure
 
 
 @final

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, final
 
 from alkstore_core.support.coroutines import run_blocking
-from alkstore_core.support.testing import Runtime, loop_is_running
+from alkstore_core.testing_support import Runtime, loop_is_running
 from alkstore_mem._database import MemDatabase
 from alkstore_mem.store import MemStore
 

@@ -7,8 +7,8 @@ import inspect
 from typing import TYPE_CHECKING, Any, Protocol
 
 from alkstore_core import Store
-from alkstore_core.support.testing import JoinedStore, is_joined
 from alkstore_core.sync import SyncStore
+from alkstore_core.testing_support import JoinedStore, is_joined
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import is_open
 

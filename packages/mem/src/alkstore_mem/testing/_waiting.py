@@ -7,10 +7,10 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.native_threads import SPAWN
-from alkstore_core.support.testing import fail_waiters
+from alkstore_core.testing_support import fail_waiters
 
 if TYPE_CHECKING:
-    from alkstore_core.support.testing import Run
+    from alkstore_core.testing_support import Run
     from alkstore_mem.testing._draining import Draining, Report
 
 POLL_S: Final = 0.01

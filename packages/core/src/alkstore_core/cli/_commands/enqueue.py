@@ -13,7 +13,7 @@ from alkstore_core import (
     InvalidArgument,
     QueueOpts,
 )
-from alkstore_core._task_names import TaskNames
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli._open_store import opened, run

@@ -18,7 +18,7 @@ from alkstore_core.cli._params import Integer, url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.cli._target import target, url_of
-from alkstore_core.worker._shards.names import MAIN
+from alkstore_core.support.shards import MAIN
 
 TOKEN: Final = "ALKSTORE_WEB_TOKEN"  # noqa: S105 - the variable's name.
 

@@ -17,6 +17,8 @@ import click
 from click.core import ParameterSource
 
 from alkstore_core import AlkstoreError, open_store
+from alkstore_core._app.database_wait import wait_limit, when_available
+from alkstore_core._app.shard_runner import ShardRunner, app_runners, close_soon
 from alkstore_core._supervisor.application import describe, load, log_start
 from alkstore_core._supervisor.serving import run_loop, serve
 from alkstore_core._supervisor.settings import Settings
@@ -26,10 +28,8 @@ from alkstore_core.cli._params import Integer, typed_options, worker_url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._worker_logging import configure_logging
 from alkstore_core.support.os_signals import ENDS
-from alkstore_core.worker._database_wait import wait_limit, when_available
-from alkstore_core.worker._shards.runner import ShardRunner, app_runners, close_soon
-from alkstore_core.worker._shutdown import Shutdown, cancelled_at
-from alkstore_core.worker._tasks.stores import call
+from alkstore_core.support.shutdown import Shutdown, cancelled_at
+from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from alkstore_core import StopToken, Store
     from alkstore_core._supervisor.child import Child
     from alkstore_core.worker import App
-    from alkstore_core.worker._runner import Runner
+    from alkstore_core.worker._loop.runner import Runner
 
 _ONLY = "Process only this {0}. Can be repeated."
 _LEVELS = ("debug", "info", "warning", "error")

@@ -11,7 +11,7 @@ from attrs import frozen
 from starlette.exceptions import HTTPException
 
 from alkstore_core._records import Records
-from alkstore_core._task_names import TaskNames
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import _params as reading

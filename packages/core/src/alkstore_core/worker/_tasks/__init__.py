@@ -1,1 +1,1 @@
-"""Typed tasks, built on `Worker` and on the engine's key-value records."""
+"""Run tasks and workflows on the worker loop."""

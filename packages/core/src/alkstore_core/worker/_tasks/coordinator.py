@@ -9,27 +9,27 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import Records, ref_of
-from alkstore_core._task_names import declare_tasks
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import has_waiters, promote_waiters
+from alkstore_core._state.status import cancel, cancelled_refs
+from alkstore_core._state.task_names import declare_tasks
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
-from alkstore_core.worker._jobs.deaths import expire_jobs
-from alkstore_core.worker._logs import event
-from alkstore_core.worker._runner import Runner, wakes_ended
-from alkstore_core.worker._shards.names import labelled
-from alkstore_core.worker._tasks import keys
-from alkstore_core.worker._tasks.exclusion import has_waiters, promote_waiters
-from alkstore_core.worker._tasks.firing import ScheduleRunner
-from alkstore_core.worker._tasks.periodic import enqueue_due, retire_schedules
-from alkstore_core.worker._tasks.sending import publish_options
-from alkstore_core.worker._tasks.status import cancel, cancelled_refs
-from alkstore_core.worker._timers import Backoff
+from alkstore_core.support.logs import event
+from alkstore_core.support.shards import labelled
+from alkstore_core.support.timers import Backoff
+from alkstore_core.tasks._enqueuing.sending import publish_options
+from alkstore_core.worker._loop.jobs.deaths import expire_jobs
+from alkstore_core.worker._loop.runner import Runner, wakes_ended
+from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
+from alkstore_core.worker._tasks.schedules.periodic import enqueue_due, retire_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator, Sequence
 
-    from alkstore_core.worker._tasks.definition import Definition
-    from alkstore_core.worker._tasks.timetable import Timetable
+    from alkstore_core._state.timetable import Timetable
+    from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._tasks.worker import TaskWorker
 
 CHECK_S: Final = 5

@@ -6,18 +6,18 @@ from typing import TYPE_CHECKING
 
 from attrs import Factory, define
 
-from alkstore_core._task_names import TaskNames
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import InvalidName
 from alkstore_core.support.names import split_task_queue, task_queue
-from alkstore_core.worker._jobs.state import Group, Route
-from alkstore_core.worker._tasks import naming
+from alkstore_core.tasks._definition import naming
+from alkstore_core.worker._loop.state import Group, Route
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Mapping, Sequence
 
     from alkstore_core.store import Store
-    from alkstore_core.worker._jobs.state import Executor
-    from alkstore_core.worker._tasks.definition import Definition
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.worker._loop.state import Executor
 
 
 @define

@@ -7,26 +7,26 @@ import contextlib
 import logging
 from typing import TYPE_CHECKING, Final, cast
 
+from alkstore_core._state.status import cancelled_refs
 from alkstore_core.errors import DatabaseError, NotSupported
-from alkstore_core.worker._flows.deploys import after_deploy
-from alkstore_core.worker._jobs.loop import Loop
-from alkstore_core.worker._tasks.admission import TaskAdmission
-from alkstore_core.worker._tasks.context import Host
-from alkstore_core.worker._tasks.executor import TaskExecutor
-from alkstore_core.worker._tasks.status import cancelled_refs
-from alkstore_core.worker._threads import Threads
-from alkstore_core.worker._timers import Backoff
+from alkstore_core.support.timers import Backoff
+from alkstore_core.tasks._running.context import Host
+from alkstore_core.worker._loop.jobs.loop import Loop
+from alkstore_core.worker._loop.threads import Threads
+from alkstore_core.worker._tasks.admission.checks import TaskAdmission
+from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+from alkstore_core.worker._tasks.workflows.deploys import after_deploy
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.store import Store
-    from alkstore_core.worker._handlers import Middleware
-    from alkstore_core.worker._jobs.state import Run
-    from alkstore_core.worker._tasks.definition import Definition
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._stores.stores import StoreSource
+    from alkstore_core.worker._loop.handlers import Middleware
+    from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.routing import Routing
-    from alkstore_core.worker._tasks.stores import StoreSource
 
 PROGRESS_S: Final = 0.1
 """The fewest seconds between two background writes of jobs' progress."""

@@ -1,0 +1,1 @@
+"""Assemble an application from its tasks and handlers, and run it."""

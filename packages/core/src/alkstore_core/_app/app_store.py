@@ -1,0 +1,129 @@
+"""Publish events and acquire locks on an App's store from any event loop."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Self, TypeVar, final
+
+from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core.tasks._stores import destination
+from alkstore_core.tasks._stores.stores import call
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+    from datetime import timedelta
+    from types import TracebackType
+
+    from alkstore_core._records import Records
+    from alkstore_core.locks import Lock
+    from alkstore_core.store import Store
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+T = TypeVar("T")
+
+
+@final
+class AsyncAppStore:
+    """The store of an App, for async code on any event loop; see `App.async_store`.
+
+    Each call uses the App's current store, and opens it if necessary.
+    """
+
+    def __init__(self, source: StoreSource) -> None:
+        self._source: StoreSource = source
+
+    async def publish(
+        self,
+        stream: str,
+        payload: Any,
+        *,
+        key: str | None = None,
+        headers: dict[str, str] | None = None,
+        tx: object = None,
+    ) -> int:
+        """Publish an event to a stream and return its offset.
+
+        Args:
+            stream: The stream's name.
+            payload: Any JSON value.
+            key: The event's key.
+            headers: Metadata to store with the event.
+            tx: Publish in this transaction: a transaction handle, or anything that `store.join`
+                takes. Without it, the event is committed at once.
+
+        """
+        if tx is None:
+            return await self.call(
+                lambda s: s.stream(stream).publish_with_key(key, payload, headers)
+            )
+        handle: Any = await destination.find(await destination.choose(self._source, tx), tx)
+        offset = handle.publish_with_key_tx(stream, key, payload, headers)
+        return offset if isinstance(offset, int) else int(await offset)
+
+    async def notify(self, channel: str, payload: Any = None) -> None:
+        """Wake a channel's current listeners; see `Store.notify`."""
+        await self.call(lambda store: store.notify(channel, payload))
+
+    async def try_lock(self, name: str, owner: str, ttl: int | timedelta) -> AppLock | None:
+        """Acquire a lock for `ttl` seconds, or return `None`; see `Store.try_lock`."""
+        store = await self._source.current().open()
+        lock = await _run(store, lambda: store.try_lock(name, owner, ttl))
+        return None if lock is None else AppLock(store, lock)
+
+    async def call(self, function: Callable[[Store], Awaitable[T]]) -> T:
+        """Await `function(store)` on the store's event loop, to use any other `Store` method.
+
+        That loop may not be the caller's. The function should therefore await only the store, and
+        return plain data instead of handles that are bound to that loop.
+        """
+        store = await self._source.current().open()
+        return await _run(store, lambda: function(store))
+
+
+@final
+class AppLock:
+    """A `Lock` that any event loop can use. `async with` releases it at the end of the block."""
+
+    def __init__(self, store: Store, lock: Lock) -> None:
+        self._store: Store = store
+        self._lock: Lock = lock
+
+    @property
+    def name(self) -> str:
+        """The lock's name."""
+        return self._lock.name
+
+    @property
+    def owner(self) -> str:
+        """The name of the lock's holder."""
+        return self._lock.owner
+
+    @property
+    def token(self) -> int:
+        """The fencing token."""
+        return self._lock.token
+
+    async def renew(self, ttl: int | timedelta) -> bool:
+        """Set the lock to expire in `ttl` seconds. Return `False` if it is no longer held."""
+        return await _run(self._store, lambda: self._lock.renew(ttl))
+
+    async def release(self) -> bool:
+        """Release the lock. Return `False` if it was no longer held."""
+        return await _run(self._store, self._lock.release)
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(
+        self,
+        exc_type: type[BaseException] | None,
+        exc: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        await (self.release() if exc is None else quietly(self.release()))
+
+
+async def _run(store: Store, work: Callable[[], Awaitable[T]]) -> T:
+    async def run(_: Records) -> T:
+        return await work()
+
+    return await call(store, run)

@@ -1,0 +1,1 @@
+"""The stored form of task state, and its transitions."""

@@ -1,0 +1,201 @@
+"""Run at most one job per lock name, and delay the jobs that have to wait.
+
+A lock's record names a job, and the lock is held until that job's claim ends or expires. A job may
+have to wait for a lock, or for a unique key that an open transaction has written. This module calls
+either one a *gate*. The waiting job is delayed, and is listed in a *waiter* record with the key
+`waiter/GATE/QUEUE/REF`.
+
+When the lock or key becomes free, only the first waiting job of each queue is made ready, at its
+old position in the queue. The work per job therefore does not depend on how many jobs wait.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from alkstore_core._records import PAGE, new_id, record, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.unique import busy_keys
+from alkstore_core.spi import RecordWrite, Settlement, Topic
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Collection, Iterable, Mapping, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.state import Run
+
+T = TypeVar("T")
+
+PARK_S: Final = 86_400
+"""The delay in seconds of a job that waits for a lock. `promote_waiters` normally ends it early."""
+
+WAITERS_PER_READ: Final = 32
+
+_LOCKS: Final = "lock/"
+
+
+def lock_of(job: Job) -> str | None:
+    """Return the digest of a job's lock name, or `None` if it has no lock."""
+    name = job.headers.get(keys.LOCK_HEADER) if job.headers else None
+    return None if name is None or not ref_of(job) else keys.digest(name)
+
+
+async def acquire(records: Records, wanted: Mapping[str, Sequence[Run]]) -> None:
+    """Give each free lock to the first job that wants it, and set that job's `Run.lock`."""
+
+    def offer(key: str, run: Run) -> None:
+        offers[key] = run, RecordWrite(key, "null", version, keys.SHORT_TTL, run.ref)
+
+    version = new_id()
+    offers: dict[str, tuple[Run, RecordWrite]] = {}
+    for lock, runs in wanted.items():
+        offer(_LOCKS + lock, runs[0])
+    won = set(offers)
+    # A job deletes its lock record when it ends, so inserting one usually succeeds for a free lock.
+    if await (await records.writer()).add_records([w for _, w in offers.values()]) < len(offers):
+        stored = await records.reader().get_records(list(offers))
+        won = {each.key for each in stored if each.version == version}
+        others = [each for each in stored if each.key not in won]
+        held, free = await _held(records, others), []
+        for each in others:
+            # If the lock record names one of the jobs that we claimed, give the lock to that job
+            # and no other. A frozen worker may still be running that job under an expired claim, so
+            # a different job could overlap with it.
+            runs = wanted[each.key.removeprefix(_LOCKS)]
+            owner = next((run for run in runs if run.ref == each.owner), None)
+            if owner is not None or each.key not in held:
+                offer(each.key, owner or runs[0])
+                free.append(each)
+        swapped = await run_all(records.replace(each, offers[each.key][1]) for each in free)
+        won.update(each.key for each, is_mine in zip(free, swapped, strict=True) if is_mine)
+    for key in won:
+        offers[key][0].lock = (key, version)
+
+
+def parked(run: Run, gate: str, unique_key: str | None = None) -> Settlement:
+    """Return the settlement that delays a job until a lock or unique key is free.
+
+    `gate` is the digest of that lock or key. The wait does not use up an attempt.
+    """
+    job = run.job
+    ref, until = ref_of(job), (job.claimed_at or 0) + PARK_S
+    key = f"{keys.WAITERS}{gate}/{keys.digest(job.queue)}/{ref}"
+    value = {"run_at": job.run_at, "until": until, "key": unique_key}
+    waiter = record(key, value, keys.STATUS_TTL, ref)
+    return Settlement(job.queue, run.handle.claim, "release", PARK_S, records=(waiter,))
+
+
+async def has_waiters(records: Records) -> bool:
+    """Return whether any job is waiting for a lock or a unique key."""
+    return bool(await records.reader().scan_records(keys.WAITERS, "", 1))
+
+
+async def promote_waiters(records: Records, gates: Collection[str] | None = None) -> set[str]:
+    """For each free lock or unique key, make the first waiting job of each queue ready.
+
+    If `gates` is given, check only the locks and keys with those digests. Return the digests of the
+    unique keys that an open transaction still has locked. The caller must poll those keys, because
+    no notification is sent when that transaction ends.
+    """
+    blocked: set[str] = set()
+    while gates is None or gates:
+        heads = await _first_waiters(records, gates)
+        gates = set()
+        for start in range(0, len(heads), PAGE):
+            gates |= await _promote(records, heads[start : start + PAGE], blocked)
+    return blocked
+
+
+async def promote_waiter(records: Records, waiter: StoredRecord) -> None:
+    """Make one waiting job ready if its lock or unique key is free."""
+    await _promote(records, [waiter], set())
+
+
+async def run_all(calls: Iterable[Awaitable[T]]) -> list[T]:
+    """Run calls concurrently, so that they share commits. Raise only after all have ended."""
+    results: list[Any] = await asyncio.gather(*calls, return_exceptions=True)
+    for result in results:
+        if isinstance(result, BaseException):
+            raise result
+    return results
+
+
+async def _first_waiters(records: Records, gates: Collection[str] | None) -> list[StoredRecord]:
+    session = records.reader()
+    heads: dict[str, StoredRecord] = {}
+
+    async def read(prefix: str, *, all_pages: bool) -> bool:
+        after = ""
+        while True:
+            page = await session.scan_records(prefix, after, WAITERS_PER_READ)
+            for waiter in page:
+                heads.setdefault(waiter.key.rpartition("/")[0], waiter)
+            if len(page) < WAITERS_PER_READ or not all_pages:
+                return len(page) < WAITERS_PER_READ
+            after = page[-1].key.rpartition("/")[0] + "/~"
+
+    few = gates is not None and len(gates) <= WAITERS_PER_READ
+    # Usually so few jobs are waiting that one read finds them all.
+    if not await read(keys.WAITERS, all_pages=not few):
+        await run_all(read(f"{keys.WAITERS}{gate}/", all_pages=True) for gate in gates or ())
+    return [waiter for waiter in heads.values() if gates is None or _gate(waiter) in gates]
+
+
+async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str]) -> set[str]:
+    """Make the waiting jobs in `heads` ready if their lock or unique key is free.
+
+    If an open transaction has locked a unique key, add the key's digest to `blocked`. Return the
+    digests of the locks and keys whose job in `heads` had already stopped waiting, so that the
+    caller tries the next waiting job for each.
+    """
+    # Release 0.2 stored `null` in its waiter records.
+    values = {waiter.key: json.loads(waiter.value) or {} for waiter in heads}
+    locks = await records.reader().get_records(list({_LOCKS + _gate(each) for each in heads}))
+    held = await _held(records, locks)
+    unique = {key for value in values.values() if (key := value.get("key"))}
+    busy = await busy_keys(records, unique) if unique else set()
+    blocked.update(_gate(each) for each in heads if values[each.key].get("key") in busy)
+    heads = [w for w in heads if _gate(w) not in blocked and _LOCKS + _gate(w) not in held]
+    if not heads:
+        return set()
+    found = await records.reader().locate_jobs(list({waiter.owner or "" for waiter in heads}))
+    jobs, obsolete = {ref_of(job): job for job in found}, set()
+
+    async def promote(waiter: StoredRecord) -> None:
+        job, value = jobs.get(waiter.owner or ""), values[waiter.key]
+        if job and not value and job.standing(waiter.read_at) == "processing":
+            # A 0.2 worker writes the waiter record before it delays the job, and has not delayed
+            # this job yet. Keep the record.
+            return
+        # Make the job ready only if it still has the delay that this record describes. If the job
+        # has run since then, its delay is a retry backoff, which must not be cut short.
+        if (
+            job
+            and job.standing(waiter.read_at) == "delayed"
+            and job.run_at >= value.get("until", 0)
+        ):
+            place, wake = value.get("run_at", job.created_at), (Topic("queue", job.queue),)
+            await (await records.writer()).promote_to(job.queue, job.id, place, wake=wake)
+        else:
+            obsolete.add(_gate(waiter))
+        await (await records.writer()).delete_record(waiter.key, waiter.version)
+
+    await run_all(map(promote, heads))
+    return obsolete
+
+
+async def _held(records: Records, locks: Sequence[StoredRecord]) -> set[str]:
+    """Return the keys of the lock records whose jobs are running."""
+    if not locks:
+        return set()
+    jobs = await records.reader().locate_jobs(list({each.owner or "" for each in locks}))
+    running = {ref_of(job) for job in jobs if job.standing(locks[0].read_at) == "processing"}
+    return {each.key for each in locks if each.owner in running}
+
+
+def _gate(waiter: StoredRecord) -> str:
+    return waiter.key.split("/")[1]

@@ -1,0 +1,93 @@
+"""Cancel the descendants of deleted workflow jobs, a batch at a time."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import PAGE, record, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.values import Job
+
+BATCH: Final = 100
+"""The most children that one transaction cancels."""
+
+
+async def cancel_children(records: Records, refs: Sequence[str]) -> list[str]:
+    """Cancel one batch of the children of the jobs in `refs`.
+
+    Return the refs to pass to the next call, or an empty list once all descendants are cancelled.
+    Children are cancelled from last to first. Each batch lowers the parent's stored count of
+    children in the same transaction, so after a crash any worker can see which children remain.
+    """
+    prefixes = [layout.fan_outs(ref) for ref in refs[:PAGE]]
+    found = await records.reader().scan_prefixes(prefixes, 1) if refs else []
+    left = {ref: each[0] for ref, each in zip(refs, found, strict=False) if each}
+    children: list[str] = []
+    counts: dict[StoredRecord, int] = {}
+    for fan_out in left.values():
+        if (room := BATCH - len(children)) > 0:
+            count = int(fan_out.value)
+            counts[fan_out] = rest = max(count - room, 0)
+            children += [layout.child(fan_out.version, index) for index in range(rest, count)]
+    if not counts:
+        return list(refs[PAGE:])
+    jobs = await records.reader().locate_jobs(children) if children else []
+    live = sorted((job for job in jobs if job.state is not JobState.DEAD), key=lambda job: job.id)
+    async with records.transaction() as session:
+        deleted = await _cancel(session, live)
+        for fan_out, rest in counts.items():
+            if rest:
+                lowered = layout.fan_out(fan_out.key.split("/")[3], fan_out.version, rest)
+                await session.swap_record(lowered, fan_out.version)
+            else:
+                await session.delete_record(fan_out.key, fan_out.version)
+    return [*map(ref_of, deleted), *left, *refs[PAGE:]]
+
+
+async def _cancel(session: Session, jobs: Sequence[Job]) -> list[Job]:
+    """Delete and return the unclaimed jobs. For each running job, ask its worker to stop it."""
+    deleted = [job for job in jobs if await session.delete_unclaimed(job.queue, job.id)]
+    if deleted:
+        await layout.announce(session, filter(None, (layout.group_of(j.headers) for j in deleted)))
+        await record_cancelled(session, deleted, keys.STATUS_TTL)
+    if others := list({*map(ref_of, jobs)} - {*map(ref_of, deleted)}):
+        running = [job for job in await session.locate_jobs(others) if job.died_at is None]
+        if running:
+            await request_stop(session, [ref_of(job) for job in running])
+    return deleted
+
+
+async def record_cancelled(session: Session, jobs: Sequence[Job], ttl: int) -> int:
+    """Store the outcome "cancelled" for deleted jobs, and wake callers that await them.
+
+    Return the number of jobs that had no stored outcome yet.
+    """
+    added = await session.add_records([_outcome(job, ttl) for job in jobs])
+    # The queue `a@b` may belong to a task named `a@b`, or to task `a` in the named queue `b`, so
+    # notify both.
+    tasks = {name for job in jobs for name in (job.queue, split_task_queue(job.queue)[0])}
+    await session.signal([keys.finished(task) for task in sorted(tasks)])
+    return added
+
+
+async def request_stop(session: Session, refs: Sequence[str]) -> None:
+    """Store a cancellation request for each running job, and notify the workers.
+
+    Each job stays claimed until its handler ends, so it still counts against its locks and limits.
+    """
+    await session.put_records([record(keys.CANCELS + r, None, keys.SHORT_TTL, r) for r in refs])
+    await session.signal((keys.CANCEL_CHANNEL,))
+
+
+def _outcome(job: Job, ttl: int) -> RecordWrite:
+    outcome = {"task": job.queue, "state": "cancelled", "attempts": job.attempts}
+    return record(keys.job(ref_of(job), "outcome"), outcome, ttl)

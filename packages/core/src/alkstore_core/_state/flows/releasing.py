@@ -1,0 +1,223 @@
+"""Allow the next waiting jobs of each group to start.
+
+A group's *line* holds its waiting jobs in order. The group's record lists its *released* jobs,
+which are the only ones that may start. A job stays on that list until it has ended, so it keeps its
+place through retries, crashes and waits.
+
+A worker releases jobs by adding them to the list with a compare-and-swap. It then makes them ready
+and removes them from the line. If it crashes in between, any other worker completes those writes.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Final
+
+from attrs import Factory, define
+
+from alkstore_core._records import PAGE, record, ref_of
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.group_options import concurrency_of, rate_of
+from alkstore_core._state.limits import Limiter
+from alkstore_core._state.status import is_sent
+from alkstore_core.spi import Topic
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable, Mapping, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.values import Job
+
+Released = dict[str, list[int]]
+"""A group's jobs that may run, oldest first: `{ref: [job id, group concurrency]}`."""
+
+
+REMEMBERED: Final = 10_000
+"""The most job ids that `Turns` remembers before it is cleared."""
+
+
+class Turns:
+    """The ids of the group jobs that this worker has allowed to start.
+
+    When the worker claims such a job, it need not read the group's record again, because the job
+    stays listed there until it has ended. Jobs with an expiry time are not remembered, because such
+    a job may expire and be removed from the record while it is being claimed.
+    """
+
+    def __init__(self) -> None:
+        self._ids: set[int] = set()
+
+    def add(self, jobs: Iterable[Job]) -> None:
+        """Remember jobs that their groups' records list as allowed to start."""
+        # Most of the ids are stale, because other workers claimed those jobs.
+        if len(self._ids) > REMEMBERED:
+            self._ids.clear()
+        self._ids.update([job.id for job in jobs if job.expires_at is None])
+
+    def take(self, job: Job) -> bool:
+        """Return whether this worker has allowed a claimed job to start, and forget the job."""
+        known = job.id in self._ids
+        self._ids.discard(job.id)
+        return known
+
+
+def released_in(state: StoredRecord | None) -> Released:
+    """Decode a group's record into the jobs that may run. Without a record there are none."""
+    released: Released = json.loads(state.value) if state else {}
+    return released
+
+
+def is_released(released: Released, job: Job) -> bool:
+    """Return whether a job is in `released`, its group's list of jobs that may start.
+
+    The job's id must match as well as its ref. A redriven job has a new id, so it has to wait
+    behind the group's other jobs again.
+    """
+    entry = released.get(ref_of(job))
+    return entry is not None and entry[0] in {0, job.id}
+
+
+async def locate(records: Records, refs: Iterable[str]) -> dict[str, Job]:
+    """Return the live and dead jobs with these refs, without their payloads."""
+    wanted, jobs = list(set(refs)), {}
+    for start in range(0, len(wanted), PAGE):
+        for job in await records.reader().locate_jobs(wanted[start : start + PAGE]):
+            jobs[ref_of(job)] = job
+    return jobs
+
+
+async def promote(records: Records, jobs: Sequence[Job]) -> None:
+    """Make delayed jobs due now, and wake their queues."""
+    for start in range(0, len(jobs), PAGE):
+        some = [(job.queue, job.id) for job in jobs[start : start + PAGE]]
+        wake = [Topic("queue", queue) for queue in sorted({queue for queue, _ in some})]
+        await (await records.writer()).promote_many(some, wake=wake)
+
+
+def _lasting_id(job: Job) -> int:
+    """Return the id to store for a job in its group's list of jobs that may start.
+
+    For a job that was sent by name, return 0, which matches any id. Such a job gets a new id when a
+    worker first claims it.
+    """
+    return 0 if is_sent(job) else job.id
+
+
+@define
+class _Group:
+    subject: str
+    state: StoredRecord | None
+    before: Released
+    front: list[StoredRecord]
+    after: Released = Factory(dict)
+    passed: list[StoredRecord] = Factory(list)
+    """The entries to delete from the list of waiting jobs: their jobs may start or have ended."""
+
+    def decide(self, jobs: Mapping[str, Job], now: int) -> None:
+        for ref, (_, limit) in self.before.items():
+            job = jobs.get(ref)
+            if job and not layout.has_ended(job, now) and is_released(self.before, job):
+                self.after[ref] = [_lasting_id(job), limit]
+        for place in self.front:
+            job, position = jobs.get(ref := place.owner or ""), place.key.rpartition("/")[2]
+            if (
+                job
+                and not layout.has_ended(job, now)
+                and (position.startswith(layout.COPIED) or int(position) == job.id)
+                and ref not in self.after
+            ):
+                if not self.has_room() or len(self.after) >= (limit := concurrency_of(job)):
+                    break
+                self.after[ref] = [_lasting_id(job), limit]
+            self.passed.append(place)
+
+    def has_room(self) -> bool:
+        return all(len(self.after) < limit for _, limit in self.after.values())
+
+
+@define
+class Progress:
+    """The work that remains after one call of `release`."""
+
+    again: set[str] = Factory(set)
+    """The groups that must be checked again at once."""
+    later: dict[str, float] = Factory(dict)
+    """For each rate-limited group, the store's time at which its next job may start."""
+    obsolete: list[tuple[str, str]] = Factory(list)
+    """The keys and versions of the records to delete."""
+
+
+async def release(
+    records: Records, subjects: Collection[str], depth: int, turns: Turns, *, rates: bool
+) -> Progress:
+    """Make the next jobs of some groups ready, as far as the groups' limits allow.
+
+    Args:
+        records: The store's records.
+        subjects: The groups to check, each as `group/DIGEST`.
+        depth: How many waiting jobs of each group to read.
+        turns: Remembers the jobs that are made ready.
+        rates: Whether to observe rate limits.
+
+    """
+    # Read each group's list of jobs that may start before its list of waiting jobs. A job is added
+    # to the first list before it is removed from the second, so this order cannot miss a job.
+    found = await records.reader().get_records([layout.ACTIVE + each for each in subjects])
+    states = {layout.subject_in(state.key): state for state in found}
+    fronts = await records.reader().scan_prefixes([layout.line(each) for each in subjects], depth)
+    groups = [
+        _Group(subject, states.get(subject), released_in(states.get(subject)), front)
+        for subject, front in zip(subjects, fronts, strict=True)
+    ]
+    progress = Progress()
+    if not (read := [*found, *(place for front in fronts for place in front)]):
+        return progress
+    refs = [ref for group in groups for ref in group.before]
+    jobs = await locate(records, refs + [place.owner or "" for f in fronts for place in f])
+    # `now` is from before the jobs were read, which is safe: at worst, a job seems to be running or
+    # unexpired for a little longer.
+    now = max(each.read_at for each in read)
+    for group in groups:
+        group.decide(jobs, now)
+    progress.again = await _save(records, groups)
+    due: list[Job] = []
+    for group in groups:
+        if group.subject in progress.again:
+            continue
+        if len(group.passed) == depth and group.has_room():
+            progress.again.add(group.subject)
+        elif group.state and not group.after:
+            progress.obsolete.append((group.state.key, group.state.version))
+        progress.obsolete += [(place.key, place.version) for place in group.passed]
+        own = [jobs[ref] for ref in group.after]
+        waiting = [job for job in own if layout.is_in_line(job, now)]
+        if waiting and rates and (limits := rate_of(waiting[0])):
+            free, until = await Limiter(records, limits).free_starts()
+            waiting = waiting[: max(free - sum(job.standing(now) == "ready" for job in own), 0)]
+            if until is not None:
+                progress.later[group.subject] = until
+        due += waiting
+    turns.add(due)
+    await promote(records, due)
+    return progress
+
+
+async def _save(records: Records, groups: Sequence[_Group]) -> set[str]:
+    """Save each group's list of jobs that may run, if it has changed.
+
+    Return the groups that could not be saved because another worker changed them first.
+    """
+    writes = {
+        group.subject: (record(layout.ACTIVE + group.subject, group.after), group.state)
+        for group in groups
+        if group.after and group.after != group.before
+    }
+    new = [write for write, state in writes.values() if state is None]
+    swaps = [(write, state.version) for write, state in writes.values() if state is not None]
+    saved = await (await records.writer()).swap_records(swaps) if swaps else set()
+    # `add_records` returns only a count, so we cannot tell which records already existed. If any
+    # did, report all the new groups as not saved. The caller checks them again, which is harmless.
+    if new and await (await records.writer()).add_records(new) == len(new):
+        saved.update(write.key for write in new)
+    return {subject for subject, (write, _) in writes.items() if write.key not in saved}

@@ -1,0 +1,333 @@
+"""The rate limit and concurrency limit of a task or group, across all processes.
+
+One record holds the times of recent job starts and the refs of the jobs that were allowed to start.
+Such a job counts against the concurrency limit only while it is claimed, so a finished job or a
+killed worker frees its slot without a write.
+
+A worker reserves job starts in the record before it starts the jobs. Afterwards it *confirms* the
+reservation, by replacing it with the real number and time of the starts. While usage is far below
+the rate limit, a worker reserves a few more starts than it needs, so that most batches need no
+write.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+import re
+import sys
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._records import new_id, record, ref_of
+from alkstore_core.errors import DatabaseError
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Alarm
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Sequence
+
+    from alkstore_core._records import Records
+
+RECHECK_S: Final = 0.5
+"""Seconds between checks for capacity that another worker has freed, while a limit is reached."""
+
+UNCONFIRMED_S: Final = 5
+"""Reserved job starts are dated this many seconds ahead, in case a slow commit delays them."""
+
+SPARE_S: Final = 0.25
+"""Seconds for which a worker keeps spare reservations of job starts before giving them back."""
+
+SPARE_SHARE: Final = 100
+"""A worker reserves 1/N of the starts that the rate limit still allows, for its next batches.
+
+If the worker crashes, those starts go unused.
+"""
+
+BUCKETS: Final = 50
+"""Start times are merged into this many buckets per period, which bounds the record's size."""
+
+MARGIN_S: Final = 0.01
+"""Seconds added to the rate limit's period, because a handler's thread takes time to start."""
+
+UNCHECKED_REFS: Final = 200
+"""If a limit's record lists more running jobs than this, reload it to drop those that ended."""
+
+_RATE: Final = re.compile(
+    r"([1-9][0-9]*) */ *([1-9][0-9]*)? *(s|m|h|d|(?:sec|second|min|minute|hour|day)s?)"
+)
+_UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class Rate(NamedTuple):
+    """At most `starts` job starts in any `period` seconds."""
+
+    starts: int
+    period: int
+
+
+class Limits(NamedTuple):
+    """The limits of a task or a group, and the key of their record."""
+
+    name: str
+    key: str
+    rate: Rate | None
+    global_concurrency: int | None
+    expires: bool = False
+    """Whether to delete the record once all its job starts are older than the rate's period."""
+
+
+def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:
+    """Return the rate that a text such as `5/s` describes, or raise `ValueError`."""
+    if text is None:
+        return None
+    match = _RATE.fullmatch(str(text).strip())
+    if match is None:
+        raise ValueError(f"invalid {option} {text!r}; write it like '5/s', '100/10m' or '1000/h'")
+    return Rate(int(match[1]), int(match[2] or 1) * _UNITS[match[3][0]])
+
+
+class _Starts(NamedTuple):
+    time: float
+    jobs: int
+    unconfirmed: str = ""
+
+
+class _State(NamedTuple):
+    """A limit's record as this worker last read or wrote it. `running` may include ended jobs."""
+
+    version: str | None
+    starts: list[_Starts]
+    running: set[str]
+
+
+class Limiter:
+    """Admits the claimed jobs of one task or group. Call `started` after each `admit`.
+
+    Args:
+        records: The worker's store.
+        limits: A rate limit, a concurrency limit or both.
+        allow: Called with the number of jobs that the limits allow to start, whenever that number
+            may have changed, so that the worker claims no more than that.
+
+    """
+
+    def __init__(
+        self, records: Records, limits: Limits, allow: Callable[[int], None] = lambda _: None
+    ) -> None:
+        self._records = records
+        self._limits = limits
+        self._allow = allow
+        self._state = _State(None, [], set())
+        self._used: dict[str, int] = {}
+        """For each of this worker's reservations of job starts, how many jobs really started.
+
+        An entry is removed once its count is saved in the limit's record. The newest entry is last.
+        """
+        self._spare = 0
+        self._spare_until = 0.0
+        self._changed = Alarm(records.store)
+        self._lock = asyncio.Lock()
+        self._not_starting = asyncio.Event()
+        self._not_starting.set()
+        allow(self._free())
+
+    async def admit(self, refs: Sequence[str]) -> int:
+        """Admit jobs from the start of `refs` until a limit is reached, and return how many."""
+        if self._limits.global_concurrency is None and self._has_spare(len(refs)):
+            self._not_starting.clear()
+            return len(refs)
+        async with self._lock:
+            # Without a cached version of the record, read it instead of trying to insert it. On
+            # Postgres, inserting a record that already exists is slow, because it reads all the
+            # row's unvacuumed versions.
+            count = await self._try(refs, fresh=self._state.version is None)
+            while count is None:
+                count = await self._try(refs, fresh=True)
+            self._not_starting.clear()
+            return count
+
+    def started(self, count: int) -> None:
+        """Count `count` jobs from the last `admit` call as really started, for the rate limit."""
+        if count and self._limits.rate:
+            self._spare -= count
+            self._used[next(reversed(self._used))] += count
+        self._not_starting.set()
+        self._publish()
+
+    def ended(self, deleted: Iterable[str]) -> None:
+        """Free the concurrency slots of jobs whose attempts have ended.
+
+        Only the jobs in `deleted` are freed at once. A job that still exists may already have been
+        claimed again, so it keeps its slot until the limit's record is reloaded.
+        """
+        if self._limits.global_concurrency is not None:
+            self._state.running.difference_update(deleted)
+            self._publish()
+
+    async def run(self) -> None:
+        """Until cancelled, save how many jobs really started, and poll while a limit is reached."""
+        while True:
+            await self._changed.wait()
+            while self._used or not self._free():
+                if self._spare:
+                    await asyncio.sleep(SPARE_S)
+                try:
+                    until, timeout = await self._refresh()
+                except DatabaseError as error:
+                    extra = event("tasks.refused", queue=self._limits.name)
+                    text = "task %r: cannot update its limits now: %s"
+                    _log.warning(text, self._limits.name, error, extra=extra)
+                    await asyncio.sleep(RECHECK_S)
+                    continue
+                self._allow(self._free())
+                if not self._free():
+                    with contextlib.suppress(TimeoutError):
+                        async with asyncio.timeout(timeout):
+                            await self._changed.wait(until)
+
+    async def free_starts(self) -> tuple[int, float | None]:
+        """Return how many jobs may start now, and when to ask again.
+
+        The second value is a time on the store's clock, or `None` if the rate limit is not reached.
+        """
+        until, soon = await self._refresh()
+        if until is not None and soon is not None:
+            until = min(until, self._records.store.mark() + soon)
+        return self._free(), until
+
+    async def close(self) -> None:
+        """Give the job starts that were reserved but not used back to the shared rate limit."""
+        if self._used:
+            await self._refresh()
+
+    def _publish(self) -> None:
+        self._allow(free := self._free())
+        if self._used or not free:
+            self._changed.ring()
+
+    def _has_spare(self, count: int) -> bool:
+        return self._spare >= count and self._records.store.mark() < self._spare_until
+
+    def _free(self) -> int:
+        starts = self._free_starts(self._state.starts)
+        return max(min(starts + self._spare, self._free_shares(self._state.running)), 0)
+
+    def _free_starts(self, starts: list[_Starts]) -> int:
+        rate = self._limits.rate
+        return sys.maxsize if rate is None else rate.starts - sum(entry.jobs for entry in starts)
+
+    def _free_shares(self, running: set[str]) -> int:
+        limit = self._limits.global_concurrency
+        return sys.maxsize if limit is None else limit - len(running)
+
+    async def _try(self, refs: Sequence[str], *, fresh: bool) -> int | None:
+        """Admit as many of `refs` as the limits allow, with one write, and return how many.
+
+        Return `None` if the cached record may be out of date. The caller must then try again with
+        `fresh=True`, which reloads the record.
+        """
+        version, starts, running = await self._read() if fresh else self._state
+        # Some of `refs` may already be in `running`. Leave them there even if they are not admitted
+        # now: this worker may have been paused until its claims expired, and another worker may be
+        # running those jobs.
+        count = min(len(refs), self._free_shares(running.difference(refs)))
+        reserved, mark = None, self._records.store.mark()
+        if self._limits.rate is not None and not self._has_spare(count):
+            now, starts = await self._confirmed(starts)
+            free = self._free_starts(starts)
+            count = min(count, free)
+            reserved = _Starts(
+                now + UNCONFIRMED_S, min(count + free // SPARE_SHARE, free), new_id()
+            )
+        if not fresh and (count < len(refs) or len(running) > UNCHECKED_REFS):
+            return None
+        if count <= 0:
+            self._state = _State(version, starts, running)
+            return 0
+        if self._limits.global_concurrency is not None:
+            running = running.union(refs[:count])
+        if not await self._save(version, [*starts, reserved] if reserved else starts, running):
+            return None
+        if reserved is not None:
+            self._used = {reserved.unconfirmed: 0}
+            self._spare, self._spare_until = reserved.jobs, mark + 2 * SPARE_S
+        return count
+
+    async def _refresh(self) -> tuple[float | None, float | None]:
+        """Reload the limit's record, replacing this worker's reservations with actual starts.
+
+        Return two values, of which either may be `None`: the store's time at which the rate limit
+        allows another start, and the real seconds after which to check again, in case another
+        worker has freed capacity.
+        """
+        rate = self._limits.rate
+        async with self._lock:
+            while True:
+                version, starts, running = await self._read()
+                if rate is None:
+                    self._state = _State(version, starts, running)
+                    return None, RECHECK_S
+                mark = self._records.store.mark()
+                now, starts = await self._confirmed(starts)
+                if not self._used:
+                    self._state = _State(version, starts, running)
+                    break
+                if await self._save(version, starts, running):
+                    self._used = {}
+                    break
+        if self._free_starts(starts) > 0:
+            return None, RECHECK_S
+        wait = min(min(starts).time - now, 0) + self._window()
+        return mark + wait, RECHECK_S if any(entry.time > now for entry in starts) else None
+
+    async def _read(self) -> _State:
+        stored = await self._records.get(self._limits.key)
+        if stored is None:
+            return _State(None, [], set())
+        value = json.loads(stored.value)
+        running = value.get("running", [])
+        if running:
+            jobs = await self._records.reader().locate_jobs(running)
+            running = [ref_of(job) for job in jobs if job.standing(stored.read_at) == "processing"]
+        starts = [_Starts(*entry) for entry in value.get("starts", ())]
+        return _State(stored.version, starts, set(running))
+
+    async def _confirmed(self, starts: list[_Starts]) -> tuple[float, list[_Starts]]:
+        """Replace this worker's reservations in `starts` with its actual starts.
+
+        Return the store's time, and the starts that are still within the rate limit's period.
+        """
+        while not self._not_starting.is_set():
+            await self._not_starting.wait()
+        self._spare = 0
+        now, window = await self._records.runtime.engine.precise_now(), self._window()
+        groups: dict[object, _Starts] = {}
+        for entry in sorted(
+            _Starts(now, self._used[each.unconfirmed]) if each.unconfirmed in self._used else each
+            for each in starts
+        ):
+            if entry.jobs and entry.time + window > now:
+                group = entry.unconfirmed or entry.time * BUCKETS // window
+                earlier = groups[group].jobs if group in groups else 0
+                groups[group] = entry._replace(jobs=entry.jobs + earlier)
+        return now, list(groups.values())
+
+    def _window(self) -> float:
+        period = self._limits.rate.period if self._limits.rate else 0
+        return period + (0 if self._records.runtime.engine.clock else MARGIN_S)
+
+    async def _save(self, version: str | None, starts: list[_Starts], running: set[str]) -> bool:
+        ttl = int(self._window()) + 2 * UNCONFIRMED_S if self._limits.expires else None
+        write = record(self._limits.key, {"starts": starts, "running": list(running)}, ttl)
+        session = await self._records.writer()
+        if version is None:
+            saved = await session.add_records((write,)) == 1
+        else:
+            saved = await session.swap_record(write, version)
+        if saved:
+            self._state = _State(write.version, starts, running)
+        return saved

@@ -1,0 +1,41 @@
+"""The records of failed attempts."""
+
+from __future__ import annotations
+
+import time
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import record, ref_of
+from alkstore_core._state import keys
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.support.decision import Failure
+    from alkstore_core.values import Job
+
+KEPT_ERRORS: Final = 25
+KEEP_S: Final = 7 * 86_400
+
+
+def failures_of(job: Job) -> str:
+    """Return the key prefix of the failure records of a job that is not a task call.
+
+    The prefix includes the creation time, because job ids may be reused after a database is
+    restored.
+    """
+    return f"failure/{job.created_at}/{job.id}/"
+
+
+def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) -> RecordWrite:
+    """Build the record of a failed attempt. For a task's job, it is kept while the job exists."""
+    value = {
+        "attempt": job.attempts,
+        "at": time.time(),
+        "error": failure.error,
+        "traceback": failure.traceback,
+    }
+    if ref := ref_of(job):
+        return record(keys.job(ref, f"error/{job.attempts % KEPT_ERRORS}"), value, task_ttl, ref)
+    retention = job.dead_letter_retention_s
+    ttl = KEEP_S if retention is None else min(max(retention, 3600), KEEP_S)
+    return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)

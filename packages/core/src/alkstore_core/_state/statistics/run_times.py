@@ -1,0 +1,145 @@
+"""Histograms of how long attempts take.
+
+They are stored apart from the job counts in `history/`, because workers of release 0.2 cannot read
+those rows if they have extra fields. Each process overwrites its own `runtimes/new/MINUTE/PROCESS`.
+Once a minute, one process adds finished minutes to `runtimes/WIDTH/START`, which holds the run
+times of all queues over five minutes or an hour.
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from bisect import bisect_left
+from collections import defaultdict
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import Factory, define, setters
+
+from alkstore_core._records import record
+from alkstore_core._state.statistics.history import COMPACT_S, HOUR, KEEP_S, MINUTE, OPEN_S
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, StoredRecord
+
+_BOUNDS: Final = tuple(0.0001 * 1.1**bucket for bucket in range(240))
+"""The upper bound of each bucket in seconds, up to nine days. This is a stored format."""
+_SLICE_S: Final = 5 * MINUTE
+_KEEP_S: Final = {_SLICE_S: 2 * HOUR, HOUR: KEEP_S}
+_NEW: Final = "runtimes/new/"
+
+
+@define(on_setattr=setters.NO_OP)
+class RunTimes:
+    """The sum, the maximum and a histogram of some run times, in seconds."""
+
+    total: float = 0.0
+    longest: float = 0.0
+    buckets: dict[int, int] = Factory(lambda: defaultdict(int))
+
+    def count(self, seconds: float) -> None:
+        """Count one attempt."""
+        self.total += seconds
+        self.buckets[bisect_left(_BOUNDS, seconds)] += 1
+        if seconds > self.longest:  # noqa: PLR1730 - this runs for every job.
+            self.longest = seconds
+
+    def row(self) -> list[Any]:
+        """Return `[total, longest, buckets]`, the form in which the histogram is stored."""
+        return [round(self.total, 6), round(self.longest, 6), list(self.buckets.items())]
+
+    def add(self, row: list[Any]) -> None:
+        """Merge in another histogram, given in the form that `row` returns."""
+        self.total += row[0]
+        self.longest = max(self.longest, row[1])
+        for bucket, count in row[2]:
+            self.buckets[bucket] += count
+
+    def mean(self) -> float | None:
+        """Return the mean, or `None` if nothing was counted."""
+        return self.total / sum(self.buckets.values()) if self.buckets else None
+
+    def percentile(self, percent: int) -> float | None:
+        """Return a percentile, at most 10% too high, or `None` if nothing was counted."""
+        left = sum(self.buckets.values()) * percent
+        for bucket, count in sorted(self.buckets.items()):
+            left -= count * 100
+            if left <= 0:
+                return min((*_BOUNDS[bucket : bucket + 1], self.longest))
+        return None
+
+
+def contribution(minute: int, writer: str, queues: Mapping[str, RunTimes]) -> RecordWrite:
+    """Build the record of one process's run times, by queue, for one minute."""
+    rows = {name: times.row() for name, times in queues.items()}
+    return record(f"{_NEW}{minute}/{writer}", rows, KEEP_S)
+
+
+async def read_run_times(records: Records, start: int, end: int) -> dict[str, RunTimes]:
+    """Return each queue's run times from `start` to `end`.
+
+    The result may include attempts from before `start`, because compacted records cover five
+    minutes or an hour and cannot be split.
+    """
+    width = _SLICE_S if end - start <= HOUR else HOUR
+    # Read the per-minute records before the compacted ones, so that a minute that is being
+    # compacted is not missed.
+    recent = [stored async for stored in records.scan(_NEW)]
+    keys = [_key(width, at) for at in range(start - start % width, end + 1, width)]
+    queues: dict[str, RunTimes] = defaultdict(RunTimes)
+    compacted: set[int] = set()
+    async for stored in records.get_many(keys):
+        value = json.loads(stored.value)
+        compacted.update(value["minutes"])
+        _add(queues, value["queues"])
+    for stored in recent:
+        if (minute := _minute_of(stored)) >= start and minute not in compacted:
+            _add(queues, json.loads(stored.value))
+    return queues
+
+
+async def compact(records: Records) -> None:
+    """Merge finished minutes into the 5-minute and hourly records, one process at a time."""
+    deadline = time.monotonic() + COMPACT_S / 2
+    if not await records.is_my_turn("runtimes/compact", COMPACT_S):
+        return
+    finished = [s async for s in records.scan(_NEW) if _minute_of(s) + OPEN_S <= s.read_at]
+    if not finished:
+        return
+    sources = [(_minute_of(stored), json.loads(stored.value)) for stored in finished]
+    # Empty the per-minute records in the same `put_records` call. That makes the move atomic
+    # without holding a transaction open.
+    writes = [record(stored.key, {}, 1) for stored in finished]
+    for key, width in {_key(w, minute): w for minute, _ in sources for w in _KEEP_S}.items():
+        stored = await records.get(key)
+        before = json.loads(stored.value) if stored else {"minutes": [], "queues": {}}
+        queues: dict[str, RunTimes] = defaultdict(RunTimes)
+        _add(queues, before["queues"])
+        minutes = set(before["minutes"])
+        for minute, rows in sources:
+            # Skip a minute that is already compacted: a late write may repeat run times that are
+            # included there.
+            if _key(width, minute) == key and minute not in before["minutes"]:
+                minutes.add(minute)
+                _add(queues, rows)
+        merged = {name: times.row() for name, times in queues.items()}
+        writes.append(record(key, {"minutes": sorted(minutes), "queues": merged}, _KEEP_S[width]))
+    session = await records.writer()
+    if time.monotonic() < deadline:
+        await session.put_records(writes)
+
+
+def _add(queues: dict[str, RunTimes], rows: Mapping[str, list[Any]]) -> None:
+    for name, row in rows.items():
+        queues[name].add(row)
+
+
+def _minute_of(stored: StoredRecord) -> int:
+    return int(stored.key.split("/")[2])
+
+
+def _key(width: int, moment: int) -> str:
+    return f"runtimes/{width}/{moment - moment % width}"

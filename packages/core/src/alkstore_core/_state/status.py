@@ -1,0 +1,229 @@
+"""Read what is known about a task's job, and cancel it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal
+
+from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
+from alkstore_core.support.names import is_queue_of
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncIterator, Collection
+
+    from alkstore_core._records import Records
+    from alkstore_core.values import Job
+
+State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
+
+_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
+
+# Finds the `result` key. It cannot match inside a JSON string, where quotes are escaped.
+_RESULT_KEY = re.compile(r',\s*"result":')
+
+
+# `AttemptError` and `TaskStatus` are dataclasses, so that web frameworks can serialize them.
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AttemptError:
+    """One failed attempt. `at` is the worker's Unix time."""
+
+    attempt: int
+    at: float
+    error: str
+    traceback: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TaskStatus:
+    """A snapshot of one job."""
+
+    state: State
+    """`"unknown"` if the job is not committed, or has finished and no record of it is kept."""
+    attempts: int = 0
+    progress: float | None = None
+    """The last fraction reported by `CurrentJob.progress`."""
+    message: str | None = None
+    """The message that was reported with that fraction."""
+    errors: tuple[AttemptError, ...] = ()
+    """The last 25 attempts that raised or timed out, oldest first."""
+    last_error: str | None = None
+    """The latest failure. Unlike `errors`, this also reports expiry and worker crashes."""
+
+    @property
+    def finished(self) -> bool:
+        """Whether the job is neither pending nor running."""
+        return self.state not in {"pending", "running"}
+
+
+async def read_status(
+    records: Records, ref: str, task: str | None = None, *, with_result: bool = True
+) -> tuple[TaskStatus, dict[str, Any]]:
+    """Return a job's status and its stored outcome record, which includes any `result`.
+
+    If `task` is given and the job belongs to another task, the state is `"unknown"`. A large result
+    is left out if `task` is given or `with_result` is false.
+    """
+    # Read the job before its outcome. A worker writes the outcome no later than it deletes the job,
+    # so this order cannot miss both.
+    job = await records.locate_job(ref)
+    parts = await _read_parts(records, ref, with_result=with_result and task is None)
+    outcome = parts.get("outcome", {})
+    if task is not None and not is_queue_of(task, job.queue if job else outcome.get("task", "")):
+        return TaskStatus(state="unknown"), {}
+    errors = sorted(
+        (AttemptError(**value) for part, value in parts.items() if part.startswith("error/")),
+        key=lambda error: error.at,
+    )
+    state: State = outcome.get("state", "unknown")
+    last_error = errors[-1].error if errors else None
+    if job is not None:
+        standing = job.standing(await records.store.now())
+        last_error = "expired" if standing == "expired" else job.last_error
+        # If the job is dead but has a stored outcome, report the outcome: the job did finish, but
+        # its worker crashed before acknowledging it.
+        if not outcome or _STATES.get(standing) != "failed":
+            state = _STATES.get(standing, "pending")
+    progress, message = parts.get("progress", (None, None))
+    status = TaskStatus(
+        state=state,
+        attempts=job.attempts if job else outcome.get("attempts", 0),
+        progress=progress,
+        message=message,
+        errors=tuple(errors),
+        last_error=last_error,
+    )
+    return status, outcome
+
+
+async def read_queue(records: Records, ref: str) -> str | None:
+    """Return a job's stored queue name (`TASK` or `TASK@QUEUE`).
+
+    If the job is gone, return the task name in its stored outcome, or `None` if there is no outcome
+    either.
+    """
+    if job := await records.locate_job(ref):
+        return job.queue
+    parts = await _read_parts(records, ref, with_result=False)
+    queue: str | None = parts.get("outcome", {}).get("task")
+    return queue
+
+
+async def _read_parts(records: Records, ref: str, *, with_result: bool) -> dict[str, Any]:
+    """Return a job's outcome, progress and errors, by the last part of their keys."""
+    prefix = keys.job(ref)
+    parts: dict[str, Any] = {}
+    wanted = []
+    # One page is enough: a job has a few dozen records at most.
+    for preview in await records.reader().scan_previews(prefix, "", PAGE, PREVIEW_LENGTH):
+        part = preview.record.key.removeprefix(prefix)
+        truncated = part == "outcome" and preview.full_size and not with_result
+        if truncated and (outcome := _before_result(preview.record.value)):
+            parts[part] = outcome
+        elif part in {"outcome", "progress"} or part.startswith("error/"):
+            wanted.append(preview)
+    async for stored in load_previews(records.reader, wanted):
+        parts[stored.key.removeprefix(prefix)] = json.loads(stored.value)
+    return parts
+
+
+def _before_result(start: str) -> dict[str, Any] | None:
+    """Parse the fields that precede `result` in a truncated outcome record.
+
+    Return `None` if the task, state or attempts are not among them.
+    """
+    with contextlib.suppress(ValueError):
+        outcome: dict[str, Any] = json.loads(_RESULT_KEY.split(start, maxsplit=1)[0] + "}")
+        if outcome.keys() >= {"task", "state", "attempts"}:
+            return outcome
+    return None
+
+
+async def read_outcomes(
+    records: Records, task: str, refs: Collection[str]
+) -> dict[str, dict[str, Any]]:
+    """Return the `state` and the `result` or `error` of each finished job among `refs`.
+
+    Unfinished jobs are left out. An unknown job, or a job of another task, maps to an empty dict.
+    """
+    return {ref: outcome async for ref, outcome in iter_outcomes(records, task, refs)}
+
+
+async def iter_outcomes(
+    records: Records, task: str, refs: Collection[str]
+) -> AsyncIterator[tuple[str, dict[str, Any]]]:
+    """Yield the items of `read_outcomes`, without loading all large results at once."""
+    jobs = await records.reader().locate_jobs(list(refs))
+    now = await records.store.now() if any(job.expires_at for job in jobs) else 0
+    outcomes: dict[str, dict[str, Any]] = {ref: {} for ref in refs}
+    for job in jobs:
+        ref, standing = ref_of(job), job.standing(now)
+        if not is_queue_of(task, job.queue) or ref not in outcomes:
+            continue
+        if _STATES.get(standing) == "failed":
+            error = "expired" if standing == "expired" else job.last_error
+            outcomes[ref] = {"state": "failed", "error": error}
+        else:
+            del outcomes[ref]
+    # Read the stored outcomes after the jobs, so that a job that finishes meanwhile is not missed.
+    # An outcome takes precedence over a dead job: the job did finish, but its worker crashed before
+    # acknowledging it.
+    wanted = {keys.job(ref, "outcome"): ref for ref in outcomes}
+    async for stored in records.get_many(list(wanted)):
+        outcome = json.loads(stored.value)
+        if is_queue_of(task, outcome.get("task", "")):
+            del outcomes[wanted[stored.key]]
+            yield wanted[stored.key], outcome
+    for item in outcomes.items():
+        yield item
+
+
+def is_sent(job: Job) -> bool:
+    """Return whether a job was sent by name, and still lacks its task's options."""
+    return keys.SENT_HEADER in (job.headers or ())
+
+
+async def cancelled_refs(records: Records) -> frozenset[str]:
+    """Return the refs of the running jobs that have a pending cancellation request."""
+    return frozenset([flag.owner or "" async for flag in records.scan(keys.CANCELS)])
+
+
+async def cancel(records: Records, job: Job, ttl: int = keys.STATUS_TTL) -> bool:
+    """Cancel a job, and return false if it had already finished.
+
+    A waiting job is deleted and its descendants are cancelled. For a running job, ask its worker to
+    stop it.
+    """
+    deleted = await _cancel(records, job, ttl)
+    parents = [ref_of(job)] if deleted else []
+    while parents:
+        parents = await cancel_children(records, parents)
+    return deleted is not None
+
+
+async def _cancel(records: Records, job: Job, ttl: int) -> bool | None:
+    """Cancel one job. Return true if it was deleted, or false if it was asked to stop.
+
+    Return `None` if it had already finished.
+    """
+    ref = ref_of(job)
+    async with records.transaction() as session:
+        if await session.delete_unclaimed(job.queue, job.id):
+            await layout.announce(session, layout.subjects_of(job))
+            # If an outcome already exists, the job had finished and its worker crashed before
+            # acknowledging it, so return `None`.
+            return await record_cancelled(session, (job,), ttl) == 1 or None
+        current = await session.locate_jobs((ref,))
+        # A job that was sent by name may have a new id by now, because a worker replaces it with a
+        # copy that has the task's options.
+        same = [each for each in current if each.id == job.id or is_sent(job)]
+        if all(each.state is JobState.DEAD for each in same):
+            return None
+        await request_stop(session, (ref,))
+        return False

@@ -1,0 +1,217 @@
+"""Decide what the end of an attempt means for its job.
+
+Workers, Django's backend and `drain` all use these functions. They never raise,
+whatever the application's exception does when it is examined.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import enum
+import logging
+import traceback
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._policy.backoff import MAX_BACKOFF_S, backoff_delay
+from alkstore_core._policy.error_text import storable_error
+from alkstore_core.errors import CodecError
+from alkstore_core.integers import check_i64
+from alkstore_core.jobs import EXHAUSTED, FAILED
+from alkstore_core.support.exceptions import Fail, Retry, Snooze
+from alkstore_core.support.logs import LOOP_LOGGER, job_event
+from alkstore_core.support.outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.values import Job
+
+TRACEBACK_CHARS: Final = 16_384
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+class Cause(enum.Enum):
+    """Why the worker interrupted a handler."""
+
+    LOST = enum.auto()
+    TIMEOUT = enum.auto()
+    SHUTDOWN = enum.auto()
+
+
+class Failure(NamedTuple):
+    """A failed attempt's error and traceback as text, so that no stack frames stay in memory."""
+
+    error: str
+    traceback: str
+    printable: bool
+    """Whether the exception can be formatted without raising, so it is safe to pass to a logger."""
+
+
+class Decision(NamedTuple):
+    """The outcome of an attempt, and what to store about it."""
+
+    outcome: Outcome
+    timed_out: bool = False
+    delay: int = 0
+    """The seconds until a retried or released job runs again."""
+    requested: bool = False
+    """Whether the handler chose the delay."""
+    last_error: str | None = None
+    message: str = ""
+    """The error text to log."""
+    unexpected: bool = False
+    """Whether the log should show the traceback."""
+    failure: Failure | None = None
+
+
+class RetryPolicy(NamedTuple):
+    """Which exceptions are retried, and the longest backoff in seconds."""
+
+    retry_on: Callable[[BaseException], object] | None = None
+    max_backoff: int = MAX_BACKOFF_S
+
+    def allows(self, job: Job, error: BaseException | None) -> bool:
+        """Return whether `error` may be retried. If `retry_on` itself raises, return true."""
+        if self.retry_on is None or error is None or issubclass(type(error), Retry):
+            return True
+        try:
+            return bool(self.retry_on(error))
+        except BaseException as fault:  # noqa: BLE001 - it is the application's code.
+            text = "job %d is retried because retry_on raised %s"
+            _log.warning(text, job.id, storable_error(fault), extra=job_event("job.retry_on", job))
+            return True
+
+
+SUCCESS: Final = Decision(Outcome.ACKED)
+RETRY_ALL: Final = RetryPolicy()
+
+
+def ending_of(
+    job: Job,
+    error: BaseException | None,
+    cause: Cause | None = None,
+    *,
+    settled: bool = False,
+    policy: RetryPolicy = RETRY_ALL,
+) -> Ending:
+    """Return the outcome of an attempt. `error` is what the handler raised, or `None`."""
+    if cause is Cause.LOST:
+        return LOST
+    if settled:
+        return SETTLED
+    # A handler that returns after an interruption has not succeeded: it may have swallowed its
+    # cancellation halfway through its work.
+    if cause is Cause.SHUTDOWN or (cause is None and issubclass(type(error), Snooze)):
+        return RELEASED
+    timed_out = cause is Cause.TIMEOUT
+    if error is None and not timed_out:
+        return ACKED
+    permanent = issubclass(type(error), (Fail, CodecError)) and not timed_out
+    dead = (
+        permanent
+        or job.attempts >= job.max_attempts
+        or not (timed_out or policy.allows(job, error))
+    )
+    return Ending(outcome=Outcome.DEAD if dead else Outcome.RETRIED, timed_out=timed_out)
+
+
+def decide(
+    job: Job,
+    error: BaseException | None,
+    cause: Cause | None = None,
+    timeout: float | None = None,
+    *,
+    settled: bool = False,
+    policy: RetryPolicy = RETRY_ALL,
+) -> Decision:
+    """Return the outcome of an attempt with its delay, error text and traceback."""
+    ending = ending_of(job, error, cause, settled=settled, policy=policy)
+    decision = _decide(job, ending, error, cause, timeout)
+    if decision.outcome is Outcome.RETRIED and not decision.requested:
+        delay = backoff_delay(job.backoff_base_s, job.attempts, cap=policy.max_backoff)
+        return decision._replace(delay=delay)
+    return decision
+
+
+def _decide(
+    job: Job,
+    ending: Ending,
+    error: BaseException | None,
+    cause: Cause | None,
+    timeout: float | None,
+) -> Decision:
+    if ending.timed_out:
+        text = f"timed out after {timeout:g} s"
+        reported = TimeoutError(text)
+        reported.__cause__ = error
+        return _failed(ending, reported, text, text)
+    if error is None or cause is Cause.SHUTDOWN:
+        return Decision(ending.outcome)
+    if ending.outcome in {Outcome.LOST, Outcome.SETTLED}:
+        return Decision(ending.outcome, failure=describe(error))
+    try:
+        return _raised(ending, error)
+    except BaseException as fault:  # noqa: BLE001 - reading the error runs the application's code.
+        invalid = TypeError(f"{type(error).__name__} cannot be taken: {storable_error(fault)}")
+        return _raised(ending_of(job, invalid), invalid)
+
+
+def describe(error: BaseException) -> Failure:
+    """Format an exception for storage, or as much of it as can be formatted."""
+    summary, printable = storable_error(error), True
+    try:
+        text = "".join(traceback.format_exception(error))
+    except BaseException:  # noqa: BLE001 - formatting runs the application's code.
+        text, printable = f"{_frames(error)}{summary}\n", False
+    text = text[-TRACEBACK_CHARS:].encode("utf-8", "backslashreplace").decode()
+    return Failure(summary, text, printable)
+
+
+def _frames(error: BaseException) -> str:
+    try:
+        frames = traceback.format_tb(error.__traceback__)
+    except BaseException:  # noqa: BLE001 - as in `describe`.
+        return ""
+    return "Traceback (most recent call last):\n" + "".join(frames)
+
+
+def _raised(ending: Ending, error: BaseException) -> Decision:
+    if isinstance(error, Snooze):
+        delay = max(check_i64("delay", error.delay), 0)
+        return Decision(Outcome.RELEASED, delay=delay, requested=True)
+    if isinstance(error, (Retry, Fail)):
+        reason = None if error.reason is None else storable_error(error.reason)
+        message = storable_error(str(error)) if reason is None else reason
+        if isinstance(error, Fail):
+            return _failed(ending, error, FAILED if reason is None else reason, message)
+        chosen = None if error.delay is None else check_i64("delay", error.delay)
+        return _failed(ending, error, reason, message, chosen)
+    if isinstance(error, asyncio.CancelledError):
+        text = "the handler was cancelled, not by its worker"
+        return _failed(ending, error, text, text)
+    text = storable_error(error)
+    if isinstance(error, CodecError):
+        return _failed(ending, error, text, text.removeprefix(f"{type(error).__name__}: "))
+    return _failed(ending, error, text, text)._replace(unexpected=True)
+
+
+def _failed(
+    ending: Ending,
+    error: BaseException,
+    last_error: str | None,
+    message: str,
+    delay: int | None = None,
+) -> Decision:
+    requested = delay is not None
+    if ending.outcome is Outcome.DEAD:
+        delay, last_error = 0, EXHAUSTED if last_error is None else last_error
+    return Decision(
+        ending.outcome,
+        ending.timed_out,
+        max(delay or 0, 0),
+        requested,
+        last_error,
+        message,
+        failure=describe(error),
+    )

@@ -1,0 +1,51 @@
+"""Build the `extra` of log records: a stable event name and structured fields."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.shards import active_shard
+
+if TYPE_CHECKING:
+    from alkstore_core.values import Job
+
+LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
+"""The logger name shared by all modules of the worker loop, which applications configure."""
+
+
+def event(name: str, **fields: Any) -> dict[str, Any]:
+    """Return the `extra` of a log record with an event name and fields."""
+    if (shard := active_shard.get()) is not None:
+        fields["shard"] = shard
+    return {"event_name": f"alkstore.{name}", **fields}
+
+
+class Events:
+    """Builds the `extra` of log records, adding the fields that identify a worker or consumer."""
+
+    def __init__(self, **whose: str) -> None:
+        self._whose = whose
+
+    def __call__(self, name: str, **fields: Any) -> dict[str, Any]:
+        """Return the `extra` of one log record."""
+        return event(name, **self._whose, **fields)
+
+
+def job_event(name: str, job: Job, **fields: Any) -> dict[str, Any]:
+    """Return the `extra` of a log record about one job."""
+    return event(
+        name,
+        **source(job.queue),
+        job_id=job.id,
+        attempt=job.attempts,
+        max_attempts=job.max_attempts,
+        worker_id=job.worker_id,
+        **fields,
+    )
+
+
+def source(queue: str) -> dict[str, str]:
+    """Return the log field that names a queue, or the outbox that the queue backs."""
+    outbox = outbox_behind(queue)
+    return {"queue": queue} if outbox is None else {"outbox": outbox}

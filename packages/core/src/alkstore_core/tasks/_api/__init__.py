@@ -1,0 +1,1 @@
+"""The objects with which an application declares and calls tasks."""

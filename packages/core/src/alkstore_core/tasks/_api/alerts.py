@@ -1,0 +1,96 @@
+"""Build the `on_dead` job that is enqueued when another job is dead-lettered."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import evolve
+
+from alkstore_core._records import new_id, ref_of
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.payload import decode_payload, encode_stored
+from alkstore_core.spi import FollowUp
+from alkstore_core.support.shards import active_shard, public_id
+from alkstore_core.tasks._definition.hooks import DeadJob
+from alkstore_core.tasks._running.context import own_headers
+from alkstore_core.values import EnqueueOpts
+
+if TYPE_CHECKING:
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.values import Job
+
+ALERT_HEADER: Final = "alkstore-alert"
+"""Marks a job of an `on_dead` task. If such a job dies, no further `on_dead` job is enqueued."""
+
+
+class Alert:
+    """Builds the `on_dead` jobs that report the dead jobs of one task.
+
+    Raises:
+        ValueError: The App has no task of that name.
+        TypeError: The task cannot be called with a `DeadJob`.
+
+    """
+
+    def __init__(self, subject: Definition, on_dead: Any) -> None:
+        if isinstance(on_dead, str) and on_dead not in subject.hooks.tasks:
+            raise ValueError(
+                f"on_dead={on_dead!r} is not the name of a task of this App; a task's default "
+                "name is 'module.function'"
+            )
+        self._subject, self._hooks = subject.name, subject.hooks
+        named = isinstance(on_dead, str)
+        self.task: Definition = subject.hooks.tasks[on_dead] if named else on_dead._task  # noqa: SLF001
+        self._options: dict[str, Any] = {} if named else on_dead._options  # noqa: SLF001
+        if "shard" in self._options:
+            raise ValueError(
+                f"on_dead task {self.task.name!r} cannot use shard=: it is enqueued in the "
+                "transaction of the death, in the dead job's shard"
+            )
+        self._queue = self.task.engine_queue(self._options.get("queue"))
+        self._spec({})
+        example = DeadJob(task="", id="", arguments={}, error="")
+        with contextlib.suppress(CodecError):
+            args, kwargs = self.task.signature.decode(self._payload(example))
+            if example in (*args, *kwargs.values()):
+                return
+        raise TypeError(
+            f"on_dead task {self.task.name!r} must take one parameter, annotated as DeadJob"
+        )
+
+    def jobs(self, job: Job, error: str) -> tuple[FollowUp, ...]:
+        """Return the `on_dead` job that reports a dead job.
+
+        Return an empty tuple if the dead job was itself an `on_dead` job, to avoid an endless
+        chain.
+        """
+        if self.task.name == self._subject or ALERT_HEADER in (job.headers or ()):
+            return ()
+        name, arguments = self._hooks.call_of(job) or (self._subject, None)
+        id_ = public_id(active_shard.get(), ref) if (ref := ref_of(job)) else str(job.id)
+        dead = DeadJob(task=name, id=id_, arguments={}, error=error)
+        payload, spec = self._payload(dead), self._spec({})
+        # If arguments or headers are unreadable or too large, send the alert without them.
+        with contextlib.suppress(CodecError, InvalidArgument):
+            arguments = decode_payload(job.payload) if arguments is None else arguments
+            if type(arguments) is dict:
+                payload = self._payload(evolve(dead, arguments=arguments))
+        with contextlib.suppress(CodecError):
+            spec = self._spec(own_headers(job))
+        return (FollowUp(self._queue, payload, spec),)
+
+    def _payload(self, dead: DeadJob) -> bytes:
+        return encode_stored(self.task.signature.encode((dead,), {}))
+
+    def _spec(self, inherited: dict[str, str]) -> JobSpec:
+        options, ours = self._options, {REF_HEADER: new_id(), ALERT_HEADER: "1"}
+        return self.task.resolver.resolve(
+            EnqueueOpts(
+                priority=options.get("priority", self.task.priority),
+                max_attempts=options.get("max_attempts"),
+                headers={**inherited, **(options.get("headers") or {}), **ours},
+            )
+        )

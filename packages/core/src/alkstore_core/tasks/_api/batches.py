@@ -1,0 +1,81 @@
+"""Enqueue many task calls in one transaction. The calls may be to different tasks."""
+
+# ruff: noqa: SLF001 - a batch is the bulk form of `Call.enqueue`.
+from __future__ import annotations
+
+import functools
+import itertools
+from typing import TYPE_CHECKING, Generic, TypeVar
+
+from alkstore_core._records import new_ids
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.shards import DEFAULT, MAIN
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
+from alkstore_core.tasks._stores import destination, stores
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core.tasks._refs.refs import TaskRef
+
+R = TypeVar("R")
+
+
+class Batch(Generic[R]):
+    """Calls that share a store and a transaction. All are validated before any is written."""
+
+    def __init__(self, source: stores.StoreSource, calls: Iterable[Call[R]], tx: object) -> None:
+        self._source = source
+        self._calls = list(calls)
+        for position, call in enumerate(self._calls):
+            if not isinstance(call, Call):
+                raise TypeError(f"calls[{position}] is {call!r}; make it with task.bind(...)")
+            if call._source is not source and call._source.configured != source.configured:
+                raise InvalidArgument(
+                    f"calls[{position}]: task {call.name!r} belongs to an App with another store"
+                )
+            if (own := call._options.get("tx")) is not None:
+                if tx is not None and own is not tx:
+                    raise InvalidArgument(
+                        f"calls[{position}]: task {call.name!r} is using(tx={own!r}), but the "
+                        f"batch is enqueued in {tx!r}; pass one transaction"
+                    )
+                tx = own
+        self._tx = tx
+        self._shards = {call._options.get("shard", DEFAULT) for call in self._calls}
+
+    async def enqueue(self) -> list[TaskRef[R]]:
+        """Write the jobs, and return their refs in order."""
+        if not self._calls:
+            return []
+        source = _only({await destination.choose(self._source, self._tx, s) for s in self._shards})
+        jobs = self._jobs(target := await destination.find(source, self._tx))
+        holders = await destination.write(target, functools.partial(write_many, jobs=jobs))
+        return list(map(Call._ref, self._calls, jobs, holders, itertools.repeat(source)))
+
+    def enqueue_sync(self) -> list[TaskRef[R]]:
+        """Call `enqueue` from synchronous code."""
+        if not self._calls:
+            return []
+        source = _only({destination.choose_sync(self._source, self._tx, s) for s in self._shards})
+        jobs = self._jobs(target := destination.find_sync(source, self._tx))
+        holders = destination.write_sync(target, functools.partial(write_many, jobs=jobs))
+        return list(map(Call._ref, self._calls, jobs, holders, itertools.repeat(source)))
+
+    def _jobs(self, target: object) -> list[NewJob]:
+        clock = stores.clock_of(target)
+        return [
+            NewJob(call._task, call._payload, call._options, clock, ref)
+            for call, ref in zip(self._calls, new_ids(len(self._calls)), strict=True)
+        ]
+
+
+def _only(sources: set[stores.StoreSource]) -> stores.StoreSource:
+    if len(sources) > 1:
+        names = " and ".join(sorted(repr(source.name or MAIN) for source in sources))
+        raise InvalidArgument(
+            f"the calls belong to the shards {names}, but a transaction cannot span shards; "
+            "enqueue each shard's calls separately"
+        )
+    return sources.pop()

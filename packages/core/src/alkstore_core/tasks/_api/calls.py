@@ -1,0 +1,148 @@
+"""A call of a task that has not been enqueued yet."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, TypeVar
+
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.store import Store
+from alkstore_core.support.shards import DEFAULT, public_id
+from alkstore_core.tasks._api.unawaited import log_if_dropped
+from alkstore_core.tasks._definition.definition import _timetable
+from alkstore_core.tasks._enqueuing.producer import NewJob
+from alkstore_core.tasks._refs.refs import TaskRef
+from alkstore_core.tasks._running.checkpoints import Child
+from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
+from alkstore_core.tasks._stores import destination, stores
+
+if TYPE_CHECKING:
+    from datetime import timedelta
+    from zoneinfo import ZoneInfo
+
+    from alkstore_core.clock import Clock
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._enqueuing.producer import CallOptions
+
+R_co = TypeVar("R_co", covariant=True)
+
+
+class Call(Child[R_co]):
+    """A task with its arguments and `using` options, as `Task.bind` returns it.
+
+    The arguments are already encoded, so later changes to them have no effect. Each time that a
+    call is enqueued, it becomes a new job. The type parameter is the job's result.
+    """
+
+    __slots__ = ("_options", "_payload", "_source", "_task")
+
+    def __init__(
+        self, task: Definition, source: stores.StoreSource, payload: bytes, options: CallOptions
+    ) -> None:
+        self._task = task
+        self._source = source
+        self._payload = payload
+        self._options = options
+
+    def __repr__(self) -> str:
+        return f"<Call of {self.name}>"
+
+    @property
+    def name(self) -> str:
+        """The name of the task."""
+        return self._task.name
+
+    @log_if_dropped
+    async def enqueue(self) -> TaskRef[R_co]:
+        """Enqueue the call. Without `using(tx=...)` it commits at once."""
+        return await self._enqueue()
+
+    def enqueue_sync(self) -> TaskRef[R_co]:
+        """Call `enqueue` from synchronous code."""
+        source = destination.choose_sync(self._source, tx := self._options.get("tx"), self._shard)
+        target = destination.find_sync(source, tx)
+        job = self._job(stores.clock_of(target))
+        if isinstance(target, Store):
+            return self._ref(job, job.commit_sync(target), source)
+        return self._ref(job, stores.in_tx_sync(target, job.write), source)
+
+    async def _enqueue(self) -> TaskRef[R_co]:
+        source = await destination.choose(self._source, tx := self._options.get("tx"), self._shard)
+        target = await destination.find(source, tx)
+        job = self._job(stores.clock_of(target))
+        if isinstance(target, Store):
+            return self._ref(job, await stores.call(target, job.commit), source)
+        return self._ref(job, await stores.in_tx(target, job.write), source)
+
+    async def schedule(
+        self,
+        name: str,
+        *,
+        cron: str | None = None,
+        timezone: str | ZoneInfo | None = None,
+        every: float | timedelta | None = None,
+        catch_up: int = 1,
+        tx: object = None,
+    ) -> TaskSchedule:
+        """Have workers enqueue this call repeatedly, replacing any schedule with the same name.
+
+        The schedule first runs at its next time from now. Saving it again with the same times
+        does not move its next run.
+
+        Args:
+            name: Identifies the schedule among those of all tasks.
+            cron: A five-field cron expression.
+            timezone: The time zone of `cron`. Default: the same as for the App's periodic tasks.
+            every: Run at each multiple of this interval, instead of `cron`.
+            catch_up: The most missed runs to enqueue after downtime.
+            tx: The transaction to save the schedule in. Default: the one from `using(tx=...)`, if
+                any.
+
+        Raises:
+            ValueError: The run times are missing or invalid.
+            InvalidName: The name is invalid.
+
+        """
+        new = self._schedule(name, cron=cron, timezone=timezone, every=every, catch_up=catch_up)
+        tx = self._options.get("tx") if tx is None else tx
+        return await destination.save(self._source, tx, self._shard, new.write)
+
+    def schedule_sync(
+        self,
+        name: str,
+        *,
+        cron: str | None = None,
+        timezone: str | ZoneInfo | None = None,
+        every: float | timedelta | None = None,
+        catch_up: int = 1,
+        tx: object = None,
+    ) -> TaskSchedule:
+        """Call `schedule` from synchronous code."""
+        new = self._schedule(name, cron=cron, timezone=timezone, every=every, catch_up=catch_up)
+        tx = self._options.get("tx") if tx is None else tx
+        return destination.save_sync(self._source, tx, self._shard, new.write)
+
+    def _schedule(self, name: str, **times: object) -> NewSchedule:
+        given = {key: value for key, value in times.items() if value is not None}
+        try:
+            timetable = _timetable(self._source.app._in_default_zone(given))  # noqa: SLF001
+        except (ValueError, InvalidArgument) as error:
+            raise ValueError(f"schedule {name!r}: {error}") from None
+        if timetable is None:
+            raise ValueError(f"schedule {name!r} has no run times; pass cron= or every=")
+        return NewSchedule(name, self._task, self._payload, self._options, timetable)
+
+    @property
+    def _shard(self) -> object:
+        return self._options.get("shard", DEFAULT)
+
+    def _job(self, clock: Clock | None) -> NewJob:
+        """Validate the call's options, and build the job to insert, with a new ref."""
+        return NewJob(self._task, self._payload, self._options, clock)
+
+    def _ref(self, job: NewJob, holder: str, source: stores.StoreSource) -> TaskRef[R_co]:
+        """Build the `TaskRef` to return from an enqueue.
+
+        `holder` is `job.ref`, or the ref of the existing job if its unique key made `job` a
+        duplicate.
+        """
+        return TaskRef(self._task, self._source, public_id(source.name, holder), holder != job.ref)

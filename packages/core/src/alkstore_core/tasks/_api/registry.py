@@ -1,0 +1,226 @@
+"""The part of `App` that defines and enqueues tasks."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, Unpack, overload
+
+from alkstore_core.support.names import check_name
+from alkstore_core.support.shards import DEFAULT
+from alkstore_core.tasks._api.batches import Batch
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._api.task import Task, TaskDecorator
+from alkstore_core.tasks._definition.definition import Definition, TaskOptions
+from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
+from alkstore_core.tasks._enqueuing.sending import RemoteTask, encode_arguments
+from alkstore_core.tasks._refs.refs import TaskRef
+from alkstore_core.tasks._schedules.schedules import (
+    TaskSchedule,
+    delete_schedule,
+    key_of,
+    list_schedules,
+)
+from alkstore_core.tasks._stores import destination, stores
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine, Iterable, Mapping
+
+    from alkstore_core.tasks._definition.hooks import Hooks, OnDead
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+
+class TaskRegistry:
+    """The tasks of an `App`."""
+
+    def __init__(self, source: StoreSource, queues: dict[str, int | None], hooks: Hooks) -> None:
+        self._source = source
+        self._queues = queues
+        self._hooks = hooks
+        self._tasks: dict[str, Definition] = {}
+
+    @overload
+    def task(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /, **options: Unpack[TaskOptions]
+    ) -> Task[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def task(
+        self, function: Callable[P, R], /, **options: Unpack[TaskOptions]
+    ) -> Task[P, R, R]: ...
+    @overload
+    def task(self, /, **options: Unpack[TaskOptions]) -> TaskDecorator: ...
+    def task(self, function: Any = None, /, **options: Unpack[TaskOptions]) -> Any:
+        """Turn an async or plain function into a `Task`; see `TaskOptions`.
+
+        Raises:
+            TypeError: An option is unknown, or an annotation cannot be stored as JSON.
+            ValueError: An option has an invalid value, or the name is taken.
+
+        """
+        if function is None:
+            return lambda function: self.task(function, **options)
+        task = Definition(function, self._in_default_zone(options), self._hooks)
+        if task.name in self._tasks or self._has_handler(task.name):
+            raise ValueError(f"task name {task.name!r} is already in use; pass another name=")
+        if task.queue is not None:
+            self._queues.setdefault(task.queue, None)
+        task.named_queues = self._queues
+        self._tasks[task.name] = task
+        return Task(task, self._source, {})
+
+    async def enqueue_many(
+        self, calls: Iterable[Call[R]], *, tx: object = None
+    ) -> list[TaskRef[R]]:
+        """Enqueue many task calls in one transaction, and return their refs in order.
+
+        Args:
+            calls: Calls from `Task.bind`. Each keeps its `using` options. If several calls of a
+                task have the same `unique_key`, they all return the ref of one job.
+            tx: The transaction to enqueue in, as in `CallOptions`. Default: the one from the calls'
+                `using(tx=...)`, or else a new transaction.
+
+        Raises:
+            TypeError: An item is not a `Call`.
+            InvalidArgument: The calls belong to different stores or transactions.
+
+        """
+        return await Batch(self._source, calls, tx).enqueue()
+
+    def enqueue_many_sync(self, calls: Iterable[Call[R]], *, tx: object = None) -> list[TaskRef[R]]:
+        """Call `enqueue_many` from synchronous code."""
+        return Batch(self._source, calls, tx).enqueue_sync()
+
+    async def send(
+        self,
+        name: str,
+        /,
+        arguments: Mapping[str, object] | None = None,
+        **options: Unpack[CallOptions],
+    ) -> TaskRef[Any]:
+        """Enqueue a task by name, without importing it. The job gets the task's options.
+
+        Args:
+            name: The name of the task. If no worker has that task yet, the job waits until a worker
+                does.
+            arguments: The arguments by parameter name. Unless this App has the task, they are
+                checked only when the job runs.
+            **options: The `CallOptions`, such as `tx`.
+
+        Raises:
+            TypeError: An option is unknown, or an argument cannot be stored.
+            ValueError: The task's workers do not declare the `queue`.
+
+        """
+        payload = self._sent_payload(name, arguments, options)
+        remote = None
+        if name not in self._tasks:
+            read = functools.partial(RemoteTask.read, name=name)
+            source = await destination.choose(self._source, *_where(options))
+            remote = await stores.call(await source.open(), read)
+        ref = await self._sent_call(name, remote, payload, options).enqueue()
+        return TaskRef(None, self._source, ref.id, ref.duplicate)
+
+    def send_sync(
+        self,
+        name: str,
+        /,
+        arguments: Mapping[str, object] | None = None,
+        **options: Unpack[CallOptions],
+    ) -> TaskRef[Any]:
+        """Call `send` from synchronous code."""
+        payload = self._sent_payload(name, arguments, options)
+        remote = None
+        if name not in self._tasks:
+            read = functools.partial(RemoteTask.read, name=name)
+            source = destination.choose_sync(self._source, *_where(options))
+            remote = stores.call_sync(source.open_sync(), read)
+        ref = self._sent_call(name, remote, payload, options).enqueue_sync()
+        return TaskRef(None, self._source, ref.id, ref.duplicate)
+
+    def ref(self, id: str) -> TaskRef[Any]:  # noqa: A002 - the name of the attribute
+        """Return a `TaskRef` for a job id of any task, without reading the database.
+
+        The job's result has the annotated type if this App has the task, and is plain JSON
+        otherwise.
+        """
+        return TaskRef(None, self._source, str(id))
+
+    async def schedules(
+        self, *, prefix: str = "", after: str = "", limit: int | None = None
+    ) -> list[TaskSchedule]:
+        """List the committed schedules of `Call.schedule`, sorted by name.
+
+        Args:
+            prefix: List only the names that start with this.
+            after: The last name of the previous page.
+            limit: The most schedules to return. Default: all.
+
+        """
+        read = functools.partial(list_schedules, prefix=prefix, after=after, limit=limit)
+        return await stores.call(await self._source.current().open(), read)
+
+    def schedules_sync(
+        self, *, prefix: str = "", after: str = "", limit: int | None = None
+    ) -> list[TaskSchedule]:
+        """Call `schedules` from synchronous code."""
+        read = functools.partial(list_schedules, prefix=prefix, after=after, limit=limit)
+        return stores.call_sync(self._source.current().open_sync(), read)
+
+    async def unschedule(self, name: str, *, tx: object = None) -> bool:
+        """Delete a schedule that `Call.schedule` saved. Return false if there is none.
+
+        Once the deletion has committed, the schedule enqueues no more jobs. The jobs that it has
+        already enqueued are kept.
+        """
+        delete = functools.partial(delete_schedule, key=key_of(name))
+        return await destination.save(self._source, tx, DEFAULT, delete)
+
+    def unschedule_sync(self, name: str, *, tx: object = None) -> bool:
+        """Call `unschedule` from synchronous code."""
+        delete = functools.partial(delete_schedule, key=key_of(name))
+        return destination.save_sync(self._source, tx, DEFAULT, delete)
+
+    @property
+    def on_dead(self) -> OnDead | None:
+        """The task to enqueue with a `DeadJob` when a job dies. Assign it before workers start."""
+        return self._hooks.on_dead
+
+    @on_dead.setter
+    def on_dead(self, task: OnDead | None) -> None:
+        self._hooks.on_dead = task
+
+    def _default_timezone(self) -> str | None:
+        """Return the default time zone of periodic tasks and schedules. `None` means UTC."""
+        return None
+
+    def _in_default_zone(self, options: TaskOptions) -> TaskOptions:
+        if options.get("cron") is None or (zone := self._default_timezone()) is None:
+            return options
+        return {"timezone": zone, **options}
+
+    def _sent_payload(
+        self, name: str, arguments: Mapping[str, object] | None, options: CallOptions
+    ) -> bytes:
+        check_option_names("send", options)
+        self._source.named(options.get("shard"))
+        payload = encode_arguments(check_name("queue", name), arguments)
+        if name in self._tasks:
+            self._tasks[name].signature.decode(payload)
+        return payload
+
+    def _sent_call(
+        self, name: str, remote: RemoteTask | None, payload: bytes, options: CallOptions
+    ) -> Call[Any]:
+        if remote is None:
+            return Call(self._tasks[name], self._source, payload, options)
+        task, options = remote.stand_in(options, self._hooks)
+        return Call(task, self._source, payload, options)
+
+    def _has_handler(self, queue: str) -> bool:
+        raise NotImplementedError
+
+
+def _where(options: CallOptions) -> tuple[object, object]:
+    return options.get("tx"), options.get("shard", DEFAULT)

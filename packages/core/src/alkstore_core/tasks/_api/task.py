@@ -1,0 +1,115 @@
+"""The object that `@app.task` returns."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, cast, overload
+
+from alkstore_core.payload import encode_stored
+from alkstore_core.support.validation import check_options
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._api.unawaited import log_if_dropped
+from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
+from alkstore_core.tasks._refs.refs import TaskRef
+from alkstore_core.tasks._running.context import direct_call
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine
+
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+P = ParamSpec("P")
+R = TypeVar("R")
+C = TypeVar("C")
+
+
+class Task(Generic[P, R, C]):
+    """A function that a worker can run later. Calling the task runs the function directly.
+
+    The type parameters are the function's parameters, the job's result, and what a direct call
+    returns (a coroutine for an async function).
+    """
+
+    def __init__(self, task: Definition, source: StoreSource, options: CallOptions) -> None:
+        functools.update_wrapper(self, task.function, updated=())
+        self._task = task
+        self._source = source
+        self._options = options
+
+    def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> C:
+        """Run the function here and now, without a job."""
+        with direct_call():
+            value = self._task.function(*args, **kwargs)
+        return cast("C", _directly(value) if self._task.is_async else value)
+
+    def __repr__(self) -> str:
+        return f"<Task {self.name}>"
+
+    if not TYPE_CHECKING:  # Type checkers must still reject unknown attributes.
+
+        def __getattr__(self, name: str) -> object:
+            if name in {"delay", "apply_async"}:
+                raise AttributeError(
+                    f"task {self.name!r} has no {name}(); use task.enqueue_sync(...) or "
+                    "await task.enqueue(...), and task.using(...) for options"
+                )
+            return object.__getattribute__(self, name)
+
+    @property
+    def name(self) -> str:
+        """The name of the task and of its own queue."""
+        return self._task.name
+
+    def using(self, **options: Unpack[CallOptions]) -> Task[P, R, C]:
+        """Return a copy of the task that enqueues with these `CallOptions`."""
+        check_option_names("using", options)
+        check_options(timeout=options.get("timeout"))
+        self._task.engine_queue(options.get("queue"))
+        if "shard" in options:
+            self._source.named(options["shard"])
+        return Task(self._task, self._source, {**self._options, **options})
+
+    def ref(self, id: str) -> TaskRef[R]:  # noqa: A002 - the name of the attribute
+        """Return a `TaskRef` for a job id of this task, without reading the database."""
+        return TaskRef(self._task, self._source, str(id))
+
+    def bind(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
+        """Return a call with these arguments and the task's `using` options, without enqueuing it.
+
+        Raises:
+            TypeError: The arguments do not match the function's signature.
+
+        """
+        payload = encode_stored(self._task.signature.encode(args, kwargs))
+        return Call(self._task, self._source, payload, self._options)
+
+    @log_if_dropped
+    async def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:
+        """Enqueue a call of the function. Without `using(tx=...)` it commits at once.
+
+        Raises:
+            TypeError: The arguments do not match the function's signature.
+
+        """
+        return await self.bind(*args, **kwargs)._enqueue()  # noqa: SLF001 - already watched
+
+    def enqueue_sync(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:
+        """Call `enqueue` from synchronous code."""
+        return self.bind(*args, **kwargs).enqueue_sync()
+
+
+async def _directly(call: Coroutine[Any, Any, R]) -> R:
+    with direct_call():
+        return await call
+
+
+class TaskDecorator(Protocol):
+    """The decorator that `app.task(...)` returns."""
+
+    @overload
+    def __call__(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> Task[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...

@@ -1,0 +1,1 @@
+"""A task's function, options, name and argument types."""

@@ -1,0 +1,232 @@
+"""Convert values to and from JSON according to a type annotation, resolved on first use."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+import logging
+import sys
+import typing
+import weakref
+from types import SimpleNamespace
+from typing import TYPE_CHECKING, Any, Final, ParamSpecArgs, ParamSpecKwargs, TypeVar
+
+from alkstore_core._codec.fields import SCALARS
+from alkstore_core._codec.mismatch import explain
+from alkstore_core._codec.structuring import structure_value
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import check_decodable, encode_stored, to_json
+from alkstore_core.support.logs import event
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+if sys.version_info >= (3, 14):
+    from annotationlib import Format, get_annotations
+
+    _annotations_of = functools.partial(get_annotations, format=Format.FORWARDREF)
+    signature_of = functools.partial(inspect.signature, annotation_format=Format.FORWARDREF)
+else:
+    _annotations_of = inspect.get_annotations
+    signature_of = inspect.signature
+
+_UNRESOLVED: Final = object()
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+_returns: weakref.WeakKeyDictionary[Any, ValueCodec] = weakref.WeakKeyDictionary()
+
+
+class ValueCodec:
+    """Converts values of one annotated type to and from JSON.
+
+    Args:
+        annotation: A type, or text to evaluate. If it is unusable, values are plain JSON.
+        owner: Names the annotated argument or result in the warning about an unusable annotation.
+        namespace: The global names with which to evaluate an annotation given as text.
+        type_params: The type parameters of a generic function.
+
+    """
+
+    def __init__(
+        self,
+        annotation: Any = Any,
+        owner: str = "a value",
+        namespace: dict[str, Any] | None = None,
+        type_params: tuple[Any, ...] = (),
+    ) -> None:
+        self._annotation = annotation
+        self.is_annotated: bool = annotation is not Any and not isinstance(annotation, TypeVar)
+        self._owner = owner
+        self._namespace = {} if namespace is None else namespace
+        self._locals = {each.__name__: each for each in type_params}
+        self._type: Any = _UNRESOLVED
+        self._undefined: str | None = None
+        self._problem: str | None = None
+
+    @property
+    def type(self) -> Any:
+        """The resolved annotation, or `Any`."""
+        # Resolve again once a missing name appears: a module may use a task before it has defined
+        # the class that an annotation names.
+        if self._type is _UNRESOLVED or self._undefined in self._namespace:
+            self._type = self._resolve()
+        return self._type
+
+    def encode(self, value: object) -> str:
+        """Return a value as JSON text.
+
+        Raises:
+            CodecError: The value does not match the annotation.
+            InvalidArgument: The text is too long to store.
+
+        """
+        exact = type(value) is self._type and self._type in SCALARS
+        return encode_stored(value if exact else self.to_json(value)).decode()
+
+    def to_json(self, value: object, name: str = "value") -> Any:
+        """Convert a value to JSON types. Error messages refer to the value as `name`."""
+        kind = self.type
+        try:
+            return to_json(value, kind)
+        except CodecError as error:
+            problem = explain(value, kind, name, error, stored=False)
+        if self._problem is not None:
+            problem += f" (its annotation is ignored: {self._problem})"
+        elif not self.is_annotated and name != "value":
+            problem += f" (annotate {name!r} to pass types such as Decimal, UUID or datetime)"
+        raise CodecError(problem)
+
+    def decode(self, data: Any, name: str = "value") -> Any:
+        """Build a value from parsed JSON.
+
+        Raises:
+            CodecError: The data does not match the annotation.
+
+        """
+        kind = self.type
+        try:
+            return data if kind is Any else structure_value(data, kind)
+        except CodecError as error:
+            raise CodecError(explain(data, kind, name, error, stored=True)) from None
+
+    def inside(self, container: Callable[[Any], Any]) -> ValueCodec:
+        """Return the codec for a container of these values, such as the tuple of `*args`."""
+        return _Container(self, container)
+
+    def _resolve(self) -> Any:
+        warned, self._undefined, self._problem = self._problem, None, None
+        holder = SimpleNamespace(__annotations__={"value": self._annotation})
+        try:
+            hints = typing.get_type_hints(
+                holder, self._namespace, self._locals, include_extras=True
+            )
+            kind = hints["value"]
+            if isinstance(kind, TypeVar | ParamSpecArgs | ParamSpecKwargs):
+                kind = Any
+            check_decodable(kind)
+        except Exception as error:  # noqa: BLE001 - an annotation can be any expression.
+            if isinstance(error, NameError) and error.name not in self._namespace:
+                self._undefined = error.name
+            self._problem = f"{type(error).__name__}: {error}"
+            if warned is None:
+                text = "%s is treated as plain JSON, because its annotation %r is unusable: %s"
+                extra = event("task.annotation_ignored")
+                _log.warning(text, self._owner, self._annotation, self._problem, extra=extra)
+            return Any
+        return kind
+
+
+class _Container(ValueCodec):
+    def __init__(self, item: ValueCodec, container: Callable[[Any], Any]) -> None:
+        super().__init__(item._annotation)  # noqa: SLF001
+        self._item = item
+        self._container = container
+        self._built_for: Any = _UNRESOLVED
+
+    @property
+    def type(self) -> Any:
+        if (item := self._item.type) is not self._built_for:
+            self._type = self._container(item)
+            self._built_for = item
+        return self._type
+
+
+def codec_of(annotation: Any) -> ValueCodec:
+    """Return the codec of an annotation."""
+    try:
+        return _cached_codec(annotation)
+    except TypeError:  # `Annotated` may hold something unhashable.
+        return ValueCodec(annotation)
+
+
+def return_codec(function: Callable[..., Any]) -> ValueCodec:
+    """Return the codec of any callable's return annotation."""
+    source = _annotated(function)
+    inner = _innermost(source)
+    # Cache by code object, so that all closures of one definition share a codec and warn about an
+    # unusable annotation only once.
+    key = getattr(inner, "__code__", source)
+    annotation = _annotations(source).get("return", Any)
+    with contextlib.suppress(TypeError, KeyError):  # Not every callable can be a weak key.
+        known = _returns[key]
+        if known._annotation == annotation and known._namespace is _namespace(inner):  # noqa: SLF001
+            return known
+    owner = f"the result of {getattr(source, '__qualname__', type(source).__name__)}"
+    codec = ValueCodec(annotation, owner, _namespace(inner), getattr(inner, "__type_params__", ()))
+    with contextlib.suppress(TypeError):
+        _returns[key] = codec
+    return codec
+
+
+def parameter_codecs(
+    function: Callable[..., Any], parameters: Mapping[str, inspect.Parameter], owner: str
+) -> dict[str, ValueCodec]:
+    """Return a codec for each parameter. For `*args` and `**kwargs`, it handles one item."""
+    source = _annotated(function)
+    inner, found = _innermost(source), _annotations(source)
+    scope = _namespace(inner), getattr(inner, "__type_params__", ())
+    return {
+        name: ValueCodec(found.get(name, Any), f"argument {name!r} of {owner}", *scope)
+        for name in parameters
+    }
+
+
+_cached_codec = functools.lru_cache(maxsize=1024)(ValueCodec)
+
+
+def _annotated(function: Any) -> Any:
+    """Find the object that carries a callable's annotations."""
+    if isinstance(function, functools.partial):
+        return _annotated(function.func)
+    if inspect.ismethod(function):
+        return _annotated(function.__func__)
+    if inspect.isclass(function):
+        return SimpleNamespace(__annotations__={"return": function})
+    if _annotations(function):
+        return function
+    if hasattr(function, "__wrapped__"):
+        return _annotated(function.__wrapped__)
+    call = inspect.getattr_static(type(function), "__call__", None)
+    return call if inspect.isfunction(call) else function
+
+
+def _annotations(source: Any) -> Mapping[str, Any]:
+    if inspect.isfunction(source):
+        return _annotations_of(source)
+    # Read only the object's own annotations, not its class's. The annotations of a callable
+    # object's class describe the object's fields, not the parameters of a call.
+    own: Mapping[str, Any] = getattr(source, "__dict__", {}).get("__annotations__", {})
+    return own
+
+
+def _innermost(source: Any) -> Any:
+    inner = inspect.unwrap(source)
+    return source if inner is source else _innermost(_annotated(inner))
+
+
+def _namespace(function: Any) -> dict[str, Any]:
+    return getattr(function, "__globals__", _NO_NAMES)
+
+
+_NO_NAMES: Final[dict[str, Any]] = {}

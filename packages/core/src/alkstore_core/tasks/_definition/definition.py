@@ -1,0 +1,225 @@
+"""A task's function and validated options."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is introspected
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any, TypedDict
+
+from alkstore_core._policy.backoff import MAX_BACKOFF_S
+from alkstore_core._policy.options import OptionResolver
+from alkstore_core._state import keys
+from alkstore_core._state.limits import Rate, parse_rate
+from alkstore_core._state.timetable import Timetable
+from alkstore_core.errors import InvalidArgument, InvalidName, ReservedName
+from alkstore_core.integers import check_duration, check_i64
+from alkstore_core.support.decision import RetryPolicy
+from alkstore_core.support.durations import optional_seconds, whole_seconds
+from alkstore_core.support.names import check_name, check_named_queue, task_queue
+from alkstore_core.support.validation import check_options, checked_middlewares
+from alkstore_core.tasks._definition import callables
+from alkstore_core.tasks._definition.decorated import signature_for
+from alkstore_core.tasks._definition.hooks import (
+    Around,
+    Hooks,
+    OnDead,
+    RetryOn,
+    checked_functions,
+    checked_on_dead,
+    retry_predicate,
+)
+from alkstore_core.tasks._definition.naming import default_name
+from alkstore_core.values import QueueOpts
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+    from zoneinfo import ZoneInfo
+
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.tasks._definition.signature import Signature
+    from alkstore_core.worker._loop.handlers import Middleware
+
+
+class TaskOptions(TypedDict, total=False):
+    """The keyword arguments of `App.task`. Durations are seconds or a `timedelta`."""
+
+    name: str
+    """The name of the task and of its own queue. Default: `module.function`."""
+    queue: str | None
+    """The named queue for the task's jobs. Default: a queue of its own."""
+    max_attempts: int
+    """Attempts before the job is dead. Default: 3."""
+    backoff: float | timedelta
+    """The base of the exponential retry delay. Default: 5 s."""
+    max_backoff: float | timedelta
+    """The longest retry delay. Default: 1 hour."""
+    retry_on: RetryOn | None
+    """The exception classes to retry, or a function that returns whether to retry an exception.
+
+    Any other exception makes the job dead. Crashes, timeouts and `Retry` always retry. Default:
+    all.
+    """
+    on_dead: OnDead | None
+    """The task to enqueue with a `DeadJob` when a job of this task dies.
+
+    Give the task or its name. Default: the App's `on_dead`.
+    """
+    priority: int
+    """Jobs with a higher priority run before the other jobs of their queue. Default: 0."""
+    timeout: float | timedelta | None
+    """The time limit of one attempt. Default: the App's."""
+    visibility_timeout: float | timedelta
+    """How long a job stays claimed after its worker stops sending heartbeats. Default: 60 s."""
+    keep_result: float | timedelta | None
+    """How long to keep the return value. Default: it is not stored."""
+    keep_dead: float | timedelta | None
+    """How long to keep a dead job; `None` keeps it forever. Default: 30 days."""
+    concurrency: int | None
+    """The most jobs of this task that may run at once in one process. Default: the App's limit."""
+    global_concurrency: int | None
+    """The most jobs that may run at once across all processes. Default: no limit."""
+    rate_limit: str | None
+    """The most job starts per period, across all processes, such as `"5/s"` or `"100/10m"`."""
+    cron: str | None
+    """Enqueue the task at the times of this five-field cron expression."""
+    timezone: str | ZoneInfo
+    """The time zone of `cron`. Default: UTC."""
+    every: float | timedelta | None
+    """Enqueue the task at each multiple of this interval."""
+    catch_up: int
+    """The most missed runs to enqueue after downtime. Default: 1."""
+    middlewares: Iterable[Middleware[JobHandle]]
+    """Middlewares that wrap each attempt. They run inside the App's middlewares."""
+    around: Iterable[Around]
+    """Functions that take the current job and return a context manager.
+
+    The task function runs inside these context managers, which in turn run inside the context
+    managers from the App's `around`.
+    """
+    interrupt: bool
+    """Whether a timeout or cancellation raises `JobInterrupted` in a synchronous task function.
+
+    Default: false.
+    """
+
+
+class Definition:
+    """Everything that producers and workers know about one task.
+
+    Raises:
+        TypeError: The function cannot be a task, or an option is unknown.
+        ValueError: An option has an invalid value.
+
+    """
+
+    def __init__(
+        self, function: Callable[..., Any], options: TaskOptions, hooks: Hooks | None = None
+    ) -> None:
+        callables.check_callable(function)
+        self.function: Callable[..., Any] = function
+        self.hooks: Hooks = hooks or Hooks()
+        self.is_async: bool = callables.is_async(function)
+        self.name: str = check_name("queue", options.get("name") or default_name(function))
+        callables.check_not_generator(self.name, function)
+        if unknown := options.keys() - TaskOptions.__optional_keys__:
+            known = ", ".join(sorted(TaskOptions.__optional_keys__))
+            raise TypeError(f"task {self.name!r}: unknown option {min(unknown)!r}; use {known}")
+        self.named_queues: Collection[str] = ()
+        """The queue names that the App declares. The App adds more as tasks are defined."""
+        try:
+            self._read(options)
+        except (ValueError, InvalidArgument, InvalidName, ReservedName) as error:
+            raise ValueError(f"task {self.name!r}: {error}") from None
+        self.signature: Signature = signature_for(self.name, function)
+        """The codec for arguments and results."""
+        if self.timetable is not None:
+            self.signature.check_periodic()
+        self.hooks.tasks.setdefault(self.name, self)
+
+    def engine_queue(self, queue: str | None = None) -> str:
+        """Return the stored queue name for this task's jobs in `queue`, usually `TASK@QUEUE`.
+
+        Raises:
+            ValueError: The App does not declare the queue.
+
+        """
+        if queue is None:
+            return self._default_queue
+        if queue not in self.named_queues:
+            declared = ", ".join(map(repr, sorted(self.named_queues))) or "none"
+            raise ValueError(
+                f"task {self.name!r}: unknown queue {queue!r}; declare it in the App's queues or "
+                f"in a task's queue= (declared: {declared})"
+            )
+        return check_name("queue", task_queue(self.name, queue))
+
+    def _read(self, options: TaskOptions) -> None:
+        queue = options.get("queue")
+        self.queue: str | None = None if queue is None else check_named_queue(queue)
+        self._default_queue = check_name("queue", task_queue(self.name, self.queue))
+        self.priority: int = check_i64("priority", options.get("priority", 0))
+        self.timeout: float | None = optional_seconds(options.get("timeout"))
+        check_options(timeout=self.timeout)
+        self.keep_result: int | None = _duration(options, "keep_result")
+        self.status_ttl: int = self.keep_result or keys.STATUS_TTL
+        self.concurrency: int | None = _count(options, "concurrency")
+        self.global_concurrency: int | None = _count(options, "global_concurrency")
+        self.rate: Rate | None = parse_rate(options.get("rate_limit"))
+        self.timetable: Timetable | None = _timetable(options)
+        self.middlewares: tuple[Middleware[JobHandle], ...] = tuple(
+            checked_middlewares(options.get("middlewares", ()))
+        )
+        self.around: tuple[Around, ...] = checked_functions("around", options.get("around", ()))
+        self.on_dead: OnDead | None = checked_on_dead(options.get("on_dead"))
+        self.policy: RetryPolicy = RetryPolicy(
+            retry_predicate(options.get("retry_on")),
+            _duration(options, "max_backoff") or MAX_BACKOFF_S,
+        )
+        self.interrupt: bool = options.get("interrupt", False)
+        if type(self.interrupt) is not bool:
+            raise TypeError(f"interrupt must be True or False, not {self.interrupt!r}")
+        self.resolver: OptionResolver = OptionResolver(
+            QueueOpts(
+                visibility_timeout_s=_duration(options, "visibility_timeout") or 60,
+                max_attempts=_count(options, "max_attempts") or 3,
+                backoff_base_s=check_i64("backoff", round_up(options.get("backoff", 5))),
+                dead_letter_retention_s=_duration(options, "keep_dead", timedelta(days=30)),
+            )
+        )
+
+
+def round_up(value: Any) -> Any:
+    """Round a float or a `timedelta` up to whole seconds. The caller validates the result."""
+    if isinstance(value, float) and math.isfinite(value):
+        return math.ceil(value)
+    return whole_seconds(value)
+
+
+def _duration(options: TaskOptions, name: str, default: object = None) -> int | None:
+    value = options.get(name, default)
+    if isinstance(value, bool):
+        raise TypeError(f"{name} is a duration, such as timedelta(days=1), not {value}")
+    return None if value is None else check_duration(name, round_up(value))
+
+
+def _count(options: TaskOptions, name: str, least: int = 1) -> int | None:
+    value = options.get(name)
+    if value is None:
+        return None
+    if (count := check_i64(name, value)) < least:
+        raise ValueError(f"{name} must be at least {least}, not {value!r}")
+    return count
+
+
+def _timetable(options: TaskOptions) -> Timetable | None:
+    cron, every = options.get("cron"), _duration(options, "every")
+    if cron is not None and every is not None:
+        raise ValueError("cron and every are mutually exclusive")
+    if cron is None and "timezone" in options:
+        raise ValueError(f"timezone {options['timezone']!r} has no effect without cron")
+    when = every if cron is None else str(cron)
+    if when is None:
+        return None
+    catch_up = _count(options, "catch_up", 0)
+    return Timetable(when, str(options.get("timezone", "UTC")), 1 if catch_up is None else catch_up)

@@ -1,0 +1,142 @@
+"""The functions and tasks that an App calls around the jobs of all its tasks."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar
+
+from attrs import frozen
+
+from alkstore_core.tasks._running.context import CurrentJob
+
+if TYPE_CHECKING:
+    from alkstore_core.values import Job
+
+F = TypeVar("F")
+
+_ALERT_OPTIONS: Final = frozenset({"queue", "priority", "max_attempts", "headers"})
+
+
+@frozen(kw_only=True)
+class DeadJob:
+    """A job that has died, as an `on_dead` task receives it."""
+
+    task: str
+    """The name of the dead job's task."""
+    id: str
+    """The dead job's `TaskRef.id`."""
+    arguments: dict[str, Any]
+    """The job's arguments by name, as plain JSON. Empty if they cannot be read."""
+    error: str
+    """The error of the job's last attempt, or else why the job died, such as expiry."""
+
+
+Around: TypeAlias = Callable[
+    [CurrentJob], AbstractContextManager[object] | AbstractAsyncContextManager[object]
+]
+OnEnqueue: TypeAlias = Callable[[str, dict[str, str]], object]
+OnDead: TypeAlias = Callable[[DeadJob], object] | str
+RetryOn: TypeAlias = type[BaseException] | Iterable[type[BaseException]] | Callable[[Any], object]
+
+
+class Hooks:
+    """The hooks of an App, which its tasks share. A worker reads them when it starts.
+
+    Raises:
+        TypeError: A value that is passed or assigned has the wrong type.
+
+    """
+
+    def __init__(
+        self,
+        around: Iterable[Around] = (),
+        on_enqueue: Iterable[OnEnqueue] = (),
+        on_dead: OnDead | None = None,
+    ) -> None:
+        self.around: tuple[Around, ...] = checked_functions("around", around)
+        self.on_enqueue: tuple[OnEnqueue, ...] = checked_functions("on_enqueue", on_enqueue)
+        self.on_dead: OnDead | None = on_dead
+        self.tasks: dict[str, Any] = {}
+        """The `Definition` of each of the App's tasks by name, to look up an `on_dead` name."""
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        if name in {"around", "on_enqueue"}:
+            value = checked_functions(name, value)
+        super().__setattr__(name, checked_on_dead(value) if name == "on_dead" else value)
+
+    def call_of(self, job: Job) -> tuple[str, dict[str, Any]] | None:  # noqa: ARG002
+        """Return the task name and arguments to report for a job, or `None` to use the stored ones.
+
+        A subclass overrides this if a single task runs other tasks, as it does for `django.tasks`.
+        """
+        return None
+
+
+def checked_functions(option: str, functions: Iterable[F]) -> tuple[F, ...]:
+    """Validate the functions of `around` or `on_enqueue`, and return them as a tuple.
+
+    Async and generator functions are rejected, because calling one does not run its body.
+    """
+    if isinstance(functions, (str, bytes)) or not isinstance(functions, Iterable):
+        raise TypeError(f"{option} must be a list of functions, not {functions!r}")
+    found = tuple(functions)
+    for function in found:
+        if not callable(function):
+            raise TypeError(f"{option} must be a list of functions, but contains {function!r}")
+        if _is_lazy(function):
+            advice = (
+                "decorate a generator with contextlib.contextmanager or asynccontextmanager"
+                if option == "around"
+                else "use a plain function"
+            )
+            raise TypeError(f"{option}: {function!r} is async or a generator; {advice}")
+    return found
+
+
+def checked_on_dead(on_dead: Any) -> OnDead | None:
+    """Return `on_dead` if it is a valid task, task name or `None`. Otherwise raise `TypeError`."""
+    if on_dead is None or (isinstance(on_dead, str) and on_dead):
+        return on_dead
+    if not (hasattr(on_dead, "_task") and hasattr(on_dead, "_options")):
+        raise TypeError(f"on_dead must be a task or the name of one, not {on_dead!r}")
+    if unknown := on_dead._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - `Task` imports this.
+        raise TypeError(
+            f"on_dead={on_dead!r} cannot have using({min(unknown)}=...); it can have "
+            f"{', '.join(sorted(_ALERT_OPTIONS))}"
+        )
+    try:
+        inspect.signature(on_dead._task.function, follow_wrapped=False).bind(None)  # noqa: SLF001
+    except TypeError:
+        raise TypeError(
+            f"on_dead={on_dead!r} must take one positional parameter, annotated as DeadJob"
+        ) from None
+    task: OnDead = on_dead
+    return task
+
+
+def retry_predicate(retry_on: Any) -> Callable[[BaseException], object] | None:
+    """Convert `retry_on` to a function that returns whether to retry an exception.
+
+    Return `None` if every exception is retried.
+    """
+    if retry_on is None:
+        return None
+    if callable(retry_on) and not isinstance(retry_on, type) and not _is_lazy(retry_on):
+        predicate: Callable[[BaseException], object] = retry_on
+        return predicate
+    kinds = tuple(retry_on) if isinstance(retry_on, Iterable) else (retry_on,)
+    if retry_on == "" or not all(
+        isinstance(kind, type) and issubclass(kind, BaseException) for kind in kinds
+    ):
+        raise TypeError(
+            "retry_on must be exception classes, or a plain function that takes the exception, "
+            f"not {retry_on!r}"
+        )
+    return lambda error: isinstance(error, kinds)
+
+
+def _is_lazy(function: object) -> bool:
+    checks = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
+    return any(check(function) for check in checks)

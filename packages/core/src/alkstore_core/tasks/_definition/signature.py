@@ -1,0 +1,154 @@
+"""Convert a task's arguments and result to JSON and back, following its annotations."""
+
+from __future__ import annotations
+
+from inspect import Parameter
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.payload import decode_payload
+from alkstore_core.tasks._definition.annotations import parameter_codecs, return_codec
+from alkstore_core.tasks._definition.callables import parameters_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.tasks._definition.annotations import ValueCodec
+
+CALL_KEY: Final = "*"
+"""The payload key that records how a decorated function was called; see `decorated.py`."""
+
+_SCALARS = frozenset({str, int, float, bool})
+_NAMED = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
+
+
+class InvalidCall(CodecError, TypeError):  # noqa: N818 - named like the other errors
+    """The arguments do not match the task's signature. Nothing was enqueued."""
+
+
+class Signature:
+    """Encodes and decodes a task function's calls as JSON objects of arguments by name."""
+
+    def __init__(self, name: str, function: Callable[..., Any]) -> None:
+        self._name = name
+        self._signature = parameters_of(function)
+        parameters = self._signature.parameters.values()
+        codecs = parameter_codecs(function, self._signature.parameters, f"task {name!r}")
+        self._codecs = {p.name: _stored_codec(p, codecs[p.name]) for p in parameters}
+        self.names: set[str] = set(self._codecs)
+        """The keys that a payload may have."""
+        self._result = return_codec(function)
+        self._by_keyword = all(p.kind in _NAMED for p in parameters)
+        self._positional = [p.name for p in parameters if p.kind is p.POSITIONAL_OR_KEYWORD]
+        # The scalar type of each parameter, filled in as annotations are resolved. A value of
+        # exactly that type needs no conversion.
+        self._scalars: dict[str, type] = {}
+        self._required = {
+            p.name
+            for p in parameters
+            if p.default is p.empty and p.kind not in {p.VAR_POSITIONAL, p.VAR_KEYWORD}
+        }
+
+    def check_periodic(self) -> None:
+        """Raise `TypeError` if the function needs arguments."""
+        try:
+            self.encode((), {})
+        except TypeError as error:
+            raise TypeError(f"{error}; a periodic task is called without arguments") from None
+
+    def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
+        """Check a call and return its payload, keyed by parameter name."""
+        given = self._bind(args, kwargs)
+        for key, value in given.items():
+            if type(value) is not self._scalars.get(key):
+                given[key] = self._convert(key, value)
+        return given
+
+    def decode(self, payload: bytes) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        """Return the positional and keyword arguments of a stored payload."""
+        given = decode_payload(payload)
+        return self._call(given if type(given) is dict else self._arguments(given))
+
+    def without_call(self, payload: Any) -> Any:
+        """Return a parsed payload without its `CALL_KEY` entry, leaving only the arguments."""
+        is_object = isinstance(payload, dict)
+        return {k: v for k, v in payload.items() if k != CALL_KEY} if is_object else payload
+
+    def expected(self, key: str, value: object) -> Any:
+        """Convert the argument named `key` to the JSON value that `encode` would store."""
+        return self._convert(key, value)
+
+    def encode_result(self, value: object) -> str:
+        """Convert a return value to JSON text."""
+        try:
+            return self._result.encode(value)
+        except (CodecError, InvalidArgument) as error:
+            raise CodecError(
+                f"task {self._name!r} ran, but its result is invalid: {error}"
+            ) from None
+
+    def decode_result(self, stored: object) -> Any:
+        """Convert a stored result to the annotated return type."""
+        return self._result.decode(stored, "the result")
+
+    def _arguments(self, given: object) -> dict[str, Any]:
+        if given is not None:
+            raise InvalidCall(f"task {self._name!r}: the payload is not an object of arguments")
+        return {}
+
+    def _call(self, given: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        for key, value in given.items():
+            if type(value) is not self._scalars.get(key):
+                given[key] = self._convert(key, value, stored=True)
+        if len(given) < len(self._codecs) and (missing := self._required - given.keys()):
+            raise InvalidCall(f"task {self._name!r}: missing argument {min(missing)!r}")
+        return ((), given) if self._by_keyword else self._spread(given)
+
+    def _spread(self, given: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+        if self._by_keyword:
+            return (), given
+        bound = self._signature.bind_partial()
+        bound.arguments.update(given)
+        bound.apply_defaults()
+        return bound.args, bound.kwargs
+
+    def _bind(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
+        # Try a fast path first. `Signature.bind` is slow, so use it only for unusual signatures and
+        # invalid calls.
+        if self._by_keyword:
+            given = dict(zip(self._positional, args, strict=False), **kwargs)
+            known = {key: given[key] for key in self._codecs if key in given}
+            if len(known) == len(args) + len(kwargs) and self._required.issubset(known):
+                return known
+        try:
+            return self._signature.bind(*args, **kwargs).arguments
+        except TypeError as error:
+            raise InvalidCall(f"task {self._name!r}: {error}") from None
+
+    def _convert(self, key: str, value: object, *, stored: bool = False) -> Any:
+        if (codec := self._codecs.get(key)) is None:
+            raise InvalidCall(f"task {self._name!r}: unexpected argument {key!r}")
+        if type(value) in _SCALARS and codec.type is type(value):
+            self._scalars[key] = type(value)
+            return value
+        try:
+            return codec.decode(value, key) if stored else codec.to_json(value, key)
+        except CodecError as error:
+            raise self._invalid(key, error) from None
+
+    def _apply(self, convert: Callable[[Any, str], Any], key: str, value: object) -> Any:
+        try:
+            return convert(value, key)
+        except CodecError as error:
+            raise self._invalid(key, error) from None
+
+    def _invalid(self, key: str, error: CodecError) -> InvalidCall:
+        return InvalidCall(f"task {self._name!r}, argument {key!r}: {error}")
+
+
+def _stored_codec(parameter: Parameter, codec: ValueCodec) -> ValueCodec:
+    if parameter.kind is Parameter.VAR_POSITIONAL:
+        return codec.inside(lambda item: tuple[item, ...])  # type: ignore[valid-type]
+    if parameter.kind is Parameter.VAR_KEYWORD:
+        return codec.inside(lambda item: dict[str, item])  # type: ignore[valid-type]
+    return codec

@@ -1,0 +1,1 @@
+"""Turn calls of tasks into stored jobs."""

@@ -1,0 +1,242 @@
+"""Turn calls of tasks into stored jobs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Literal, TypedDict
+
+from attrs import evolve
+
+from alkstore_core._records import new_id
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.group_options import group_headers
+from alkstore_core._state.timing import for_clock
+from alkstore_core._state.unique import reserve_key, take_key, take_keys
+from alkstore_core.errors import DatabaseError, InvalidArgument
+from alkstore_core.headers import REF_HEADER, encode_ref
+from alkstore_core.spi import FollowUp, Topic
+from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.validation import check_options
+from alkstore_core.tasks._definition.definition import round_up
+from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
+from alkstore_core.tasks._stores import stores
+from alkstore_core.values import EnqueueOpts
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from datetime import datetime, timedelta
+    from uuid import UUID
+
+    from alkstore_core._records import Records
+    from alkstore_core.clock import Clock
+    from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi import Session
+    from alkstore_core.store import Store
+    from alkstore_core.tasks._definition.definition import Definition
+
+
+_WITHOUT_SPEC: Final = frozenset({"tx", "shard", "queue"})
+"""The options that only choose where a job is written, and do not affect its `JobSpec`."""
+
+_NOT_COPIED: Final = layout.HEADERS | {keys.KEY_HEADER, keys.UNIQUE_HEADER, keys.TIMEOUT_HEADER}
+"""Internal headers to drop from `headers=`, in case the caller copied them from another job."""
+
+
+class CallOptions(TypedDict, total=False):
+    """The keyword arguments of `Task.using`. Durations are seconds or a `timedelta`."""
+
+    tx: object
+    """Enqueue in this transaction: a transaction handle, or anything that `store.join` takes."""
+    shard: str | None
+    """Enqueue in this shard, or in the main store if `None`.
+
+    Default: the shard on which `tx` is open, or else the shard of the running job.
+    """
+    delay: float | timedelta | None
+    """Run no sooner than this long from now. Rounding can add up to two seconds."""
+    run_at: float | datetime | None
+    """Run no sooner than this Unix time or aware datetime."""
+    expires: float | timedelta | None
+    """Do not start the job once this much time has passed since the enqueue.
+
+    The deadline is rounded down to a whole second, unless that would leave the job no time to
+    start.
+    """
+    queue: str | None
+    """Enqueue in this queue instead of the task's usual one. The App must declare the queue."""
+    priority: int
+    """Override the task's priority."""
+    max_attempts: int | None
+    """Override the task's attempt limit."""
+    timeout: float | timedelta | None
+    """Override the task's time limit of one attempt."""
+    headers: dict[str, str] | None
+    """Metadata to store with the job."""
+    unique_key: str | int | UUID | None
+    """If a pending or running job of this task has this key, return it instead of enqueuing."""
+    unique_until: Literal["finished", "started"]
+    """When the job frees its `unique_key`. Default: `"finished"`."""
+    lock: str | int | UUID | None
+    """Run at most one job with this lock name at a time, across all tasks and processes."""
+    group: str | int | UUID | None
+    """Jobs with the same group name start in the order they were enqueued, across all tasks."""
+    group_concurrency: int | None
+    """The most jobs of the group that may be in progress at once, up to 1,000. Default: 1."""
+    group_rate_limit: str | None
+    """The most job starts per period in this group, such as `"10/s"`."""
+
+
+def check_option_names(caller: str, options: CallOptions) -> None:
+    """Raise `TypeError` for a keyword argument that is not one of the `CallOptions`."""
+    if unknown := options.keys() - CallOptions.__optional_keys__:
+        known = ", ".join(sorted(CallOptions.__optional_keys__))
+        raise TypeError(f"{caller}() has no option {min(unknown)!r}; use {known}")
+
+
+class NewJob:
+    """A validated task call, ready to be inserted as a job.
+
+    The write methods return the new job's `ref`. If another job holds the same unique key, they
+    insert nothing and return that job's ref.
+
+    Creating a `NewJob` calls the App's `on_enqueue` hooks, so create it in the thread or asyncio
+    task that enqueues the job. Workers pass `hooks="log"` for periodic jobs, so that a failing hook
+    is logged and the job is still enqueued.
+
+    `clock` is the engine's injected clock, which decides how `delay` and `expires` are rounded.
+    `parent` is the ref of the workflow that starts this job as its child.
+    """
+
+    __slots__ = ("_group", "_payload", "_queue", "_spec", "_unique", "_until_started", "ref")
+
+    def __init__(
+        self,
+        task: Definition,
+        payload: bytes,
+        options: CallOptions,
+        clock: Clock | None = None,
+        ref: str = "",
+        *,
+        hooks: Literal["raise", "log", "skip"] = "raise",
+        parent: str | None = None,
+    ) -> None:
+        if task.hooks.on_enqueue and hooks != "skip":
+            headers = hooked_headers(task, options.get("headers") or {}, unattended=hooks == "log")
+            options = {**options, "headers": headers}
+        self.ref = ref or new_id()
+        self._group: str | None = None
+        self._queue = task.engine_queue(options.get("queue"))
+        self._payload = payload
+        self._unique: str | None = None
+        self._until_started = False
+        if parent is None and _WITHOUT_SPEC.issuperset(options):
+            self._spec = task.resolver.resolve_ready(task.priority, encode_ref(self.ref))
+        else:
+            self._spec = self._resolve(task, options, clock, parent)
+
+    def _resolve(
+        self, task: Definition, options: CallOptions, clock: Clock | None, parent: str | None
+    ) -> JobSpec:
+        until = options.get("unique_until", "finished")
+        if until not in {"finished", "started"}:
+            raise InvalidArgument(f"unique_until must be 'finished' or 'started', not {until!r}")
+        self._until_started = until == "started"
+        headers = {**(options.get("headers") or {}), REF_HEADER: self.ref}
+        for name in _NOT_COPIED.intersection(headers):
+            del headers[name]
+        headers.update(group_headers(options))
+        self._group = layout.group_of(headers)
+        if parent is not None:
+            headers[layout.PARENT_HEADER] = parent
+        if (timeout := options.get("timeout")) is not None:
+            check_options(timeout=timeout)
+            headers[keys.TIMEOUT_HEADER] = repr(float(to_seconds(timeout)))
+        if (lock := options.get("lock")) is not None:
+            headers[keys.LOCK_HEADER] = str(lock)
+        if (key := options.get("unique_key")) is not None:
+            digest = keys.digest(str(key))
+            self._unique = keys.unique(task.name, digest)
+            headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
+        delay, run_at, expires = options.get("delay"), options.get("run_at"), options.get("expires")
+        spec = task.resolver.resolve(
+            EnqueueOpts(
+                delay=round_up(delay),
+                run_at=round_up(run_at) if isinstance(run_at, float) else run_at,
+                expires=round_up(expires),
+                priority=options.get("priority", task.priority),
+                max_attempts=options.get("max_attempts"),
+                headers=headers,
+            )
+        )
+        return for_clock(clock, spec, delay, run_at, expires)
+
+    def follow_up(self) -> FollowUp:
+        """Return the job as a `FollowUp`, to be inserted without taking its unique key.
+
+        If the job is in a group, it gets its position in that group only when a worker first claims
+        it.
+        """
+        return FollowUp(self._queue, self._payload, self._spec)
+
+    def _row(self) -> FollowUp:
+        if self._group is None:
+            return self.follow_up()
+        spec = evolve(self._spec, delay=layout.IN_LINE_S, run_at=None)
+        return FollowUp(self._queue, self._payload, spec)
+
+    async def reserve_key(self, session: Session) -> bool:
+        """Lock the job's unique key, if any. Return false if another transaction holds it."""
+        return self._unique is None or await reserve_key(session, self._unique, self.ref)
+
+    def commit_sync(self, store: Store) -> str:
+        """Like `commit`, for synchronous code. Write in the calling thread if the engine can."""
+        writer = stores.direct(store) if self._unique is self._group is None else None
+        if writer is None or writer.insert_job(self._queue, self._payload, self._spec) is None:
+            return stores.call_sync(store, self.commit)
+        return self.ref
+
+    async def commit(self, records: Records) -> str:
+        """Write the job in a transaction of its own."""
+        try:
+            if self._unique is self._group is None:
+                return await self.write(await records.writer())
+            async with records.transaction() as session:
+                return await self.write(session)
+        except DatabaseError as error:
+            if stores.may_need_tx(records.store):
+                error.add_note("Inside a transaction, enqueue with task.using(tx=...).")
+            raise
+
+    async def write(self, session: Session) -> str:
+        """Write the job in the session's transaction."""
+        if self._group is not None:
+            return (await write_many(session, (self,)))[0]
+        holder = self.ref
+        if self._unique is not None:
+            holder = await take_key(session, self._unique, self.ref, lock=self._until_started)
+        if holder == self.ref:
+            wake = (Topic("queue", self._queue),)
+            await session.insert_jobs(self._queue, (self._payload,), self._spec, wake=wake)
+        return holder
+
+
+async def write_many(session: Session, jobs: Sequence[NewJob]) -> list[str]:
+    """Write jobs in the session's transaction, and return a ref for each.
+
+    If another job already holds a job's unique key, write nothing for it and return the other job's
+    ref. If several of these jobs have the same key, only the first is written.
+    """
+    # ruff: noqa: SLF001 - this is the bulk form of `NewJob.write`.
+    refs = [job.ref for job in jobs]
+    if unique := [(job._unique, job.ref, job._until_started) for job in jobs if job._unique]:
+        holders = await take_keys(session, unique)
+        refs = [holders[job._unique] if job._unique else job.ref for job in jobs]
+        jobs = [job for job, holder in zip(jobs, refs, strict=True) if holder == job.ref]
+    if jobs:
+        queues = {job._queue for job in jobs if job._group is None}
+        wake = [Topic("queue", queue) for queue in sorted(queues)]
+        ids = await session.insert_many([job._row() for job in jobs], wake=wake)
+        grouped = [(j._group, j.ref, id_) for j, id_ in zip(jobs, ids, strict=True) if j._group]
+        places = [layout.place(*each) for each in grouped]
+        await layout.announce(session, (group for group, _, _ in grouped), places)
+    return refs

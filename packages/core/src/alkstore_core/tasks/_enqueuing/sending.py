@@ -1,0 +1,134 @@
+"""Enqueue a task that this process does not define.
+
+Workers publish the options of their tasks in the database, and a sender applies those options to
+the new job. If no worker has published them yet, the job gets `SENT_HEADER`, and the first worker
+to claim the job applies the options.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+import logging
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from alkstore_core._records import PAGE, record, segment
+from alkstore_core._state import keys
+from alkstore_core._state.task_names import DAY, KEEP_S, TASKS
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored, to_json
+from alkstore_core.support.logs import event
+from alkstore_core.support.names import check_named_queue
+from alkstore_core.tasks._definition.definition import Definition
+from alkstore_core.tasks._definition.signature import InvalidCall
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core._records import Records
+    from alkstore_core.tasks._definition.hooks import Hooks
+    from alkstore_core.tasks._enqueuing.producer import CallOptions
+
+FIRST: Final = 2**31 - 1
+"""The temporary priority of a job sent without its task's options.
+
+It is so high that a worker claims the job and applies the real priority ahead of any backlog.
+"""
+
+_JSON_TYPES: Final = (str, int, float, list, dict, type(None))
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+async def publish_options(records: Records, tasks: Iterable[Definition]) -> None:
+    """Store the tasks' options for `App.send` to read, then sleep until they need renewing."""
+    mark = records.store.mark()
+    values = {task.name: _options_of(task) for task in tasks}
+    writes = [record(keys.OPTIONS + segment(name), values[name], KEEP_S) for name in sorted(values)]
+    for start in range(0, len(writes), PAGE):
+        await (await records.writer()).put_records(writes[start : start + PAGE])
+    await records.store.sleep_until(mark + DAY)
+
+
+def _options_of(task: Definition) -> dict[str, Any]:
+    job = task.resolver.resolve()
+    options = {
+        "priority": task.priority,
+        "max_attempts": job.max_attempts,
+        "visibility_timeout": job.visibility_timeout_s,
+        "backoff": job.backoff_base_s,
+        "keep_dead": job.dead_letter_retention_s,
+    }
+    return {"queue": task.queue, "queues": sorted(task.named_queues), "options": options}
+
+
+class RemoteTask(NamedTuple):
+    """The queues and options that workers have published for a task this process lacks."""
+
+    name: str
+    declared: dict[str, Any]
+    """The task's published queues and options, or empty if no worker has the task.
+
+    Workers of release 0.2 publish only the queues.
+    """
+
+    @classmethod
+    async def read(cls, records: Records, name: str) -> RemoteTask:
+        """Read what workers have published about the task with this name."""
+        wanted = (keys.OPTIONS + segment(name), TASKS + segment(name))
+        found = await records.reader().get_records(wanted)
+        if not found:
+            _warn_once(name)
+        return cls(name, json.loads(found[0].value) if found else {})
+
+    def stand_in(
+        self, options: CallOptions, hooks: Hooks | None = None
+    ) -> tuple[Definition, CallOptions]:
+        """Return a placeholder `Definition`, and the call options, for enqueuing this task.
+
+        If no worker has published the task's options, add `SENT_HEADER` to the call options, so
+        that the first worker to claim the job applies them.
+        """
+        known: Any = {"name": self.name, "queue": self.declared.get("queue")}
+        task = Definition(_elsewhere, known | self.declared.get("options", {}), hooks)
+        task.named_queues = self.declared.get("queues", ())
+        if not self.declared and (queue := options.get("queue")) is not None:
+            task.named_queues = (check_named_queue(queue),)
+        if "options" in self.declared:
+            return task, options
+        given = [name for name in ("priority", "max_attempts") if options.get(name) is not None]
+        headers = {**(options.get("headers") or {}), keys.SENT_HEADER: ",".join(given)}
+        return task, {"priority": FIRST, **options, "headers": headers}
+
+
+def encode_arguments(task: str, arguments: Mapping[str, object] | None) -> bytes:
+    """Encode arguments as a JSON object, converting each value according to its own class.
+
+    The task is defined elsewhere, so its annotations are not available.
+    """
+    if not isinstance(arguments, Mapping | None):
+        raise InvalidCall(
+            f"task {task!r}: arguments must be a dict of values by parameter name, not "
+            f"{arguments!r}"
+        )
+    plain = {}
+    for key, value in (arguments or {}).items():
+        try:
+            plain[key] = value if isinstance(value, _JSON_TYPES) else to_json(value, type(value))
+        except (CodecError, TypeError) as error:
+            raise InvalidCall(f"task {task!r}, argument {key!r}: {error}") from None
+    try:
+        return encode_stored(plain)
+    except CodecError as error:
+        raise InvalidCall(f"task {task!r}: {error}") from None
+
+
+@functools.lru_cache(maxsize=1024)
+def _warn_once(name: str) -> None:
+    text = "no worker has declared a task %r; its jobs wait until one does"
+    _log.warning(text, name, extra=event("enqueue.unknown_task", queue=name))
+
+
+def _elsewhere() -> None:
+    """Do nothing. This is the placeholder function of a task that only workers define."""

@@ -1,0 +1,1 @@
+"""Follow, cancel and signal a job after it was enqueued."""

@@ -1,0 +1,223 @@
+"""A reference to one job of a task."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Generic, TypeVar
+
+from attrs import field, frozen
+
+from alkstore_core._joined_store import JoinedStore
+from alkstore_core._state import keys
+from alkstore_core._state.status import (
+    TaskStatus,
+    cancel,
+    read_outcomes,
+    read_queue,
+    read_status,
+)
+from alkstore_core.errors import AlkstoreError, InvalidArgument
+from alkstore_core.headers import is_ref
+from alkstore_core.support.durations import optional_seconds
+from alkstore_core.support.names import is_queue_of, split_task_queue
+from alkstore_core.support.shards import split_id
+from alkstore_core.tasks._refs.signals import Signal
+from alkstore_core.tasks._refs.waiters import wait_for_outcome
+from alkstore_core.tasks._running.context import waiting_for
+from alkstore_core.tasks._stores import destination
+from alkstore_core.tasks._stores.stores import call, call_sync
+
+if TYPE_CHECKING:
+    from datetime import timedelta
+
+    from alkstore_core._records import Records
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+R_co = TypeVar("R_co", covariant=True)
+
+
+class TaskFailed(AlkstoreError):  # noqa: N818 - named like the other errors
+    """The job is dead or has expired. `TaskRef.status` has the tracebacks."""
+
+
+class TaskCancelled(AlkstoreError):  # noqa: N818
+    """The job was cancelled."""
+
+
+class ResultUnavailable(AlkstoreError):  # noqa: N818
+    """The task keeps no result, the result has expired, or there is no such committed job."""
+
+
+@frozen
+class TaskRef(Generic[R_co]):
+    """One job of a task. Store its `id`, and get the ref back with `App.ref`.
+
+    A ref from `Task.ref` or `Task.enqueue` finds only jobs of that task. A ref from `App.ref` finds
+    the job whichever task it belongs to.
+    """
+
+    _task: Definition | None = field(repr=False, eq=False)
+    _source: StoreSource = field(repr=False, eq=False)
+    id: str = field()
+    """The job's id, including its shard. Retries, redrive and `alkstore copy` do not change it."""
+    duplicate: bool = field(default=False, eq=False)
+    """Whether the enqueue found this job under its `unique_key` instead of creating one."""
+
+    async def status(self) -> TaskStatus:
+        """Return the job's state, attempts, progress and errors."""
+        return await call(await self._home.open(), self._status)
+
+    def status_sync(self) -> TaskStatus:
+        """Call `status` from synchronous code."""
+        return call_sync(self._home.open_sync(), self._status)
+
+    async def result(self, timeout: float | timedelta | None = None) -> R_co:  # noqa: ASYNC109
+        """Wait for the job to finish and return its result. The task needs `keep_result`.
+
+        If a running job calls this, its worker may run another job in its place while it waits.
+
+        Raises:
+            TimeoutError: The job is not finished after `timeout` seconds. It keeps running.
+            TaskFailed: The job is dead or has expired.
+            TaskCancelled: The job was cancelled.
+            ResultUnavailable: No result is kept, or the job is unknown.
+            DatabaseError: The first database read failed. Reads that fail later, during the wait,
+                are retried instead.
+
+        """
+        store = await self._home.open()
+        if isinstance(store, JoinedStore) and not (await self.status()).finished:
+            # Wait on the underlying store, because a store joined to the caller's connection cannot
+            # wait for notifications.
+            store = store.original
+        task = self._task.name if self._task else await call(store, self._task_name)
+        with waiting_for(task):
+            return await call(store, functools.partial(self._result, task, timeout))
+
+    def result_sync(self, timeout: float | timedelta | None = None) -> R_co:
+        """Call `result` from synchronous code."""
+        store = self._home.open_sync()
+        if isinstance(store, JoinedStore) and not self.status_sync().finished:
+            store = store.original
+        task = self._task.name if self._task else call_sync(store, self._task_name)
+        with waiting_for(task):
+            return call_sync(store, functools.partial(self._result, task, timeout))
+
+    async def cancel(self) -> bool:
+        """Cancel the job. Return true, or false if the job had already finished.
+
+        A pending job is removed and a running async function is cancelled. A plain function
+        keeps running, and can check `CurrentJob.cancelled`.
+
+        Raises:
+            InvalidArgument: This ref came from one task, but the job belongs to a different task.
+
+        """
+        return await call(await self._home.open(), self._cancel)
+
+    def cancel_sync(self) -> bool:
+        """Call `cancel` from synchronous code."""
+        return call_sync(self._home.open_sync(), self._cancel)
+
+    async def signal(self, name: str, value: object = None, *, tx: object = None) -> bool:
+        """Send a value to the job's `CurrentJob.wait_for`, even if the job is not waiting yet.
+
+        Args:
+            name: The name that the job passes to `wait_for`.
+            value: JSON data, or any type that a task's argument can have.
+            tx: Send it in this transaction, as with `using(tx=...)`.
+
+        Returns:
+            True if the signal was stored. False if it was already sent, the wait has timed out, or
+            the job is gone.
+
+        """
+        signal = Signal(self._ref, name, value)
+        taken = await destination.save(self._source, tx, self._home.name, signal.write)
+        return await call(await self._home.open(), signal.has_job) if taken is None else taken
+
+    def signal_sync(self, name: str, value: object = None, *, tx: object = None) -> bool:
+        """Call `signal` from synchronous code."""
+        signal = Signal(self._ref, name, value)
+        taken = destination.save_sync(self._source, tx, self._home.name, signal.write)
+        return call_sync(self._home.open_sync(), signal.has_job) if taken is None else taken
+
+    @property
+    def _home(self) -> StoreSource:
+        return self._source if self._source.shards is None else self._locate()[0]
+
+    @property
+    def _ref(self) -> str:
+        return self.id if self._source.shards is None else self._locate()[1]
+
+    def _locate(self) -> tuple[StoreSource, str]:
+        """Return the `StoreSource` of the job's shard, and the job's id without the shard's name.
+
+        If the App has no such shard, return the main store and the whole id, which matches no job.
+        """
+        shard, ref = split_id(self.id)
+        try:
+            return self._source.named(shard), ref
+        except ValueError:
+            return self._source, self.id
+
+    async def _status(self, records: Records) -> TaskStatus:
+        # An id may come from a URL or a form, so treat a malformed one as an unknown job.
+        if not is_ref(self._ref):
+            return TaskStatus(state="unknown")
+        task = self._task.name if self._task else None
+        return (await read_status(records, self._ref, task, with_result=False))[0]
+
+    async def _cancel(self, records: Records) -> bool:
+        job = await records.locate_job(self._ref) if is_ref(self._ref) else None
+        if job is None:
+            return False
+        name, task = self._owner(job.queue)
+        if self._task and not is_queue_of(self._task.name, job.queue):
+            raise InvalidArgument(
+                f"job {self.id!r} belongs to task {name!r}, not {self._task.name!r}; cancel it "
+                "through that task's ref, or through app.ref(id)"
+            )
+        return await cancel(records, job, task.status_ttl if task else keys.STATUS_TTL)
+
+    async def _task_name(self, records: Records) -> str:
+        queue = await read_queue(records, self._ref) if is_ref(self._ref) else None
+        if queue is None:
+            raise ResultUnavailable(f"there is no committed job {self.id!r}, or no result is kept")
+        return self._owner(queue)[0]
+
+    def _owner(self, queue: str) -> tuple[str, Definition | None]:
+        """Return the name of the task whose jobs are stored in `queue`, and its `Definition`.
+
+        The definition is `None` if this App does not have the task.
+        """
+        tasks: dict[str, Definition] = self._source.app._tasks  # noqa: SLF001 - the ref's own App
+        name = queue if queue in tasks else split_task_queue(queue)[0]
+        return name, tasks.get(name)
+
+    async def _result(self, name: str, limit: float | timedelta | None, records: Records) -> R_co:
+        task = self._task or self._source.app._tasks.get(name)  # noqa: SLF001
+        label = f"job {self.id!r} of task {name!r}"
+        if task is not None and task.keep_result is None:
+            raise ResultUnavailable(f"task {name!r} keeps no result; set its keep_result")
+        if not is_ref(self._ref):
+            raise ResultUnavailable(f"there is no {label}")
+        seconds = optional_seconds(limit)
+        if isinstance(records.store, JoinedStore):
+            outcome = (await read_outcomes(records, name, [self._ref])).get(self._ref)
+        else:
+            outcome = await wait_for_outcome(records, name, self._ref, seconds)
+        if outcome is None:
+            raise TimeoutError(f"{label} is not finished after {seconds} s")
+        if outcome.get("state") == "failed":
+            raise TaskFailed(f"{label} failed: {outcome['error']}")
+        if outcome.get("state") == "cancelled":
+            raise TaskCancelled(f"{label} was cancelled")
+        if "result" not in outcome:
+            if task is None:
+                raise ResultUnavailable(f"{label} has no stored result; check its keep_result")
+            raise ResultUnavailable(f"{label} is not committed, or its result has expired")
+        stored = outcome["result"]
+        result: R_co = task.signature.decode_result(stored) if task else stored
+        return result

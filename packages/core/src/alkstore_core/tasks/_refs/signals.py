@@ -1,0 +1,68 @@
+"""Send a signal to a workflow."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._records import new_id
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.headers import is_ref
+from alkstore_core.payload import encode_stored
+from alkstore_core.spi import RecordWrite
+from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.worker._tasks.workflows.workflow import MAX_NAME, check_size
+
+if TYPE_CHECKING:
+    from alkstore_core._records import Records
+    from alkstore_core.spi import Session
+
+
+class Signal:
+    """A validated signal."""
+
+    def __init__(self, ref: str, name: Any, value: object) -> None:
+        if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
+            raise InvalidArgument(f"a signal's name has 1 to {MAX_NAME} characters, not {name!r}")
+        text = check_size(encode_stored(_to_json(value)).decode())
+        stored = f'{{"name": {json.dumps(name)}, "kind": "wait_for", "value": {text}}}'
+        self._ref = ref
+        self._write = RecordWrite(
+            layout.step(ref, name, "signal"), stored, new_id(), keys.SHORT_TTL, ref
+        )
+
+    async def write(self, session: Session) -> bool | None:
+        """Write the signal in the session's transaction, and return whether it was accepted.
+
+        Return `None` if the job may be too new to be visible in this transaction's snapshot. The
+        caller must then call `has_job`. If the job does not exist after all, the signal's record
+        expires.
+        """
+        # Write first: SQLite cannot upgrade a transaction that began by reading.
+        if not is_ref(self._ref) or not await session.add_records((self._write,)):
+            return False
+        found = await session.locate_jobs((self._ref,))
+        taken = True if found else await session.has_job(self._ref)
+        if taken is False:
+            await session.delete_record(self._write.key, self._write.version)
+            return False
+        await layout.announce(session, (layout.JOB + self._ref,))
+        return taken
+
+    async def has_job(self, records: Records) -> bool:
+        """Return whether the job exists, reading outside the sender's transaction."""
+        return await records.locate_job(self._ref) is not None
+
+
+def _to_json(value: object) -> object:
+    """Convert a signal's value to JSON according to its runtime type.
+
+    The sender does not know which type the job passes to `wait_for`.
+    """
+    if type(value) is dict:
+        return {str(_to_json(key)): _to_json(item) for key, item in value.items()}
+    if type(value) is list or type(value) is tuple or type(value) is set:
+        return [_to_json(item) for item in value]
+    return None if value is None else codec_of(type(value)).to_json(value)

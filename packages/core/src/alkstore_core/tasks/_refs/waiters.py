@@ -1,0 +1,167 @@
+"""Wait for jobs to finish. All callers waiting on one task share a subscription and queries."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import copy
+import logging
+import time
+from collections import defaultdict
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import Factory, define
+
+from alkstore_core._records import PAGE
+from alkstore_core._state import keys
+from alkstore_core._state.status import iter_outcomes
+from alkstore_core.errors import DatabaseError
+from alkstore_core.spi import Fired
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Backoff
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import Subscription
+    from alkstore_core.store import Store
+
+RECHECK_S: Final = 5.0
+"""Seconds between polls for results. No notification is sent on expiry or a worker's crash."""
+
+FIRST_READ_S: Final = 2.0
+"""The first check for a result may take this many seconds, even if the timeout is shorter."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+@define(eq=False)
+class _Waiter:
+    ref: str
+    outcome: dict[str, Any] | Exception | None = None
+    checked: asyncio.Event = Factory(asyncio.Event)
+    ended: asyncio.Event = Factory(asyncio.Event)
+
+    def end(self, outcome: dict[str, Any] | Exception) -> None:
+        if self.outcome is None:
+            self.outcome = outcome
+            self.checked.set()
+            self.ended.set()
+
+
+class _Watcher:
+    """Reads the results of one task's jobs for the callers that are waiting for them.
+
+    It reads once when a caller starts to wait, and again on each notification.
+    """
+
+    def __init__(self, records: Records, task: str) -> None:
+        self._records = records
+        self._task = task
+        self.waiting: set[_Waiter] = set()
+        self._new: set[_Waiter] = set()
+        self._checking: asyncio.Task[None] | None = None
+        self._listening: asyncio.Task[None] | None = None
+
+    def add(self, waiter: _Waiter) -> None:
+        self.waiting.add(waiter)
+        self._new.add(waiter)
+        if self._checking is None or self._checking.done():
+            self._checking = asyncio.create_task(self._check_new())
+
+    def listen(self) -> None:
+        if self._listening is None or self._listening.done():
+            self._listening = asyncio.create_task(self._listen())
+
+    def close(self) -> None:
+        for task in (self._checking, self._listening):
+            if task is not None:
+                task.cancel()
+
+    async def _check_new(self) -> None:
+        while self._new:
+            new, self._new = self._new, set()
+            try:
+                await self._check(new)
+            except Exception as error:  # noqa: BLE001 - the waiters raise it.
+                for waiter in new:
+                    if not waiter.checked.is_set():
+                        waiter.end(error)
+
+    async def _listen(self) -> None:
+        backoff = Backoff()
+        while True:
+            try:
+                async with self._records.listen(keys.finished(self._task)) as wakes:
+                    await self._follow(wakes)
+            except DatabaseError as error:
+                extra = event("tasks.refused")
+                _log.warning("cannot check for results, retrying: %s", error, extra=extra)
+            except Exception as error:  # noqa: BLE001 - the waiters raise it.
+                for waiter in self.waiting:
+                    waiter.end(error)
+                return
+            await asyncio.sleep(backoff.take())
+
+    async def _follow(self, wakes: Subscription) -> None:
+        while True:
+            began = time.monotonic()
+            await self._check(self.waiting)
+            # A busy task sends notifications constantly. Pause for as long as the check took, so
+            # that checking does not monopolize the event loop and the database.
+            await asyncio.sleep(min(time.monotonic() - began, 1))
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(RECHECK_S):
+                    if await wakes.wait() is Fired.CLOSED:
+                        return
+
+    async def _check(self, waiters: Iterable[_Waiter]) -> None:
+        by_ref: dict[str, list[_Waiter]] = defaultdict(list)
+        for waiter in waiters:
+            if waiter.outcome is None:
+                by_ref[waiter.ref].append(waiter)
+        refs = list(by_ref)
+        for start in range(0, len(refs), PAGE):
+            page = refs[start : start + PAGE]
+            async for ref, outcome in iter_outcomes(self._records, self._task, page):
+                # Two callers must not receive the same mutable result.
+                for number, waiter in enumerate(by_ref.pop(ref)):
+                    waiter.end(copy.deepcopy(outcome) if number else outcome)
+            for ref in page:
+                for waiter in by_ref.pop(ref, ()):
+                    waiter.checked.set()
+
+
+_watchers: dict[tuple[Store, str, asyncio.AbstractEventLoop], _Watcher] = {}
+
+
+async def wait_for_outcome(
+    records: Records, task: str, ref: str, seconds: float | None
+) -> dict[str, Any] | None:
+    """Return a job's outcome as `read_outcomes` does, or `None` if it has none after `seconds`."""
+    loop = asyncio.get_running_loop()
+    deadline = None if seconds is None else loop.time() + seconds
+    key = (records.store, task, loop)
+    watcher = _watchers[key] = _watchers.get(key) or _Watcher(records, task)
+    watcher.add(waiter := _Waiter(ref))
+    try:
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(None if seconds is None else max(seconds, FIRST_READ_S)):
+                await waiter.checked.wait()
+            if waiter.outcome is None and (deadline is None or loop.time() < deadline):
+                watcher.listen()
+                async with asyncio.timeout_at(deadline):
+                    await waiter.ended.wait()
+    finally:
+        watcher.waiting.remove(waiter)
+        if not watcher.waiting:
+            del _watchers[key]
+            watcher.close()
+    if isinstance(waiter.outcome, Exception):
+        # Clear the traceback: the waiters share this error, and each raise would add to it.
+        raise waiter.outcome.with_traceback(None)
+    # A running check may keep this `_Waiter` alive, so remove the result from it to let that memory
+    # be freed.
+    outcome, waiter.outcome = waiter.outcome, {}
+    return outcome

@@ -1,0 +1,1 @@
+"""The API that a task function uses while its job runs."""

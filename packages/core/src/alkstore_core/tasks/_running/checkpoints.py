@@ -1,0 +1,256 @@
+"""The methods of `CurrentJob` that make a task a workflow."""
+
+# ruff: noqa: ASYNC109 - `timeout` limits the job's stored wait, which outlasts the call.
+from __future__ import annotations
+
+import functools
+import inspect
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Concatenate,
+    Generic,
+    Literal,
+    ParamSpec,
+    TypeVar,
+    overload,
+)
+
+from alkstore_core.support.coroutines import run_blocking
+from alkstore_core.tasks._running.factories import transaction_of
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Iterable
+    from datetime import datetime, timedelta
+
+P = ParamSpec("P")
+R = TypeVar("R")
+R_co = TypeVar("R_co", covariant=True)
+
+
+class Child(Generic[R_co]):
+    """The base class of `Call`: a task call that a workflow can run as a child job."""
+
+    __slots__ = ()
+
+
+class Checkpoints:
+    """The methods that save a task's progress at named points, called checkpoints.
+
+    Each time the job runs, its function starts from the top, and a checkpoint that has already
+    finished returns its saved value. A checkpoint that has to wait raises a `BaseException`, which
+    ends the function until the job is resumed.
+    """
+
+    _context: Any
+
+    @overload
+    async def step(
+        self, name: str, function: Callable[P, Awaitable[R]], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R: ...
+    @overload
+    async def step(
+        self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R: ...
+    async def step(
+        self, name: str, function: Callable[..., Any], /, *args: Any, **kwargs: Any
+    ) -> Any:
+        """Call a function and save its result, or return the result that an earlier run saved.
+
+        The function runs at least once, and its result is encoded according to its return
+        annotation. If it raises, the step is retried according to the task's `max_attempts`,
+        `backoff` and `retry_on`. A synchronous function runs in a thread.
+
+        Raises:
+            TaskFailed: The last attempt failed.
+
+        """
+        if self._context is None:
+            return await _resolved(function(*args, **kwargs))
+        return await self._run("step", name, functools.partial(function, *args, **kwargs))
+
+    def step_sync(
+        self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs
+    ) -> R:
+        """Call `step` from a plain function."""
+        if self._context is None:
+            return function(*args, **kwargs)
+        value: R = self._run_sync("step", name, functools.partial(function, *args, **kwargs))
+        return value
+
+    @overload
+    async def transaction(
+        self,
+        name: str,
+        factory: Callable[[], object],
+        function: Callable[Concatenate[Any, P], Awaitable[R]],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R: ...
+    @overload
+    async def transaction(
+        self,
+        name: str,
+        factory: Callable[[], object],
+        function: Callable[Concatenate[Any, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R: ...
+    async def transaction(
+        self,
+        name: str,
+        factory: Callable[[], Any],
+        function: Callable[..., Any],
+        /,
+        *args: Any,
+        **kwargs: Any,
+    ) -> Any:
+        """Like `step`, but the function's database changes commit exactly once.
+
+        Args:
+            name: The name of the checkpoint.
+            factory: Returns a context manager that begins and commits a transaction on the store's
+                database, such as `engine.begin`, `Session.begin` or Django's `atomic`.
+            function: Called with the transaction's session or connection, followed by `args` and
+                `kwargs`. It must not commit.
+            args: Positional arguments for `function`.
+            kwargs: Keyword arguments for `function`.
+
+        Raises:
+            TaskFailed: The last attempt failed.
+
+        """
+        if self._context is not None:
+            return await self._run("transaction", name, factory, function, args, kwargs)
+        if not hasattr(manager := factory(), "__aenter__"):
+            return self.transaction_sync(name, lambda: manager, function, *args, **kwargs)
+        async with manager as entered:
+            tx = transaction_of(factory, manager, entered)
+            return await _resolved(function(tx, *args, **kwargs))
+
+    def transaction_sync(
+        self,
+        name: str,
+        factory: Callable[[], Any],
+        function: Callable[Concatenate[Any, P], R],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> R:
+        """Call `transaction` from a plain function."""
+        if self._context is None:
+            with (manager := factory()) as entered:
+                return function(transaction_of(factory, manager, entered), *args, **kwargs)
+        value: R = self._run_sync("transaction", name, factory, function, args, kwargs)
+        return value
+
+    async def sleep(self, name: str, duration: float | timedelta | datetime) -> None:
+        """Suspend the job for `duration` seconds, or until a timezone-aware datetime.
+
+        The wait does not occupy a worker or use up an attempt.
+        """
+        await self._run("sleep", name, duration)
+
+    def sleep_sync(self, name: str, duration: float | timedelta | datetime) -> None:
+        """Call `sleep` from a plain function."""
+        self._run_sync("sleep", name, duration)
+
+    @overload
+    async def wait_for(
+        self, name: str, kind: type[R], /, timeout: float | timedelta | datetime | None = None
+    ) -> R: ...
+    @overload
+    async def wait_for(
+        self, name: str, kind: Any = ..., /, timeout: float | timedelta | datetime | None = None
+    ) -> Any: ...
+    async def wait_for(
+        self, name: str, kind: Any = Any, /, timeout: float | timedelta | datetime | None = None
+    ) -> Any:
+        """Wait for the signal `name` from `TaskRef.signal`, and return its value as type `kind`.
+
+        Raises:
+            TimeoutError: The signal did not arrive within `timeout`.
+            CodecError: Its value does not match `kind`.
+
+        """
+        return await self._run("wait_for", name, kind, timeout)
+
+    @overload
+    def wait_for_sync(
+        self, name: str, kind: type[R], /, timeout: float | timedelta | datetime | None = None
+    ) -> R: ...
+    @overload
+    def wait_for_sync(
+        self, name: str, kind: Any = ..., /, timeout: float | timedelta | datetime | None = None
+    ) -> Any: ...
+    def wait_for_sync(
+        self, name: str, kind: Any = Any, /, timeout: float | timedelta | datetime | None = None
+    ) -> Any:
+        """Call `wait_for` from a plain function."""
+        return self._run_sync("wait_for", name, kind, timeout)
+
+    @overload
+    async def gather(
+        self, name: str, calls: Iterable[Child[R]], *, return_exceptions: Literal[False] = False
+    ) -> list[R]: ...
+    @overload
+    async def gather(
+        self, name: str, calls: Iterable[Child[R]], *, return_exceptions: bool
+    ) -> list[R | Exception]: ...
+    async def gather(
+        self, name: str, calls: Iterable[Child[Any]], *, return_exceptions: bool = False
+    ) -> Any:
+        """Enqueue calls as children, wait for all of them, and return their results in order.
+
+        If children fail, raise the exception for the first of them in `calls`. With
+        `return_exceptions`, return each failed child's exception in place of its result instead.
+
+        Raises:
+            TaskFailed: A child is dead, has expired or was deleted.
+            TaskCancelled: A child was cancelled.
+
+        """
+        return await self._run("gather", name, calls, return_exceptions)
+
+    @overload
+    def gather_sync(
+        self, name: str, calls: Iterable[Child[R]], *, return_exceptions: Literal[False] = False
+    ) -> list[R]: ...
+    @overload
+    def gather_sync(
+        self, name: str, calls: Iterable[Child[R]], *, return_exceptions: bool
+    ) -> list[R | Exception]: ...
+    def gather_sync(
+        self, name: str, calls: Iterable[Child[Any]], *, return_exceptions: bool = False
+    ) -> Any:
+        """Call `gather` from a plain function."""
+        return self._run_sync("gather", name, calls, return_exceptions)
+
+    async def call(self, name: str, call: Child[R]) -> R:
+        """Enqueue one call as a child job, wait for it, and return its result; see `gather`."""
+        results: list[R] = await self._run("call", name, [call])
+        return results[0]
+
+    def call_sync(self, name: str, call: Child[R]) -> R:
+        """Call `call` from a plain function."""
+        results: list[R] = self._run_sync("call", name, [call])
+        return results[0]
+
+    def _run(self, kind: str, name: str, *args: Any, blocks: bool = False) -> Any:
+        if (context := self._context) is None:
+            raise RuntimeError(
+                f"{kind} {name!r} needs a job, but the task was called directly; enqueue it, and "
+                "in a test run it with drain()"
+            )
+        # Call the implementation through the executor. Importing it here would be circular, because
+        # it imports `Call`, which imports this module.
+        return context.run.route.executor.run_checkpoint(context, kind, name, *args, blocks=blocks)
+
+    def _run_sync(self, kind: str, name: str, *args: Any) -> Any:
+        return run_blocking(self._run(kind, name, *args, blocks=True))
+
+
+async def _resolved(value: Any) -> Any:
+    return await value if inspect.isawaitable(value) else value

@@ -1,0 +1,242 @@
+"""The running job, as its task function sees it."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from contextvars import ContextVar
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._policy.error_text import storable_error
+from alkstore_core._records import new_id
+from alkstore_core._state import keys
+from alkstore_core.clock import SystemClock
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.shards import active_shard, public_id
+from alkstore_core.tasks._running import once
+from alkstore_core.tasks._running.checkpoints import Checkpoints
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Generator
+
+    from alkstore_core.store import Store
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.execution.interruption import Interrupter
+
+
+class Host:
+    """The worker that runs a job. Its callbacks may be called from any thread.
+
+    Args:
+        store: The worker's store.
+        progressed: Called when a job has new progress to store.
+        waits: Called when a job starts or stops waiting for another job's result. It gets the
+            waiting job, the name of the other job's task, and 1 at the start or -1 at the end.
+
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        progressed: Callable[[Run], None] = lambda _: None,
+        waits: Callable[[Run, str, int], None] = lambda *_: None,
+    ) -> None:
+        self.store = store
+        self.shard: str | None = active_shard.get()
+        clock = store._runtime.engine.clock  # noqa: SLF001 - internal to core.
+        self.has_real_clock: bool = clock is None or isinstance(clock, SystemClock)
+        self.progressed = progressed
+        self.waits = waits
+        self.cancelled: frozenset[str] = frozenset()
+        """The refs of the jobs that were cancelled while they were claimed."""
+
+
+class JobContext:
+    """The state of one attempt, shared by its worker and its `CurrentJob`."""
+
+    __slots__ = (
+        *("cancel_requested", "cancel_seen", "host", "interruptible", "job", "overdue"),
+        *("interrupter", "progress", "progress_queued", "ref", "result", "run", "workflow"),
+    )
+
+    def __init__(self, host: Host, run: Run) -> None:
+        self.host: Host = host
+        self.run: Run = run
+        self.job: Job = run.job
+        self.ref: str = run.ref
+        self.result: str = "null"
+        self.cancel_requested: bool = False
+        self.cancel_seen: bool = False
+        self.overdue: bool = False
+        self.progress: tuple[float, str | None] | None = None
+        self.progress_queued: bool = False
+        self.workflow: Any = None
+        """The `Workflow`, or `None` until the task function reaches its first checkpoint."""
+        self.interruptible: asyncio.Task[Any] | None = None
+        self.interrupter: Interrupter | None = None
+
+    def cancel(self) -> None:
+        """Cancel an async task function. Interrupt a synchronous one, or ask it to return."""
+        if not self.cancel_requested:
+            self.cancel_requested = True
+            if self.interruptible is not None:
+                self.cancel_seen = True
+                self.interruptible.cancel("the job was cancelled")
+            elif self.interrupter is not None and self.interrupter.interrupt():
+                self.cancel_seen = True
+
+
+running_job: Final[ContextVar[JobContext]] = ContextVar("alkstore_running_job")
+_direct_call: Final[ContextVar[str]] = ContextVar("alkstore_direct_call")
+
+
+@contextlib.contextmanager
+def direct_call() -> Generator[None]:
+    """Make `current_job` work in a task function that is called directly, not by a worker."""
+    token = _direct_call.set(new_id())
+    try:
+        yield
+    finally:
+        # `reset` fails if the garbage collector closes an abandoned coroutine, because that happens
+        # in another context.
+        with contextlib.suppress(ValueError):
+            _direct_call.reset(token)
+
+
+@contextlib.contextmanager
+def waiting_for(task: str) -> Generator[None]:
+    """Let other jobs use the calling job's worker slot while it waits for a task's result."""
+    if (context := running_job.get(None)) is None:
+        yield
+        return
+    context.host.waits(context.run, task, 1)
+    try:
+        yield
+    finally:
+        context.host.waits(context.run, task, -1)
+
+
+def own_headers(job: Job) -> dict[str, str]:
+    """Return a job's headers without those that alkstore has added."""
+    return {k: v for k, v in (job.headers or {}).items() if not k.startswith("alkstore-")}
+
+
+def current_job() -> CurrentJob:
+    """Return the job that the calling task function is running for.
+
+    A task that is called directly shares its caller's job. If there is none, it gets a stand-in
+    whose `once` is always true and whose `progress` stores nothing.
+
+    Raises:
+        RuntimeError: The caller is not inside a task function.
+
+    """
+    context = running_job.get(None)
+    ref = _direct_call.get(None) if context is None else context.ref
+    if ref is None:
+        raise RuntimeError("current_job() is only available inside a task function")
+    return CurrentJob(ref, context)
+
+
+class CurrentJob(Checkpoints):
+    """The job that a task function is running for; see `current_job`."""
+
+    def __init__(self, ref: str, context: JobContext | None) -> None:
+        self._ref = ref
+        self._context: JobContext | None = context
+
+    @property
+    def id(self) -> str:
+        """The job's `TaskRef.id`. Use it as the idempotency key for other services."""
+        return public_id(self.shard, self._ref)
+
+    @property
+    def shard(self) -> str | None:
+        """The name of the shard that holds the job, or `None` for the main store."""
+        return self._context.host.shard if self._context else active_shard.get()
+
+    @property
+    def attempt(self) -> int:
+        """The number of this attempt, starting at 1."""
+        return self.job.attempts if self._context else 1
+
+    @property
+    def job(self) -> Job:
+        """The stored job, with its headers and attempt limit."""
+        return self._stored().job
+
+    @property
+    def headers(self) -> dict[str, str]:
+        """A copy of the headers from `using(headers=...)` and the App's `on_enqueue` functions."""
+        return own_headers(self.job) if self._context else {}
+
+    @property
+    def store(self) -> Store:
+        """The worker's open store, for async functions."""
+        return self._stored().host.store
+
+    @property
+    def scheduled_at(self) -> datetime | None:
+        """The scheduled run time of this job in UTC, or `None` if no schedule enqueued it."""
+        time = (self.job.headers or {}).get(keys.SCHEDULED_HEADER) if self._context else None
+        return None if time is None else datetime.fromtimestamp(int(time), UTC)
+
+    @property
+    def cancelled(self) -> bool:
+        """Whether the job was cancelled, timed out or lost its claim. If so, return early."""
+        if (context := self._context) is None:
+            return False
+        context.cancel_seen = context.cancel_requested
+        return context.cancel_seen or context.overdue
+
+    async def progress(self, fraction: float, message: str | None = None) -> None:
+        """Report progress from 0 to 1 for `TaskRef.status`.
+
+        The worker stores the latest value in the background, at most ten times a second. The call
+        never waits for the database, so it is safe in a tight loop or an open transaction.
+        """
+        self.progress_sync(fraction, message)
+        await asyncio.sleep(0)
+
+    def progress_sync(self, fraction: float, message: str | None = None) -> None:
+        """Call `progress` from a plain function."""
+        if not 0 <= round(fraction, 6) <= 1:
+            raise InvalidArgument(f"progress must be between 0 and 1, not {fraction!r}")
+        if (context := self._context) is not None:
+            text = None if message is None else storable_error(message)
+            context.progress = (min(float(fraction), 1.0), text)
+            if not (context.progress_queued or context.overdue):
+                context.progress_queued = True
+                context.host.progressed(context.run)
+
+    async def once(self, tx: object, name: str = "") -> bool:
+        """Return true in exactly one committed transaction for this job and `name`.
+
+        If this returns true, make your database change in the same transaction. The change then
+        happens once, however often the job runs.
+
+        Args:
+            tx: An open transaction: a transaction handle, or anything that `store.join` takes.
+            name: Distinguishes the calls, if one job calls `once` for several changes.
+
+        Raises:
+            InvalidArgument: The connection is in autocommit mode.
+            ClaimLost: The job no longer exists. Let the error roll the transaction back.
+
+        """
+        if self._context is None:
+            return True
+        return await once.mark(self.store, tx, self._ref, str(name))
+
+    def once_sync(self, tx: object, name: str = "") -> bool:
+        """Call `once` from a plain function."""
+        if self._context is None:
+            return True
+        return once.mark_sync(self.store, tx, self._ref, str(name))
+
+    def _stored(self) -> JobContext:
+        if self._context is None:
+            raise RuntimeError("a task that is called directly has no job or store; enqueue it")
+        return self._context

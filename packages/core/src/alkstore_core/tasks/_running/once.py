@@ -1,0 +1,130 @@
+"""Write the records that mark a `CurrentJob.once` or `CurrentJob.transaction` call as done.
+
+A frozen worker may resume after another worker has finished its job and the *marker* record has
+been pruned. It could then insert the marker again and repeat the change. So after inserting a
+marker, always check that the job still exists.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from functools import partial
+from typing import TYPE_CHECKING, Final
+from weakref import WeakKeyDictionary
+
+from alkstore_core._joined_store import JoinedStore
+from alkstore_core._records import record
+from alkstore_core._state import keys
+from alkstore_core.errors import AlkstoreError, InvalidArgument
+from alkstore_core.support.exceptions import ClaimLost
+from alkstore_core.tasks._stores import stores
+
+if TYPE_CHECKING:
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, Session
+    from alkstore_core.store import Store
+
+OUTSIDE_TIMEOUT_S: Final = 1.0
+"""Seconds to wait for a second connection on which to check that a job exists.
+
+The wait is limited because all the pool's connections may be in use.
+"""
+OUTSIDE_PAUSE_S: Final = 30.0
+"""Seconds to stop asking for a second connection after `OUTSIDE_TIMEOUT_S` was exceeded.
+
+Meanwhile, jobs are looked up in the caller's transaction.
+"""
+
+_paused_until: WeakKeyDictionary[Store, float] = WeakKeyDictionary()
+
+
+async def mark(store: Store, tx: object, ref: str, name: str) -> bool:
+    """Insert the record that marks `once(name)` as done, in `tx`. Return false if it exists."""
+    return await add(store, stores.join(store, tx), _marker(ref, name))
+
+
+def mark_sync(store: Store, tx: object, ref: str, name: str) -> bool:
+    """Call `mark` with a blocking transaction."""
+    return add_sync(store, stores.join(store, tx), _marker(ref, name))
+
+
+async def add(store: Store, handle: object, marker: RecordWrite) -> bool:
+    """Insert a job's marker record in an open transaction. Return false if it already exists."""
+    ref = marker.owner or ""
+    if (added := await stores.in_tx(handle, partial(_add, handle, marker))) is not None:
+        return added
+    with contextlib.suppress(AlkstoreError):
+        if _reads_outside(store) and await stores.call(store, partial(_exists, store, ref)):
+            return True
+    return await stores.in_tx(handle, partial(_require_job, ref))
+
+
+def add_sync(store: Store, handle: object, marker: RecordWrite) -> bool:
+    """Call `add` with a blocking transaction."""
+    ref = marker.owner or ""
+    if (added := stores.in_tx_sync(handle, partial(_add, handle, marker))) is not None:
+        return added
+    # `call_sync` raises an error if it is called on the store's own event loop, which it must not
+    # block. After that or any other store error, look up the job in the caller's transaction
+    # instead.
+    with contextlib.suppress(AlkstoreError):
+        if _reads_outside(store) and stores.call_sync(store, partial(_exists, store, ref)):
+            return True
+    return stores.in_tx_sync(handle, partial(_require_job, ref))
+
+
+def _marker(ref: str, name: str) -> RecordWrite:
+    return record(keys.once(ref, name), None, keys.ONCE_TTL, ref)
+
+
+async def _add(handle: object, marker: RecordWrite, session: Session) -> bool | None:
+    """Insert the record that marks a call as done, and return whether the record is new.
+
+    Return `None` if it is new but this transaction cannot tell whether the job still exists. Raise
+    `ClaimLost` if the job is gone.
+    """
+    added, ref = await session.add_records((marker,)), marker.owner or ""
+    # Check after the write, because some drivers reveal autocommit mode only then. Raising here
+    # rolls the marker back.
+    if not getattr(handle, "in_transaction", True):
+        raise InvalidArgument(
+            "once() needs an open transaction, but the connection is in autocommit mode; "
+            "begin one first, such as with transaction.atomic() in Django"
+        )
+    if not added:
+        return False
+    if (exists := await session.has_job(ref)) is False:
+        raise _lost(ref)
+    return exists
+
+
+def _reads_outside(store: Store) -> bool:
+    return not isinstance(store, JoinedStore) and _paused_until.get(store, 0) <= time.monotonic()
+
+
+async def _exists(store: Store, ref: str, records: Records) -> bool:
+    """Return whether a job exists, using another connection. A timeout counts as false.
+
+    Unlike a read in the application's transaction, this cannot cause a serialization conflict.
+    """
+    try:
+        async with asyncio.timeout(OUTSIDE_TIMEOUT_S):
+            return bool(await records.reader().has_job(ref))
+    except TimeoutError:
+        _paused_until[store] = time.monotonic() + OUTSIDE_PAUSE_S
+        return False
+
+
+async def _require_job(ref: str, session: Session) -> bool:
+    if await session.locate_latest(ref) is None:
+        raise _lost(ref)
+    return True
+
+
+def _lost(ref: str) -> ClaimLost:
+    return ClaimLost(
+        f"job {ref} was finished by another worker or deleted, or the transaction is not on the "
+        "job's database"
+    )

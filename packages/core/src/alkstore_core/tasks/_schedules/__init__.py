@@ -1,0 +1,1 @@
+"""Save, list and manually run schedules."""

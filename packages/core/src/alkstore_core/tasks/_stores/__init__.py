@@ -1,0 +1,1 @@
+"""Find the store, shard and transaction that a call belongs to."""

@@ -1,0 +1,87 @@
+"""Write in the caller's transaction if there is one, and otherwise in a new one."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, TypeVar
+
+from alkstore_core.errors import DatabaseError
+from alkstore_core.store import Store
+from alkstore_core.support.shards import DEFAULT
+from alkstore_core.tasks._stores import stores
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import Session
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+T = TypeVar("T")
+
+
+async def choose(app: StoreSource, tx: object, shard: object = DEFAULT) -> StoreSource:
+    """Return the `StoreSource` of the main store or shard on which transaction `tx` is open.
+
+    Without `tx`, choose the shard named `shard`, or by default the current shard.
+    """
+    return app if app.shards is None else await app.shards.choose(tx, shard)
+
+
+def choose_sync(app: StoreSource, tx: object, shard: object = DEFAULT) -> StoreSource:
+    """Call `choose` from synchronous code."""
+    return app if app.shards is None else app.shards.choose_sync(tx, shard)
+
+
+async def find(source: StoreSource, tx: object) -> object:
+    """Return where to write: a handle for transaction `tx`, or the open store if `tx` is `None`."""
+    if stores.is_handle(tx):
+        return tx
+    store = await source.open()
+    return store if tx is None else stores.join(store, tx)
+
+
+def find_sync(source: StoreSource, tx: object) -> object:
+    """Call `find` from synchronous code."""
+    if stores.is_handle(tx):
+        return tx
+    store = source.open_sync()
+    return store if tx is None else stores.join(store, tx)
+
+
+async def save(
+    app: StoreSource, tx: object, shard: object, work: Callable[[Session], Awaitable[T]]
+) -> T:
+    """Run `work` in `tx`, or else in a new transaction on the chosen store or shard."""
+    return await write(await find(await choose(app, tx, shard), tx), work)
+
+
+def save_sync(
+    app: StoreSource, tx: object, shard: object, work: Callable[[Session], Awaitable[T]]
+) -> T:
+    """Call `save` from synchronous code."""
+    return write_sync(find_sync(choose_sync(app, tx, shard), tx), work)
+
+
+async def write(target: object, work: Callable[[Session], Awaitable[T]]) -> T:
+    """Run `work` in the transaction `target`, or in a new transaction if `target` is a store."""
+    if isinstance(target, Store):
+        return await stores.call(target, functools.partial(_commit, work))
+    return await stores.in_tx(target, work)
+
+
+def write_sync(target: object, work: Callable[[Session], Awaitable[T]]) -> T:
+    """Call `write` from synchronous code."""
+    if isinstance(target, Store):
+        return stores.call_sync(target, functools.partial(_commit, work))
+    return stores.in_tx_sync(target, work)
+
+
+async def _commit(work: Callable[[Session], Awaitable[T]], records: Records) -> T:
+    try:
+        async with records.transaction() as session:
+            return await work(session)
+    except DatabaseError as error:
+        if stores.may_need_tx(records.store):
+            error.add_note("Inside a transaction, pass it as tx=...")
+        raise

@@ -1,0 +1,293 @@
+"""Look up an App's shards by name, and choose the one that a call or transaction belongs to."""
+
+# ruff: noqa: SLF001 - finding a transaction's store needs its handle's private attributes.
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextlib
+import logging
+import os
+import re
+import threading
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._tx_methods import TxOps
+from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument
+from alkstore_core.registry import URLS
+from alkstore_core.support.logs import event
+from alkstore_core.support.shards import DEFAULT, MAIN, active_shard, check_shard_name
+from alkstore_core.tasks._stores import stores
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+    from concurrent.futures import Future
+
+    from alkstore_core._records import Records
+    from alkstore_core.store import Store
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+OPEN_WAIT_S: Final = 5.0
+"""How long `App.open` waits for shards."""
+
+_log = logging.getLogger("alkstore_core.worker._service")
+
+
+class Shards:
+    """The main store and the shards of one App. Each is a `StoreSource`, opened on first use."""
+
+    def __init__(self, main: StoreSource, shards: Mapping[str, StoreSource]) -> None:
+        self.main: StoreSource = main
+        self.sources: dict[str | None, StoreSource] = {None: main}
+        self.sources.update(shards.items())
+        self._opening: dict[tuple[int, str | None], Future[Store]] = {}
+        for name, source in self.sources.items():
+            source.name, source.shards, source.app = name, self, main.app
+
+    def named(self, name: object) -> StoreSource:
+        """Return a shard's `StoreSource`, or the main store's for `None` and `"main"`.
+
+        Raises:
+            ValueError: The App has no such shard.
+
+        """
+        if name is None or name == MAIN:
+            return self.main
+        if not isinstance(name, str) or name not in self.sources:
+            known = ", ".join(repr(each or MAIN) for each in self.sources)
+            raise ValueError(f"the App has no shard {name!r}; use one of {known}")
+        # If a test has replaced the App's store, use the replacement for every shard too, so that
+        # the test cannot reach the real databases.
+        return self.main if self.main.is_replaced else self.sources[name]
+
+    def current(self) -> StoreSource:
+        """Return the shard of the running job or `use_shard` block, or else the main store."""
+        name = active_shard.get()
+        return self.named(name) if name in self.sources else self.main
+
+    async def testable(self) -> list[StoreSource]:
+        """Return the stores whose jobs the test helper `drain` runs."""
+        return self.testable_sync()
+
+    def testable_sync(self) -> list[StoreSource]:
+        """Call `testable` from synchronous code."""
+        return list(dict.fromkeys(map(self.named, self.sources)))
+
+    async def open(self) -> None:
+        """Open all stores. Raise if the main store fails, but only log a shard's failure."""
+        opening = self._open_shards()
+        await self.main.open()
+        await asyncio.to_thread(_wait_for_shards, opening)
+
+    def open_sync(self) -> None:
+        """Call `open` from synchronous code."""
+        opening = self._open_shards()
+        self.main.open_sync()
+        _wait_for_shards(opening)
+
+    async def open_one(self, source: StoreSource) -> Store:
+        """Open one store in a separate thread.
+
+        Concurrent calls for the same store share that thread, so that an unresponsive database does
+        not tie up more and more threads.
+        """
+        return await asyncio.wrap_future(self._open(source, None))
+
+    def _open_shards(self) -> dict[str, Future[Store]]:
+        return {
+            name: self._open(source, None)
+            for name, source in self.sources.items()
+            if name and not self.main.is_replaced and source.ready(blocking=False) is None
+        }
+
+    async def choose(self, tx: object, shard: object = DEFAULT) -> StoreSource:
+        """Return the store that `tx` is on, or without `tx` the named or current shard.
+
+        Raises:
+            InvalidArgument: `tx` is not on `shard`, or on none of the App's databases.
+            DatabaseError: The database that `tx` may be on cannot be reached.
+
+        """
+        candidates, found = self._candidates(tx, shard)
+        if found is not None:
+            return found
+        for source in candidates:
+            if (store := source.ready(blocking=False)) is not None and await _owns(store, tx):
+                return source
+        pending = {
+            asyncio.wrap_future(self._open(s, s.ready(blocking=False))): s for s in candidates
+        }
+        failures: dict[StoreSource, BaseException] = {}
+        try:
+            while pending:
+                done, _ = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
+                for future in done:
+                    source = pending.pop(future)
+                    if (error := future.exception()) is not None:
+                        failures[source] = error
+                    elif await _owns(future.result(), tx, again=True):
+                        return source
+        finally:
+            for future in pending:
+                future.add_done_callback(lambda each: each.cancelled() or each.exception())
+        raise _not_found(candidates, failures)
+
+    def choose_sync(self, tx: object, shard: object = DEFAULT) -> StoreSource:
+        """Call `choose` from synchronous code."""
+        candidates, found = self._candidates(tx, shard)
+        if found is not None:
+            return found
+        for source in candidates:
+            if (store := source.ready(blocking=True)) is not None and _owns_sync(store, tx):
+                return source
+        # Skip the stores that run on the caller's event loop: they cannot answer while this call
+        # blocks that loop.
+        reachable = {source: source.ready(blocking=True) for source in candidates}
+        pending = {
+            self._open(source, store): source
+            for source, store in reachable.items()
+            if store is None or store._runtime._home is not asyncio._get_running_loop()
+        }
+        failures: dict[StoreSource, BaseException] = {}
+        for future in concurrent.futures.as_completed(pending):
+            if (error := future.exception()) is not None:
+                failures[pending[future]] = error
+            elif _owns_sync(future.result(), tx, again=True):
+                return pending[future]
+        raise _not_found(candidates, failures)
+
+    def _candidates(
+        self, tx: object, shard: object
+    ) -> tuple[Sequence[StoreSource], StoreSource | None]:
+        """Return the stores that `tx` may be on, and the store to use if that is already known.
+
+        If the second value is `None`, the caller must query the candidates to find the right one.
+        """
+        source = self.current() if shard is DEFAULT else self.named(shard)
+        if tx is None or self.main.is_replaced:
+            return (), source
+        others = [each for each in self.sources.values() if each is not source]
+        candidates = [source, *others] if shard is DEFAULT else [source]
+        if not stores.is_handle(tx):
+            return candidates, None
+        owner = _source_of_handle(self.sources.values(), tx)
+        if owner is None and hasattr(tx, "in_transaction"):
+            return candidates, None
+        if owner is None and shard is DEFAULT:
+            raise InvalidArgument(
+                "the transaction belongs to a store that is not one of the App's; name its shard "
+                f"with shard=..., or shard={MAIN!r}"
+            )
+        if owner is not None and owner not in candidates:
+            raise _not_found(candidates, {})
+        return (), owner or source
+
+    def _open(self, source: StoreSource, opened: Store | None) -> Future[Store]:
+        """In a new thread, open a store or, if it is already `opened`, identify its database.
+
+        Each store gets its own thread, so that an unresponsive database delays no other.
+        """
+        key = (os.getpid(), source.name)
+        if (future := self._opening.get(key)) is None or future.done():
+            future = self._opening[key] = concurrent.futures.Future()
+            future.set_running_or_notify_cancel()
+            args = (source, opened, future)
+            threading.Thread(target=_open, args=args, name="alkstore-shard", daemon=True).start()
+        return future
+
+
+def checked_shards(main: StoreSource, given: object) -> Shards | None:
+    """Validate the `shards` argument of an App."""
+    if given is not None and not isinstance(given, Mapping):
+        raise TypeError(f"shards must be a dict of names and URLs, not a {type(given).__name__}")
+    sources = {}
+    for name, target in (given or {}).items():
+        if not target:
+            raise ValueError(f"shard {name!r} has no URL: its value is {target!r}")
+        sources[check_shard_name(name)] = stores.StoreSource(target)
+    seen: dict[object, str] = {}
+    default = main.given or os.environ.get("ALKSTORE_URL")
+    for name, target in {MAIN: default, **{n: s.given for n, s in sources.items()}}.items():
+        # Treat URLs that differ only in their schema as the same database. A transaction's shard is
+        # found from its connection, which cannot tell such shards apart.
+        where = re.sub(r"[?&]schema=[^&]*", "", target) if isinstance(target, str) else target
+        if where != "mem:" and (first := seen.setdefault(where, name)) != name:
+            raise ValueError(f"{first!r} and {name!r} are the same database; give each its own")
+    return Shards(main, sources) if sources else None
+
+
+def _wait_for_shards(opening: Mapping[str, Future[Store]]) -> None:
+    concurrent.futures.wait(opening.values(), OPEN_WAIT_S)
+    for name, future in opening.items():
+        if problem := future.exception() if future.done() else "it has not answered yet":
+            extra = event("shard.waiting") | {"shard": name}
+            _log.warning("shard %r is not open: %s", name, problem, extra=extra)
+
+
+def _open(source: StoreSource, opened: Store | None, future: Future[Store]) -> None:
+    try:
+        store = source.open_sync() if opened is None else opened
+        if opened is not None:
+            stores.call_sync(store, _identify)
+        future.set_result(store)
+    except BaseException as error:  # noqa: BLE001 - the caller raises it.
+        future.set_exception(error)
+
+
+async def _identify(records: Records) -> None:
+    if (identify := getattr(records.runtime.engine, "identify", None)) is not None:
+        await identify()
+
+
+def _source_of_handle(sources: Iterable[StoreSource], handle: Any) -> StoreSource | None:
+    runtime = (handle if isinstance(handle, TxOps) else handle._tx)._runtime
+    url = next((url for store, url in list(URLS.items()) if store._runtime is runtime), None)
+    for source in sources:
+        with contextlib.suppress(InvalidArgument):
+            found = source.configured
+            if found == url or getattr(found, "_runtime", None) is runtime:
+                return source
+    return None
+
+
+def _joined(store: Store, tx: object) -> Any:
+    """Join the store to transaction `tx`, or return `None` if its engine cannot do that."""
+    if not hasattr(store._runtime.engine, "owns"):
+        return None
+    with contextlib.suppress(InvalidArgument):
+        return stores.join(store, tx)
+    return None
+
+
+async def _owns(store: Store, tx: object, *, again: bool = False) -> bool:
+    if not isinstance(handle := _joined(store, tx), TxOps):
+        return _owns_sync(store, tx, again=again)
+    return bool(await handle._turn().is_on(store._runtime.engine, again=again))  # type: ignore[attr-defined]
+
+
+def _owns_sync(store: Store, tx: object, *, again: bool = False) -> bool:
+    if (handle := _joined(store, tx)) is None:
+        return False
+    if isinstance(handle, TxOps):
+        raise stores.asynchronous_tx()
+    return bool(handle.call(lambda own: own._turn().is_on(store._runtime.engine, again=again)))
+
+
+def _not_found(
+    candidates: Sequence[StoreSource], failures: Mapping[StoreSource, BaseException]
+) -> BaseException:
+    for source, error in failures.items():
+        if not isinstance(error, AlkstoreError) or len(candidates) == 1:
+            return error
+        failure = DatabaseError(
+            f"the transaction is on none of the databases that can be reached, and "
+            f"{source.name or MAIN!r} cannot be opened: {error}"
+        )
+        failure.__cause__ = error
+        return failure
+    names = " or ".join(repr(each.name or MAIN) for each in candidates)
+    return InvalidArgument(
+        f"tx is not on the database of {names}, or is not a session, connection or transaction "
+        "that `store.join` accepts"
+    )

@@ -1,0 +1,44 @@
+"""The internals that the test helpers of `alkstore_mem` are built on."""
+
+from alkstore_core._codec.structuring import has_fields, unstructure
+from alkstore_core._joined_store import JoinedStore, is_joined, loop_is_running
+from alkstore_core._records import Records, ref_of
+from alkstore_core._runtime.lifecycle import Runtime
+from alkstore_core._state.flows.layout import is_parked
+from alkstore_core.support.shards import in_shard
+from alkstore_core.tasks._running.context import Host
+from alkstore_core.tasks._stores.stores import call, call_sync
+from alkstore_core.worker._loop.handlers import Callee
+from alkstore_core.worker._loop.state import Route, Run
+from alkstore_core.worker._loop.threads import Threads
+from alkstore_core.worker._tasks.drain import Drain, error_of, fail_waiters, handler_route
+from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
+from alkstore_core.worker._tasks.schedules.periodic import enqueue_due
+
+__all__ = [
+    "Callee",
+    "Drain",
+    "Host",
+    "JoinedStore",
+    "Records",
+    "Route",
+    "Run",
+    "Runtime",
+    "ScheduleRunner",
+    "TaskExecutor",
+    "Threads",
+    "call",
+    "call_sync",
+    "enqueue_due",
+    "error_of",
+    "fail_waiters",
+    "handler_route",
+    "has_fields",
+    "in_shard",
+    "is_joined",
+    "is_parked",
+    "loop_is_running",
+    "ref_of",
+    "unstructure",
+]

@@ -1,0 +1,207 @@
+"""Start, interrupt and end the attempts of a worker loop."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+from typing import TYPE_CHECKING
+
+from alkstore_core.support.decision import SUCCESS, Cause
+from alkstore_core.support.exceptions import ClaimLost, Retry
+from alkstore_core.support.logs import LOOP_LOGGER, job_event
+from alkstore_core.support.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
+from alkstore_core.worker._loop.jobs.completer import log_failure
+from alkstore_core.worker._loop.jobs.settlements import settlement_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.support.decision import Decision
+    from alkstore_core.worker._loop.jobs.completer import Completer
+    from alkstore_core.worker._loop.jobs.slots import Slots
+    from alkstore_core.worker._loop.reporting.activity import Activity
+    from alkstore_core.worker._loop.state import Run
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+class Attempts:
+    """Runs each job in its own asyncio task, and passes its outcome to the completer.
+
+    Args:
+        mark: Returns the store's time.
+        slots: The worker's capacity.
+        completer: Writes the outcomes.
+        activity: Counts the outcomes.
+        wake: Called when a slot becomes free.
+        fail: Called with an error that must end the worker.
+
+    """
+
+    def __init__(
+        self,
+        mark: Callable[[], float],
+        slots: Slots,
+        completer: Completer,
+        activity: Activity,
+        wake: Callable[[], None],
+        fail: Callable[[BaseException], None],
+    ) -> None:
+        self._mark = mark
+        self._slots = slots
+        self._completer = completer
+        self._activity = activity
+        self._wake = wake
+        self._fail = fail
+        self.left_running: set[Run] = set()
+        """The attempts whose threads were still running when the shutdown grace period ended."""
+
+    async def execute(self, run: Run) -> None:
+        """Run one attempt to its end."""
+        run.begun = True
+        run.began_at = self._mark()
+        executor, job = run.route.executor, run.job
+        if run.cause is Cause.LOST or run.lost_at <= run.began_at:
+            # The claim may have expired while the process was suspended or a query was slow.
+            # Another worker may then hold the job, so do not start it.
+            run.cause = Cause.LOST
+            _log.warning(
+                "%s: job %d was not started: its claim may already have expired",
+                *(executor.label, job.id),
+                extra=job_event("job.not_begun", job, outcome=str(Outcome.LOST)),
+            )
+            self._end(run, None)
+            return
+        if self._slots.hung and self._slots.keeps_hanging(job.id):
+            self._end(run, Retry("earlier attempts timed out and their threads are still running"))
+            return
+        if executor.has_middlewares:
+            attempt_under_way.set(Attempt(job.attempts, None, run.ending))
+        try:
+            await executor.call(run)
+        except BaseException as error:  # `sys.exit` in a handler must not end the worker.
+            if ends_the_loop(error, run.task):
+                raise
+            self._end(run, error)
+        else:
+            self._end(run, None)
+
+    def interrupt(self, run: Run, cause: Cause, why: str) -> None:
+        """Cancel an async handler, or give up on a synchronous one, which cannot be cancelled."""
+        if run.finished or run.task is None:
+            # The attempt has already ended, so there is nothing to interrupt. If the claim was
+            # lost, the database will reject the attempt's outcome.
+            return
+        executor, job = run.route.executor, run.job
+        if not executor.is_async:
+            self._interrupt_thread(run, cause, why)
+            return
+        if cause is run.cause is Cause.LOST:
+            # A late heartbeat can report the loss again. Cancelling twice would interrupt the
+            # handler's clean-up.
+            return
+        if run.cause is None or cause is Cause.LOST:
+            run.cause = cause
+        reason: object = why
+        if cause is Cause.LOST:
+            reason = ClaimLost(f"lost the claim of job {job.id} of {executor.label}: {why}")
+            _log.warning(
+                "%s: job %d is cancelled: %s",
+                *(executor.label, job.id, why),
+                extra=job_event("job.lost", job, outcome=str(Outcome.LOST), reason=why),
+            )
+        run.task.cancel(reason)
+        if not run.begun:
+            self._end(run, asyncio.CancelledError(reason))
+
+    def _end(self, run: Run, error: BaseException | None) -> None:
+        run.finished = True
+        run.ends_at = math.inf
+        self._slots.release(run)
+        self._wake()
+        if self.left_running:
+            self.left_running.discard(run)
+        succeeded = error is None and run.cause is None and not run.handle.settled
+        decision = SUCCESS if succeeded else run.decide(error)
+        if is_plain := succeeded and run.route.executor.only_acks(run):
+            self._completer.ack(run)
+        elif decision.outcome is Outcome.LOST or decision.outcome is Outcome.SETTLED:
+            self._completer.forget(run)
+        else:
+            self._completer.add(run, settlement_of(run, decision))
+        # `run.context` and `run.task` refer back to `run`. Break that cycle, or the payload would
+        # stay in memory until the next garbage collection.
+        run.context = run.task = None
+        if is_plain:
+            self._activity.succeeded(run)
+        else:
+            self._activity.ended(run, decision)
+        if not succeeded or _log.isEnabledFor(logging.DEBUG):
+            self._report(run, decision, error)
+
+    def _report(self, run: Run, decision: Decision, error: BaseException | None) -> None:
+        outcome, route, job = decision.outcome, run.route, run.job
+        label, seconds = route.executor.label, self._mark() - run.began_at
+        if outcome is Outcome.SETTLED or (outcome is Outcome.RETRIED and not decision.last_error):
+            route.silent_retries = True
+        if outcome is Outcome.ACKED:
+            extra = job_event("job.done", job, outcome=str(outcome), duration_s=seconds)
+            _log.debug("%s: job %d done in %.3f s", label, job.id, seconds, extra=extra)
+        elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
+            log_failure(label, job, decision, error, seconds)
+        elif decision.failure and not issubclass(type(error), asyncio.CancelledError):
+            _log.warning(
+                "%s: job %d raised after it was settled or lost",
+                *(label, job.id),
+                exc_info=error if decision.failure.printable else None,
+                extra=job_event("job.raised_late", job, outcome=str(outcome), duration_s=seconds),
+            )
+
+    def _interrupt_thread(self, run: Run, cause: Cause, why: str) -> None:
+        """Give up on a handler in a thread, which cannot be cancelled.
+
+        The worker stops renewing the job's claim and lets it expire. The exception is a job that
+        timed out and for which the executor's `keeps_claim` returns true.
+        """
+        executor, job = run.route.executor, run.job
+        if cause is Cause.SHUTDOWN:
+            self.left_running.add(run)
+        else:
+            executor.interrupt(run)
+            if run.cause is None or cause is Cause.LOST:
+                run.cause = cause
+        keeps_claim = cause is Cause.TIMEOUT and executor.keeps_claim(run)
+        if not keeps_claim:
+            run.leave()
+        if cause is Cause.TIMEOUT:
+            if run.overdue:
+                self._abandon(run)
+                return
+            # This is the first timeout. Set a second deadline at the claim's expiry, and abandon
+            # the thread if it is still running then.
+            run.overdue, run.ends_at = True, run.until
+        extra = job_event("job.left_running", job, reason=why)
+        if keeps_claim:
+            text = "%s: job %d timed out; it keeps its lock and limits until its thread returns"
+            _log.warning(text, executor.label, job.id, extra=extra)
+        else:
+            text = "%s: job %d is still running in its thread (%s); its claim will expire"
+            _log.warning(text, executor.label, job.id, why, extra=extra)
+
+    def _abandon(self, run: Run) -> None:
+        self._slots.abandon(run)
+        label, job, count = run.route.executor.label, run.job, len(self._slots.hung)
+        _log.error(
+            "%s: job %d has outlived its timeout and its claim; abandoning its thread (%d hung)",
+            *(label, job.id, count),
+            extra=job_event("job.hung", job, count=count),
+        )
+        if self._slots.exhausted:
+            self._fail(
+                RuntimeError(
+                    f"{label}: {count} handler threads are hung and cannot be stopped; "
+                    "restart the process and add timeouts to the handler's blocking calls"
+                )
+            )
+        self._wake()

@@ -1,0 +1,177 @@
+"""Report each death of a job once: log it, and enqueue its alert (the `on_dead` task).
+
+A marker record says that a death is reported. A worker that dead-letters a job writes the marker
+and the alert in the same commit. A dead job has no marker if it expired, if the claim of its last
+attempt expired, or if a supervisor or a worker of an older release dead-lettered it. Whichever
+worker adds the missing marker first reports that death.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import PAGE, record, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import NotSupported
+from alkstore_core.queues import CHUNK
+from alkstore_core.spi import Topic
+from alkstore_core.support.logs import LOOP_LOGGER, job_event
+from alkstore_core.support.shards import active_shard, labelled, public_id
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Mapping
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, Settlement
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.state import Executor, Route, Run
+
+OVERLAP_S: Final = 60
+"""Seconds by which checks for dead jobs overlap, since a death may commit after its `died_at`."""
+
+FIRST_CHECK_S: Final = 3600
+"""How many seconds into the past the first check of a queue looks for deaths."""
+
+POSITION_TTL: Final = 30 * 86_400
+
+PLAIN_TTL: Final = 7 * 86_400
+"""Seconds to keep the "death reported" record of a job that is not a task call.
+
+Such jobs are not reported if they died longer ago, because their record may have expired.
+"""
+
+FINISH_S: Final = 2.0
+"""The most seconds that a shutdown waits for a job's death to be recorded and logged."""
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+def marker(job: Job) -> RecordWrite:
+    """Build the record that marks a job's death as reported.
+
+    The key includes the job's id. Redriving a dead job gives it a new id, so if it dies again, that
+    death is reported too.
+    """
+    if ref := ref_of(job):
+        return record(f"death/{ref}/{job.id}", None, keys.STATUS_TTL, ref)
+    return record(f"death/{job.created_at}/{job.id}", None, PLAIN_TTL + FIRST_CHECK_S)
+
+
+def with_report(run: Run, settlement: Settlement) -> Settlement:
+    """Add the "death reported" record and any `on_dead` job to a dead job's final write."""
+    alerts = run.route.executor.alerts(run.job, settlement.error or "")
+    records = (*settlement.records, marker(run.job))
+    return settlement._replace(records=records, jobs=(*settlement.jobs, *alerts))
+
+
+async def has_records(records: Records) -> bool:
+    """Return whether the engine supports key-value records, which track the reported deaths."""
+    try:
+        await records.get("death/")
+    except NotSupported:
+        return False
+    return True
+
+
+async def was_committed(records: Records, run: Run, settlement: Settlement) -> bool:
+    """Return whether the job was dead-lettered by this settlement, rather than by another cause."""
+    if settlement.records:
+        ours = settlement.records[-1]
+        stored = await records.get(ours.key)
+        return stored is not None and stored.version == ours.version
+    job = await records.reader().get_job(settlement.queue, run.job.id)
+    return job is not None and job.died_at is not None and job.last_error == settlement.error
+
+
+def log_death(executor: Executor, job: Job, text: str, error: BaseException | None = None) -> None:
+    """Log a dead-lettered job at ERROR level, so that error trackers report it."""
+    ref, name = ref_of(job), executor.task_of(job)
+    ref = ref and public_id(active_shard.get(), ref)
+    task = {"task": name, "task_id": ref} if name else {}
+    label = labelled(f"task {name!r}") if name else executor.label
+    try:
+        _log.error(
+            "%s: job %s is dead after %d of %d attempts: %s",
+            *(label, f"{job.id} ({ref})" if ref else job.id, job.attempts, job.max_attempts),
+            text,
+            exc_info=error,
+            extra=job_event("job.dead", job, error=text, **task),
+        )
+    except Exception as fault:  # noqa: BLE001 - a logging error is not a failed commit.
+        text = "a log handler failed to report the death of job %d: %r"
+        _log.warning(text, job.id, fault, extra=job_event("job.dead_unreported", job))
+
+
+async def report_deaths(records: Records, routes: Mapping[str, Route]) -> int:
+    """Log each unreported dead job and enqueue its `on_dead` task. Return the number of jobs.
+
+    In queues with an `on_dead` task, first dead-letter the expired jobs, so that they are reported
+    promptly.
+    """
+    now, count = await records.store.now(), 0
+    queues = sorted(routes.keys() & await records.reader().names("queue"))
+    positions = {queue: f"chore/deaths/{keys.digest(queue)}" for queue in queues}
+    checked = {r.key: json.loads(r.value) async for r in records.get_many([*positions.values()])}
+    for queue, key in positions.items():
+        executor, after = routes[queue].executor, 0
+        if executor.has_alerts:
+            await expire_jobs(records, queue)
+        since = checked[key] - OVERLAP_S if key in checked else now - FIRST_CHECK_S
+        while page := await records.reader().list_deaths(queue, since, PAGE, after):
+            after = page[-1].id
+            recent = [job for job in page if ref_of(job) or (job.died_at or 0) > now - PLAIN_TTL]
+            unmarked = {marker(job).key: job for job in recent}
+            async for known in records.get_many(list(unmarked)):
+                del unmarked[known.key]
+            for job in unmarked.values():
+                count += await _uninterrupted(_report(records, executor, job))
+    # Save the time of this check at most once per `OVERLAP_S` for each queue, to avoid most writes.
+    # An outdated time is harmless: the next check just reads further back.
+    if stale := [
+        k for k in positions.values() if k not in checked or now - checked[k] >= OVERLAP_S
+    ]:
+        await (await records.writer()).put_records([record(k, now, POSITION_TTL) for k in stale])
+    return count
+
+
+async def expire_jobs(records: Records, queue: str) -> None:
+    """Dead-letter a queue's expired jobs, except those that are already running."""
+    while await (await records.writer()).sweep_unclaimed(queue, CHUNK) == CHUNK:
+        pass
+
+
+async def _uninterrupted(report: Awaitable[bool]) -> bool:
+    """Await the reporting of a death. If the caller is cancelled, give it `FINISH_S` to finish.
+
+    Otherwise a shutdown could record the death as reported without logging it.
+    """
+    task = asyncio.ensure_future(report)
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        await asyncio.wait((task,), timeout=FINISH_S)
+        raise
+    finally:
+        task.cancel()
+
+
+async def _report(records: Records, executor: Executor, job: Job) -> bool:
+    if executor.has_alerts:
+        # `list_deaths` omits payloads, but the `on_dead` task needs the dead job's arguments.
+        job = await records.reader().get_job(job.queue, job.id) or job
+    text = job.last_error or ""
+    alerts = executor.alerts(job, text)
+    async with records.transaction() as session:
+        if not await session.add_records((marker(job),)):
+            return False
+        for queue, payload, spec in alerts:
+            await session.insert_jobs(queue, (payload,), spec, wake=(Topic("queue", queue),))
+        await layout.announce(session, layout.subjects_of(job))
+        if executor.wake is not None:
+            await session.signal((executor.wake,))
+    log_death(executor, job, text)
+    return True

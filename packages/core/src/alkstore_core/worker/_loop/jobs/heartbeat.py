@@ -1,0 +1,164 @@
+"""Extend the claims of running jobs, and notice timeouts and lost claims."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+import operator
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.queues import CHUNK
+from alkstore_core.support.decision import Cause
+from alkstore_core.support.timers import Alarm
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.support.logs import Events
+    from alkstore_core.worker._loop.state import Run
+
+_log = logging.getLogger("alkstore_core.worker._jobs.heartbeat")
+
+_beat_at = operator.attrgetter("beat_at")
+_ends_at = operator.attrgetter("ends_at")
+
+TRY_AGAIN_S: Final = 0.5
+"""Seconds of real time to wait before retrying a failed heartbeat."""
+
+
+class Heartbeat:
+    """Extends claims whenever a third of their duration has passed.
+
+    Claims of the same duration share one database call. If a handler sends its own heartbeat for a
+    shorter duration, later heartbeats use that duration. If a handler lengthens its claim, the
+    worker never shortens it.
+
+    The database call runs in its own task, so that a handler is still cancelled before its claim
+    expires when the database does not answer.
+    """
+
+    def __init__(
+        self,
+        records: Records,
+        label: str,
+        events: Events,
+        interrupt: Callable[[Run, Cause, str], None],
+    ) -> None:
+        self._store = records.store
+        self._runtime = records.runtime
+        self._label = label
+        self._event = events
+        self._interrupt = interrupt
+        self.runs: set[Run] = set()
+        """Every job that has started and whose outcome has not been committed yet."""
+        self._alarm = Alarm(self._store)
+        self._armed = math.inf
+        self._beating: asyncio.Task[None] | None = None
+
+    def add(self, runs: Sequence[Run]) -> None:
+        """Start sending heartbeats for these claims."""
+        self.runs.update(runs)
+        if min(map(_beat_at, runs)) < self._armed or min(map(_ends_at, runs)) < self._armed:
+            self._alarm.ring()
+
+    def extended(self, handle: JobHandle, mark: float, seconds: int) -> None:
+        """Record that a handler extended its own claim by `seconds`, at store time `mark`."""
+        for run in self.runs:
+            if run.handle is handle and not math.isinf(run.beat_at):
+                run.renewed(mark, seconds, self._store.mark())
+                self._alarm.ring()
+
+    async def run(self) -> None:
+        """Send heartbeats and check deadlines until cancelled."""
+        try:
+            while True:
+                now = self._store.mark()
+                self._interrupt_overdue(now)
+                if self._beating is None and any(run.beat_at <= now for run in self.runs):
+                    self._beating = asyncio.get_running_loop().create_task(self._beat(now))
+                    self._beating.add_done_callback(self._beaten)
+                self._armed = self._next()
+                await self._alarm.wait(None if math.isinf(self._armed) else self._armed)
+        finally:
+            if self._beating is not None:
+                self._beating.cancel()
+
+    def _next(self) -> float:
+        if self._beating is None:
+            return min((run.next for run in self.runs), default=math.inf)
+        return min((min(run.lost_at, run.ends_at) for run in self.runs), default=math.inf)
+
+    def _interrupt_overdue(self, now: float) -> None:
+        for run in tuple(self.runs):
+            if run.lost_at <= now:
+                self._lose(run, "no heartbeat succeeded in time")
+            elif run.ends_at <= now:
+                run.ends_at = math.inf
+                self._interrupt(run, Cause.TIMEOUT, "it timed out")
+
+    def _lose(self, run: Run, why: str) -> None:
+        run.leave()
+        self._interrupt(run, Cause.LOST, why)
+
+    async def _beat(self, now: float) -> None:
+        for seconds in {run.seconds for run in self.runs if run.beat_at <= now}:
+            mark = self._store.mark()
+            runs = [
+                run
+                for run in self.runs
+                if run.seconds == seconds and not math.isinf(run.beat_at) and run.gains(mark)
+            ]
+            try:
+                live = await self._extend(runs, seconds)
+            except Closed:
+                for run in runs:
+                    self._lose(run, "the store was closed")
+                return
+            except Exception as error:  # noqa: BLE001 - heartbeats must go on after any error.
+                _log.warning(
+                    "%s: heartbeat failed: %s",
+                    *(self._label, error),
+                    exc_info=None if isinstance(error, DatabaseError) else error,
+                    extra=self._event("heartbeat.refused", count=len(runs)),
+                )
+                await asyncio.sleep(TRY_AGAIN_S)
+                return
+            for run in runs:
+                if run in live:
+                    # An infinite `beat_at` means that the worker gave up this claim while the call
+                    # was in progress. Do not restart its heartbeats.
+                    if not math.isinf(run.beat_at):
+                        run.renewed(mark, seconds, self._store.mark())
+                elif run.handle.settled:
+                    run.leave()
+                elif run in self.runs:
+                    self._lose(run, "its claim expired or the job was deleted")
+
+    async def _extend(self, runs: list[Run], seconds: int) -> set[Run]:
+        """Extend the jobs' claims by `seconds`. Return the jobs whose claims were still valid."""
+        runtime = self._runtime
+        # This worker may have claimed a job twice, if the first claim expired. Only the later claim
+        # can be valid, so extend only that one.
+        latest = {
+            (run.route.queue, run.job.id): run
+            for run in sorted(runs, key=operator.attrgetter("handle.claim"))
+            if not run.handle.settled
+        }
+        runs = list(latest.values())
+        live: set[Run] = set()
+        for start in range(0, len(runs), CHUNK):
+            if runtime.slot.taken:
+                await runtime.turn("heartbeat", urgent=True)
+            chunk = runs[start : start + CHUNK]
+            claims = [(run.route.queue, run.handle.claim) for run in chunk]
+            kept = await runtime.session().extend_many(claims, seconds)
+            live.update(run for run, is_live in zip(chunk, kept, strict=True) if is_live)
+        return live
+
+    def _beaten(self, _: asyncio.Task[None]) -> None:
+        self._beating = None
+        self._alarm.ring()

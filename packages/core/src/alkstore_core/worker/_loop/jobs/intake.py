@@ -1,0 +1,259 @@
+"""Claim jobs for a worker, within its capacity, and run crash-prone jobs one at a time."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING
+
+from alkstore_core._runtime.claim import claim_many
+from alkstore_core.errors import DatabaseError
+from alkstore_core.jobs import JobHandle
+from alkstore_core.spi import Share
+from alkstore_core.support.logs import LOOP_LOGGER, job_event, source
+from alkstore_core.support.timers import Backoff
+from alkstore_core.worker._loop.jobs.fairness import divide
+from alkstore_core.worker._loop.state import Route, Run
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core.support.logs import Events
+    from alkstore_core.worker._loop.jobs.completer import Completer
+    from alkstore_core.worker._loop.jobs.isolation import Isolation
+    from alkstore_core.worker._loop.jobs.slots import Slots
+    from alkstore_core.worker._loop.state import Group
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+class Intake:
+    """Decides when a worker claims, how much and from which queues."""
+
+    def __init__(
+        self,
+        runtime: Runtime,
+        worker_id: str,
+        events: Events,
+        slots: Slots,
+        completer: Completer,
+        isolation: Isolation,
+    ) -> None:
+        self._runtime = runtime
+        self._worker_id = worker_id
+        self._event = events
+        self._slots = slots
+        self._completer = completer
+        self._isolation = isolation
+        self._backoff = Backoff()
+        self._resting = False
+        self._paused: frozenset[str] = frozenset()
+        self._ready: dict[Group, None] = {}
+        """The groups of queues that may have jobs, from least to most recently claimed from.
+
+        A `Group` holds the stored queues (`TASK@QUEUE`) that users see as one queue.
+        """
+        self._woken: set[Route] = set()
+        """The queues that were notified of new jobs after the last claim query was sent."""
+        self._emptied: dict[Route, asyncio.Event] = {}
+        self.routes: dict[str, Route] = {}
+        self.paused_queues: set[str] = set()
+        self.claimed = 0
+        """The number of jobs claimed so far."""
+        self.unread = {"pauses"}
+        """What the worker must still load, such as the paused queues, before its first claim."""
+
+    def add(self, route: Route) -> None:
+        """Start serving a queue, and poll it for existing jobs unless it is paused."""
+        self.routes[route.queue] = route
+        self._apply_pause(route)
+
+    def has_read(self, what: str) -> None:
+        """Record that `what` has been loaded. The worker claims no job until `unread` is empty."""
+        self.unread.discard(what)
+        self._isolation.wake()
+
+    def set_paused(self, names: Collection[str]) -> None:
+        """Pause claiming from the queues that have any of these names, and resume the others."""
+        before, self._paused = self._paused, frozenset(names)
+        changed, logged = before ^ self._paused, set[str]()
+        for route in self.routes.values() if changed else ():
+            if own := changed & route.names:
+                self._apply_pause(route)
+            for name in own - logged:
+                logged.add(name)
+                self._log_pause(route, name)
+        self.has_read("pauses")
+
+    def poll(self, route: Route) -> None:
+        """Note that a queue may have jobs, so that the worker soon claims from it."""
+        if route.queue not in self.paused_queues:
+            self._woken.add(route)
+            route.group.ready[route] = self._ready[route.group] = None
+            self._isolation.wake()
+
+    async def until_empty(self, route: Route) -> None:
+        """Wait until a claim finds this route's queue empty, or until the queue is paused."""
+        if route in route.group.ready:
+            await self._emptied.setdefault(route, asyncio.Event()).wait()
+
+    def has_backlog(self) -> bool:
+        """Return whether a queue that is not paused may have more jobs to claim."""
+        return any(group.ready for group in self._ready)
+
+    def wanted_routes(self) -> list[Route]:
+        """Return the queues that the worker would claim from if it had free slots."""
+        if self.unread or self._resting:
+            return []
+        isolation, ready = self._isolation, [r for group in self._ready for r in group.ready]
+        if not isolation.is_active:
+            return ready
+        allowed = [route for route in ready if isolation.allows(route) or route.executor.awaited]
+        return allowed if (turn := isolation.turn()) is None else [*allowed, turn]
+
+    def wants(self, most: int) -> bool:
+        """Return whether a claim of up to `most` jobs is worth making now."""
+        if most <= 0 or self._isolation.is_active:
+            return bool(self._shares(most))
+        return self._free() > 0 and any(
+            group.room() > 0 and any(route.room() > 0 for route in group.ready)
+            for group in self._ready
+        )
+
+    async def claim(self, most: int, mark: float) -> list[Run]:
+        """Claim up to `most` jobs, and return those that may start. `mark` is the store's time.
+
+        Jobs suspected of crashing the process must run alone. They are released again, unless the
+        worker is ready to run such a job from their queue now.
+        """
+        isolation = self._isolation
+        if not (shares := self._shares(most)):
+            return []
+        turn = isolation.turn()
+        if turn is not None and turn.queue not in shares[0].queues:
+            turn = None
+        isolation.not_claiming.clear()
+        try:
+            runs = await self._fetch(shares, mark)
+            # Do not treat a job as a crash suspect if its threads keep hanging in this worker. Its
+            # earlier attempts timed out instead of crashing, and it will not be started anyway.
+            hangs = self._slots.keeps_hanging
+            suspects = [run for run in isolation.suspects(runs) if not hangs(run.job.id)]
+            if turn is not None:
+                self._isolate(turn, suspects[0] if suspects else None)
+            elif suspects:
+                for run in suspects:
+                    isolation.request_turn(run.route)
+                    self.poll(run.route)
+                postponed = set(suspects)
+                runs = [run for run in runs if run not in postponed]
+                # Release the jobs suspected of crashing before any other job starts. If the process
+                # crashed while they were still claimed, each would lose an attempt.
+                await self._completer.release_now(suspects)
+        finally:
+            isolation.not_claiming.set()
+        await isolation.before_start(runs)
+        return runs
+
+    def _free(self) -> int:
+        if self.unread or self._resting:
+            return 0
+        # Count each outcome that could not be saved as an occupied slot. Otherwise unsaved outcomes
+        # would pile up during a database outage.
+        return self._slots.free - self._completer.refused
+
+    def _shares(self, most: int) -> list[Share]:
+        """Return how many jobs to claim from which queues.
+
+        If a running job is waiting for a task's result, that task's jobs are always eligible: even
+        when `most` is 0, or when other jobs are held back so that a job suspected of crashing can
+        run alone.
+        """
+        isolation, free = self._isolation, self._free()
+        while (turn := isolation.turn()) and (
+            turn.queue in self.paused_queues or turn.executor.allowed <= 0
+        ):
+            # This queue is next to run its jobs that are suspected of crashing, but it is paused or
+            # at its limit. Skip it, or the other queues would keep waiting for it.
+            isolation.use_turn(turn, None)
+        if free <= 0:
+            return []
+        if most <= 0:
+            return divide(self._ready, free, self._needed)
+        if not isolation.is_active:
+            return divide(self._ready, min(free, most), Route.room)
+        # It is this queue's turn to run its jobs that are suspected of crashing, one at a time.
+        # Only a claim that finds no such job ends the turn, so claim even if the queue looked
+        # empty.
+        if turn and isolation.is_drained() and min(turn.room(), turn.group.room()) > 0:
+            return [Share({turn.queue: 1}, 1)]
+        return divide(
+            self._ready,
+            min(free, most),
+            lambda route: route.room() if isolation.allows(route) else self._needed(route),
+        )
+
+    def _needed(self, route: Route) -> int:
+        if not route.executor.awaited or self._isolation.has_suspects(route):
+            return 0
+        return min(route.room(), route.executor.needed())
+
+    async def _fetch(self, shares: list[Share], mark: float) -> list[Run]:
+        runtime, routes = self._runtime, self.routes
+        self._woken.clear()
+        try:
+            jobs, empty = await claim_many(
+                runtime, shares, self._worker_id, self._slots.claim_bytes
+            )
+        except DatabaseError as error:
+            label, extra = self._completer.label, self._event("claim.refused")
+            _log.warning("%s: cannot claim jobs, retrying: %s", label, error, extra=extra)
+            self._resting = True
+            asyncio.get_running_loop().call_later(self._backoff.take(), self._resume)
+            return []
+        self._backoff.reset()
+        self.claimed += len(jobs)
+        for share in shares:
+            group = routes[next(iter(share.queues))].group
+            if group in self._ready:
+                self._ready[group] = self._ready.pop(group)
+        for queue in empty:
+            if routes[queue] not in self._woken:
+                self._forget(routes[queue])
+        return [Run(JobHandle(runtime, job), routes[job.queue], mark) for job in jobs]
+
+    def _resume(self) -> None:
+        self._resting = False
+        self._isolation.wake()
+
+    def _apply_pause(self, route: Route) -> None:
+        if route.names.isdisjoint(self._paused):
+            self.paused_queues.discard(route.queue)
+            self.poll(route)
+        else:
+            self.paused_queues.add(route.queue)
+            self._forget(route)
+
+    def _forget(self, route: Route) -> None:
+        route.group.ready.pop(route, None)
+        if self._emptied and (emptied := self._emptied.pop(route, None)):
+            emptied.set()
+        if not route.group.ready:
+            self._ready.pop(route.group, None)
+
+    def _log_pause(self, route: Route, name: str) -> None:
+        change = "paused" if name in self._paused else "resumed"
+        label = route.executor.label if name == route.queue else f"queue {name!r}"
+        _log.info("%s: %s", label, change, extra=self._event(f"queue.{change}") | source(name))
+
+    def _isolate(self, route: Route, suspect: Run | None) -> None:
+        self._isolation.use_turn(route, None if suspect is None else suspect.handle)
+        if suspect is not None:
+            job = suspect.job
+            _log.warning(
+                "%s: job %d runs in isolation (attempt %d of %d) because an earlier attempt seems "
+                "to have ended in a crash; if this process dies now, this job is the likely cause",
+                *(route.executor.label, job.id, job.attempts, job.max_attempts),
+                extra=job_event("job.isolated", job),
+            )

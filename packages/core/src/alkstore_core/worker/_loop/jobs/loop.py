@@ -1,0 +1,393 @@
+"""The loop of every job worker: claim, start, commit outcomes, shut down."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._records import Records
+from alkstore_core._state.keys import digest
+from alkstore_core.errors import Closed, DatabaseError, NotSupported
+from alkstore_core.support.decision import Cause
+from alkstore_core.support.logs import LOOP_LOGGER, Events
+from alkstore_core.support.names import check_label
+from alkstore_core.support.shards import labelled
+from alkstore_core.worker._loop.jobs.attempts import Attempts
+from alkstore_core.worker._loop.jobs.budget import JobBudget
+from alkstore_core.worker._loop.jobs.completer import Completer
+from alkstore_core.worker._loop.jobs.deaths import report_deaths
+from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
+from alkstore_core.worker._loop.jobs.intake import Intake
+from alkstore_core.worker._loop.jobs.isolation import Isolation
+from alkstore_core.worker._loop.jobs.linger import Linger
+from alkstore_core.worker._loop.jobs.pool import Member
+from alkstore_core.worker._loop.jobs.slots import Slots
+from alkstore_core.worker._loop.jobs.standby import Standby
+from alkstore_core.worker._loop.jobs.wakes import Wakes
+from alkstore_core.worker._loop.reporting.activity import Activity
+from alkstore_core.worker._loop.reporting.reporter import reporting
+from alkstore_core.worker._loop.runner import CLEANUP_S, Runner, own_id
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Mapping
+    from datetime import timedelta
+
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.stop import StopToken
+    from alkstore_core.store import Store
+    from alkstore_core.worker._loop.jobs.completer import Committed
+    from alkstore_core.worker._loop.jobs.pool import Seat
+    from alkstore_core.worker._loop.state import Route, Run
+    from alkstore_core.worker._loop.threads import Threads
+
+DEATHS_S: Final = 60
+"""Seconds between checks for unreported dead jobs. Workers of the same queues take turns."""
+
+ALERTS_S: Final = 5
+"""The shorter interval that replaces `DEATHS_S` if any task has an `on_dead` task to enqueue."""
+
+_log = logging.getLogger(LOOP_LOGGER)
+
+
+class Admission:
+    """Decides which claimed jobs may start. This default admits all."""
+
+    def to_check(self, runs: list[Run]) -> list[Run]:  # noqa: ARG002
+        """Return the claimed jobs that may start only if `admit` allows them."""
+        return []
+
+    async def admit(self, runs: list[Run]) -> list[Run]:
+        """Return the jobs that may start, and queue the others to be released or dead-lettered."""
+        return runs
+
+    def started(self, admitted: list[Run]) -> None:
+        """Note which of the admitted jobs really started. Those jobs have `Run.task` set."""
+
+    def committed(self, batch: Committed) -> None:
+        """Free the locks and limits held by jobs whose outcomes have been committed."""
+
+
+class Snapshot(NamedTuple):
+    """What a supervisor needs to know about a worker loop."""
+
+    queues: Collection[str]
+    """The names of the queues that the loop serves, as stored in the database (`TASK@QUEUE`)."""
+    paused: Collection[str]
+    claimed: int
+    """The number of jobs claimed so far."""
+    held: int
+    """The number of jobs that have started and whose outcomes are not committed yet."""
+    unreachable: bool
+    """Whether the loop serves one of several shards, and that shard has stopped answering."""
+    busy: bool
+    """Whether the loop is starting up, claiming, or about to write outcomes."""
+    stuck: list[tuple[str, int, float, int]]
+    """`(queue, job id, timeout, maximum backoff)` of each job still running after its timeout."""
+    refunded: list[tuple[str, int]]
+    """`(queue, job id)` of each job that outlasted the shutdown and was given its attempt back."""
+
+
+class Loop(Runner):
+    """Claims and runs the jobs of any number of queues, under one shared concurrency limit."""
+
+    def __init__(
+        self,
+        store: Store,
+        label: str,
+        threads: Threads,
+        *,
+        concurrency: int,
+        grace: float | timedelta,
+        worker_id: str | None,
+        log_fields: Mapping[str, str],
+    ) -> None:
+        super().__init__(store, grace)
+        self._label = label = labelled(label)
+        self._worker_id = check_label("worker id", own_id() if worker_id is None else worker_id)
+        self._event = events = Events(**log_fields, worker_id=self._worker_id)
+        self._records = records = Records(store)
+        self._threads = threads
+        self._budget = JobBudget()
+        self._seat: Seat | None = None
+        self._admission = Admission()
+        self._slots = slots = Slots(concurrency)
+        self._linger = Linger(slots, self._alarm)
+        ring = self._alarm.ring
+        self._completer = completer = Completer(records, label, events, self._committed, ring)
+        self._heartbeat = Heartbeat(records, label, events, self._interrupt)
+        self._isolation = Isolation(self._held, ring)
+        self._intake = intake = Intake(
+            records.runtime, self._worker_id, events, slots, completer, self._isolation
+        )
+        self._activity = Activity(
+            self._worker_id, intake.routes.values(), self._heartbeat.runs, intake.set_paused
+        )
+        self._attempts = Attempts(store.mark, slots, completer, self._activity, ring, self._break)
+        self._listeners: list[asyncio.Task[None]] = []
+        mutes = records.runtime.engine.single_writer
+        self._standby = Standby(records.runtime, intake, type(self).__name__, ring)
+        self._wakes = Wakes(intake, self._standby, label, events, mutes_backlogs=mutes)
+        self._in_round = self._has_threads = False
+        self._checked_deaths = False
+        self._refunded: list[tuple[str, int]] = []
+
+    @property
+    def worker_id(self) -> str:
+        """The id stored on the jobs that this worker claims."""
+        return self._worker_id
+
+    @property
+    def running(self) -> int:
+        """The number of running handlers."""
+        return self._slots.running
+
+    def snapshot(self) -> Snapshot:
+        """Describe the loop for alkstore's supervisor. The result is not a stable API.
+
+        :meta private:
+        """
+        now, routes, runs = self._store.mark(), self._intake.routes, self._heartbeat.runs
+        stuck = [
+            (run.route.queue, run.job.id, timeout, run.route.executor.policy.max_backoff)
+            for run in runs
+            if run.cause in {Cause.TIMEOUT, Cause.LOST}
+            and not run.finished
+            and (timeout := run.timeout) is not None
+            and (
+                (run.overdue and not run.route.executor.interrupts)
+                or now > run.began_at + timeout + CLEANUP_S
+            )
+        ]
+        return Snapshot(
+            queues=routes.keys(),
+            paused=self._intake.paused_queues,
+            claimed=self._intake.claimed,
+            held=len(runs),
+            unreachable=self._seat is not None and self._isolation.is_absent,
+            busy=bool(self._in_round or self._intake.unread or self._completer.waiting)
+            or not self._checked_deaths,
+            stuck=stuck,
+            refunded=self._refunded,
+        )
+
+    def share_budget(self, budget: JobBudget) -> None:
+        """Limit how many jobs this loop starts, using a counter that the supervisor provides.
+
+        :meta private:
+        """
+        self._budget = budget
+
+    def _member(self) -> Member:
+        """Return what a `Pool` needs to divide one concurrency limit among the shards' loops."""
+        return Member(
+            self._store,
+            self._slots,
+            self._intake,
+            self._isolation,
+            lambda: not self._stopping and self._intake.wants(self._budget.left),
+            lambda: self._completer.refused,
+            self._alarm.ring,
+        )
+
+    def _take_seat(self, seat: Seat) -> None:
+        """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
+        self._seat = self._slots.seat = seat
+
+    async def report_deaths(self) -> int:
+        """Log each unreported dead job and enqueue its `on_dead` task. Return the job count.
+
+        :meta private:
+        """
+        try:
+            return await report_deaths(self._records, self._intake.routes)
+        except NotSupported:
+            return 0
+
+    async def _watch_deaths(self) -> None:
+        """Report dead jobs at start-up, in case an earlier worker crashed, and then regularly."""
+        routes, is_first = self._intake.routes, True
+        alerts = any(route.executor.has_alerts for route in routes.values())
+        chore, seconds = f"dead/{digest(repr(sorted(routes)))}", ALERTS_S if alerts else DEATHS_S
+        while True:
+            mark = self._store.mark()
+            try:
+                if await self._records.is_my_turn(chore, seconds) or is_first:
+                    await self.report_deaths()
+                is_first = False
+            except (NotSupported, Closed):
+                return
+            except DatabaseError as error:
+                text = "%s: cannot check for dead jobs now: %s"
+                _log.warning(text, self._label, error, extra=self._event("tasks.refused"))
+            finally:
+                self._checked_deaths = True
+            await self._store.sleep_until(mark + seconds)
+
+    def _add(self, route: Route) -> None:
+        """Start serving a queue. This works both before and after the loop has started."""
+        self._intake.add(route)
+        self._has_threads |= not route.executor.is_async
+        if self._listeners and not self._stopping:
+            self._listeners.append(self._help(self._wakes.listen(route)))
+            self._standby.routes_changed()
+
+    async def _serve(self, stop: StopToken, abort: StopToken) -> None:
+        async with reporting(self._store, self._activity):
+            await super()._serve(stop, abort)
+
+    async def _work(self) -> None:
+        self._listeners = [
+            self._help(self._wakes.listen(each)) for each in self._intake.routes.values()
+        ]
+        self._listeners.append(self._help(self._standby.run()))
+        self._help(self._heartbeat.run())
+        self._help(self._watch_deaths())
+        if (seat := self._seat) is not None:
+            self._help(seat.watch())
+        try:
+            with self._isolation.joined():
+                while not self._is_over():
+                    self._isolation.progressed()
+                    has_work = self._completer.due or self._wants_jobs()
+                    self._standby.step(waiting=not has_work, running=self._slots.running > 0)
+                    if has_work:
+                        self._in_round = True
+                        await (self._round() if seat is None else seat.timed(self._round()))
+                        self._in_round = False
+                    else:
+                        await self._alarm.wait()
+            await self._refund()
+        finally:
+            self._leave_behind()
+
+    def _is_over(self) -> bool:
+        if not self._stopping:
+            return False
+        idle = self._slots.running == len(self._attempts.left_running)
+        return self._leaving or (idle and not self._completer.waiting)
+
+    def _held(self) -> list[JobHandle]:
+        return [run.handle for run in self._heartbeat.runs if run not in self._slots.hung]
+
+    def _wants_jobs(self) -> bool:
+        if (seat := self._seat) is not None:
+            seat.pool.divide(seat)
+        return not self._stopping and self._intake.wants(self._budget.left)
+
+    async def _round(self) -> None:
+        """Save outcomes and claim new jobs concurrently, so that both can share a commit."""
+        if not self._completer.due:
+            await self._claim()
+            return
+        if self._has_threads:
+            await self._linger.wait()
+        if not self._wants_jobs():
+            await self._flush()
+            return
+        flushing = asyncio.get_running_loop().create_task(self._flush())
+        try:
+            if self._completer.returns_jobs:
+                # Let the flush put retried and released jobs back in their queues before we claim.
+                # Otherwise the claim would take later jobs ahead of them.
+                await asyncio.sleep(0)
+            await self._claim()
+            await flushing
+        finally:
+            flushing.cancel()
+        if self._completer.due:
+            # Let the newly started handlers run before the next flush. If some finish at once,
+            # their outcomes are then saved in the same commit.
+            await asyncio.sleep(0)
+
+    async def _flush(self) -> None:
+        try:
+            await self._completer.flush()
+        except Closed as error:
+            self._break(error)
+
+    async def _claim(self) -> None:
+        if (seat := self._seat) is not None:
+            seat.begin_claim()
+        try:
+            runs = await self._intake.claim(self._budget.left, self._store.mark())
+            admission = self._admission
+            if checked := admission.to_check(runs):
+                if len(checked) < len(runs):
+                    held_back = set(checked)
+                    self._start([run for run in runs if run not in held_back])
+                admitted = await admission.admit(checked)
+                self._start(admitted)
+                admission.started(admitted)
+            else:
+                self._start(runs)
+        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
+            self._break(error)
+        finally:
+            if seat is not None:
+                seat.end_claim()
+
+    def _start(self, runs: list[Run]) -> None:
+        create_task, execute = asyncio.get_running_loop().create_task, self._attempts.execute
+        extended = self._heartbeat.extended
+        started: list[Run] = []
+        most = self._budget.left
+        for run in runs:
+            is_wanted = len(started) < most or run.route.executor.awaited
+            if is_wanted and not self._stopping and self._slots.take(run):
+                started.append(run)
+                run.handle.on_heartbeat(extended)
+                run.task = create_task(execute(run))
+            else:
+                self._completer.release(run)
+        if started:
+            self._budget.left = max(most - len(started), 0)
+            self._activity.started(started)
+            self._heartbeat.add(started)
+
+    def _interrupt(self, run: Run, cause: Cause, why: str) -> None:
+        self._attempts.interrupt(run, cause, why)
+
+    def _committed(self, batch: Committed) -> None:
+        self._heartbeat.runs.difference_update(batch.runs)
+        self._admission.committed(batch)
+
+    def _cut_all(self) -> None:
+        for run in tuple(self._heartbeat.runs):
+            self._interrupt(run, Cause.SHUTDOWN, "the worker's grace period is over")
+        self._alarm.ring()
+
+    async def _refund(self) -> None:
+        """Give back the attempt used by each job that the shutdown could not stop."""
+        runs = [
+            run
+            for run in self._heartbeat.runs
+            if not (run.finished or run.handle.settled) and run.cause in {None, Cause.SHUTDOWN}
+        ]
+        for run in runs:
+            run.cause = Cause.SHUTDOWN
+        refunded = await self._completer.refund(runs)
+        self._refunded = [(run.route.queue, run.job.id) for run in refunded]
+
+    def _leave_behind(self) -> None:
+        self._threads.close()
+        for run in self._attempts.left_running:
+            run.cause = Cause.SHUTDOWN
+            if run.task is not None:
+                run.task.cancel()
+        if left := sum(not run.handle.settled for run in self._heartbeat.runs):
+            _log.warning(
+                "%s: %d jobs could not be settled; they will run again when their claims expire",
+                *(self._label, left),
+                extra=self._event("jobs.unsettled", count=left),
+            )
+
+    def _halt(self) -> None:
+        self._activity.stopping = True
+        for listener in self._listeners:
+            listener.cancel()
+
+    def _break(self, error: BaseException) -> None:
+        if isinstance(error, Closed):
+            self._completer.drop()
+        super()._break(error)

@@ -1,0 +1,1 @@
+"""Report a process's workers and their statistics to the database."""

@@ -1,0 +1,108 @@
+"""The statistics that a worker keeps in memory until the `Reporter` writes them."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter, defaultdict
+from typing import TYPE_CHECKING, Final
+
+from attrs import Factory, define
+
+from alkstore_core._state.statistics.failures import failure_record
+from alkstore_core._state.statistics.history import Totals
+from alkstore_core._state.statistics.run_times import RunTimes
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.support.outcomes import Outcome
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection, Iterable
+
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.support.decision import Decision
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.state import Route, Run
+
+MAX_FAILURES: Final = 1000
+"""The most tracebacks to buffer between writes. This limits memory and I/O if every job fails."""
+
+
+@define(eq=False)
+class Activity:
+    """One worker's queues, running jobs and counters, which the `Reporter` reads."""
+
+    worker_id: str
+    routes: Iterable[Route]
+    runs: Iterable[Run]
+    set_paused: Callable[[Collection[str]], None]
+    stopping: bool = False
+    totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
+    run_times: dict[str, RunTimes] = Factory(lambda: defaultdict(RunTimes))
+    mark: Callable[[], float] = time.monotonic
+    """The clock that `Run.began_at` is read from. The reporter sets this to `Store.mark`."""
+    failures: dict[str, RecordWrite] | None = None
+    """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
+
+    def running(self) -> list[Job]:
+        """Return the jobs whose handlers have not ended."""
+        return [run.job for run in self.runs if not run.finished]
+
+    def queues(self) -> list[tuple[str, str, int, int, bool]]:
+        """Return a `WorkerQueue` row for each queue to show to operators.
+
+        A queue with no running job is left out, unless its `Route.listed` is true.
+        """
+        counts = Counter(job.queue for job in self.running())
+        return [
+            (
+                route.queue,
+                self.worker_id,
+                route.capacity,
+                counts[route.queue],
+                self.stopping,
+            )
+            for route in self.routes
+            if route.listed or route.queue in counts
+        ]
+
+    def unlisted_tasks(self) -> set[str]:
+        """Return the names of tasks that this worker runs, but not from their default queue."""
+        listed = {route.executor for route in self.routes if route.listed}
+        return {split_task_queue(r.queue)[0] for r in self.routes if r.executor not in listed}
+
+    def started(self, runs: Iterable[Run]) -> None:
+        """Count these jobs as started, and add how long each waited in its queue."""
+        for run in runs:
+            job = run.job
+            totals = self.totals[job.queue]
+            totals.started += 1
+            # Count the wait from `created_at` if the caller set `run_at` to an earlier time.
+            ready = job.run_at if job.run_at > job.created_at else job.created_at  # noqa: FURB136
+            if (wait := (job.claimed_at or 0) - ready) > 0:
+                totals.wait_sum += wait
+                if wait > totals.wait_max:  # noqa: PLR1730 - this runs for every job.
+                    totals.wait_max = wait
+
+    def succeeded(self, run: Run) -> None:
+        """Count a successful attempt and its run time."""
+        queue = run.route.queue
+        self.totals[queue].succeeded += 1
+        self.run_times[queue].count(self.mark() - run.began_at)
+
+    def ended(self, run: Run, decision: Decision) -> None:
+        """Count a finished attempt. If it failed, keep its traceback for the reporter to write.
+
+        Tracebacks of task jobs are not kept here, because they are stored with the job's outcome.
+        """
+        job, outcome = run.job, decision.outcome
+        if outcome is Outcome.ACKED or outcome is Outcome.SETTLED:
+            outcome = run.handle._settled_as  # type: ignore[assignment]  # noqa: SLF001
+        if outcome == "acked":
+            self.succeeded(run)
+        elif outcome in {Outcome.RETRIED, Outcome.DEAD}:
+            self.totals[job.queue].add(Totals(failed=1, dead=int(outcome == Outcome.DEAD)))
+            self.run_times[job.queue].count(self.mark() - run.began_at)
+            failures = self.failures
+            has_room = failures is not None and len(failures) < MAX_FAILURES
+            if failures is not None and has_room and decision.failure and not run.ref:
+                write = failure_record(job, decision.failure)
+                failures[write.key] = write

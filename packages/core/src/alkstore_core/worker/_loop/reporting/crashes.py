@@ -1,0 +1,37 @@
+"""Update the worker list and the job statistics after a worker process has died."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import platform
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from alkstore_core._records import Records, new_id
+from alkstore_core._state.statistics.history import MINUTE, Totals, contribution
+from alkstore_core.errors import NotSupported
+from alkstore_core.worker._loop.reporting.reporter import WORKERS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core.store import Store
+    from alkstore_core.values import Job
+
+
+async def report_crash(store: Store, pid: int, jobs: Iterable[Job]) -> None:
+    """Remove a dead local process from the worker list, and count its attempts as failed."""
+    records = Records(store)
+    queues: dict[str, Totals] = defaultdict(Totals)
+    for job in jobs:
+        queues[job.queue].add(Totals(failed=1, dead=int(job.attempts >= job.max_attempts)))
+    with contextlib.suppress(NotSupported):
+        async for stored in records.scan(WORKERS):
+            value = json.loads(stored.value)
+            if (value["host"], value["pid"]) == (platform.node(), pid):
+                await (await records.writer()).delete_record(stored.key, None)
+        if queues:
+            now = await store.now()
+            write = contribution(now - now % MINUTE, new_id(), queues)
+            await (await records.writer()).put_records((write,))

@@ -1,0 +1,254 @@
+"""Report a process's workers to the database for operators, and apply queue pauses to them.
+
+The reporter sleeps in real time, so a test's manual clock does not count it as a sleeping task. Its
+writes are best effort: a job never waits for them or fails because of them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import logging
+import math
+import os
+import platform
+from collections import defaultdict
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._records import PAGE, Records, new_id, record
+from alkstore_core._state.pauses import PAUSE_CHANNEL, read_paused
+from alkstore_core._state.statistics import history, run_times
+from alkstore_core._state.statistics.history import MINUTE, Totals
+from alkstore_core._state.statistics.run_times import RunTimes
+from alkstore_core._state.task_names import WORKERS as WORKERS  # noqa: PLC0414 - re-exported.
+from alkstore_core.errors import Closed, NotSupported
+from alkstore_core.spi import Fired
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Backoff
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Awaitable, Callable
+
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.store import Store
+    from alkstore_core.worker._loop.reporting.activity import Activity
+
+REPORT_S: Final = 2.0
+"""Seconds between writes of the workers' changed status and statistics."""
+HEARTBEAT_S: Final = 15
+"""Seconds between renewals of the process's entry in the worker list, if nothing has changed."""
+ALIVE_S: Final = 45
+RECHECK_S: Final = 5.0
+"""How often to read the paused queues even if no notification has arrived."""
+LEAVE_S: Final = 1.0
+"""The most seconds that a shutdown waits for the final write of the workers' statistics."""
+LISTED_JOBS: Final = 100
+
+_log = logging.getLogger("alkstore_core.worker.fleet")
+_reporters: dict[tuple[Store, int], Reporter] = {}
+
+
+@contextlib.asynccontextmanager
+async def reporting(store: Store, worker: Activity) -> AsyncGenerator[None]:
+    """Within the block, report a worker's activity and apply operators' queue pauses to it."""
+    key = (store, os.getpid())
+    reporter = _reporters[key] = _reporters.get(key) or Reporter(store)
+    reporter.add(worker)
+    try:
+        yield
+    finally:
+        reporter.remove(worker)
+        if not reporter.workers:
+            del _reporters[key]
+            await reporter.close()
+
+
+class Reporter:
+    """Tells workers which queues are paused, and stores their status, counts and tracebacks."""
+
+    def __init__(self, store: Store) -> None:
+        self.workers: list[Activity] = []
+        self._store = store
+        self._records = Records(store)
+        self._id = new_id()
+        self._started_at: int | None = None
+        self._supported = False
+        self._recheck = asyncio.Event()
+        self._presence: dict[str, Any] = {}
+        self._reported_mark = store.mark()
+        self._counted: list[tuple[str, Totals]] = []
+        self._timed: list[tuple[str, RunTimes]] = []
+        self._minutes: dict[int, tuple[dict[str, Totals], dict[str, RunTimes]]] = {}
+        self._unwritten: dict[str, RecordWrite] = {}
+        self._maintain_mark = store.mark()
+        self._clock_read_at, self._clock_offset = -math.inf, 0.0
+        self._writing = asyncio.Lock()
+        self._tasks: list[asyncio.Task[None]] = []
+        self._start(self._apply_pauses, "check for paused queues")
+
+    def add(self, worker: Activity) -> None:
+        """Add a worker. It claims no job until the reporter has reread which queues are paused."""
+        worker.mark = self._store.mark
+        self.workers.append(worker)
+        self._recheck.set()
+
+    def remove(self, worker: Activity) -> None:
+        """Remove a worker and keep its counts for the next report."""
+        self._collect(worker)
+        self.workers.remove(worker)
+
+    async def close(self) -> None:
+        """Write the last report and remove this process from the list of workers."""
+        try:
+            # Take the lock to let a report in progress finish. Otherwise it could commit after the
+            # last report and overwrite it.
+            async with asyncio.timeout(LEAVE_S), self._writing:
+                self._cancel()
+                if self._supported:
+                    await self._report()
+                    # Delete expired records here too, because a short-lived worker exits before
+                    # `_maintain` can do so.
+                    await (await self._records.writer()).prune_records(PAGE)
+        except Exception as error:  # noqa: BLE001 - the worker's record expires by itself.
+            _log.debug("cannot write the last report: %r", error, extra=event("fleet.refused"))
+        finally:
+            self._cancel()
+            await asyncio.wait(self._tasks, timeout=LEAVE_S)
+
+    def _cancel(self) -> None:
+        for task in self._tasks:
+            if not task.cancelling():
+                task.cancel()
+
+    def _start(self, step: Callable[[], Awaitable[None]], action: str) -> None:
+        async def repeat() -> None:
+            backoff = Backoff()
+            while self.workers:
+                try:
+                    await step()
+                    backoff.reset()
+                except Closed:
+                    return
+                except Exception as error:  # noqa: BLE001 - reporting must not stop a worker.
+                    extra = event("fleet.refused")
+                    _log.warning("cannot %s, retrying: %s", action, error, extra=extra)
+                    await asyncio.sleep(backoff.take())
+
+        self._tasks.append(asyncio.create_task(repeat(), context=contextvars.Context()))
+
+    async def _apply_pauses(self) -> None:
+        self._recheck.clear()
+        workers = tuple(self.workers)
+        try:
+            paused = await read_paused(self._records)
+        except NotSupported:
+            paused = {}
+        else:
+            if not self._supported:
+                self._supported = True
+                self._start(self._listen, "listen for pauses")
+                self._start(self._tick, "report worker activity")
+                self._start(self._maintain, "maintain the history")
+        for worker in workers:
+            worker.failures = self._unwritten if self._supported else None
+            worker.set_paused(paused)
+        await self._records.wait_or_recheck(self._recheck.wait, RECHECK_S)
+
+    async def _listen(self) -> None:
+        async with self._records.listen(PAUSE_CHANNEL) as wakes:
+            self._recheck.set()
+            while await wakes.wait() is not Fired.CLOSED:
+                self._recheck.set()
+        raise Closed("the store was closed")
+
+    async def _tick(self) -> None:
+        async with self._writing:
+            await self._report()
+        await asyncio.sleep(REPORT_S)
+
+    async def _report(self) -> None:
+        for worker in self.workers:
+            self._collect(worker)
+        presence, mark = self._describe(), self._store.mark()
+        renew = presence != self._presence or mark - self._reported_mark >= HEARTBEAT_S
+        if not (renew or self._counted or self._unwritten):
+            return
+        now = await self._now()
+        self._started_at = self._started_at or now
+        self._add_to_minute(now - now % MINUTE)
+        pending = list(self._unwritten.values())
+        writes = pending.copy()
+        if renew and self.workers:
+            value = {**presence, "started_at": self._started_at, "seen_at": now}
+            writes.append(record(WORKERS + self._id, value, ALIVE_S))
+        if writes:
+            await (await self._records.writer()).put_records(writes)
+        for write in pending:
+            if self._unwritten[write.key] is write:
+                del self._unwritten[write.key]
+        if not self.workers:
+            await (await self._records.writer()).delete_record(WORKERS + self._id, None)
+        if renew:
+            self._presence, self._reported_mark = presence, mark
+
+    async def _now(self) -> int:
+        """Return the store's time, querying a database server for it at most once a minute."""
+        store, engine = self._store, self._records.runtime.engine
+        if engine.clock is not None or engine.single_writer:
+            return await store.now()
+        if store.mark() - self._clock_read_at >= MINUTE:
+            now, self._clock_read_at = await engine.precise_now(), store.mark()
+            self._clock_offset = now - self._clock_read_at
+        return int(store.mark() + self._clock_offset)
+
+    def _collect(self, worker: Activity) -> None:
+        if self._supported:
+            self._counted += worker.totals.items()
+            self._timed += worker.run_times.items()
+            worker.totals.clear()
+            worker.run_times.clear()
+
+    def _add_to_minute(self, minute: int) -> None:
+        if not self._counted:
+            return
+        self._minutes = {m: q for m, q in self._minutes.items() if m >= minute - MINUTE}
+        empty = (defaultdict[str, Totals](Totals), defaultdict[str, RunTimes](RunTimes))
+        queues, times = self._minutes.setdefault(minute, empty)
+        for queue, totals in self._counted:
+            queues[queue].add(totals)
+        for queue, timed in self._timed:
+            times[queue].add(timed.row())
+        writes = [history.contribution(minute, self._id, queues)]
+        if self._timed:
+            writes.append(run_times.contribution(minute, self._id, times))
+        self._unwritten.update((write.key, write) for write in writes)
+        self._counted.clear()
+        self._timed.clear()
+
+    def _describe(self) -> dict[str, Any]:
+        queues = [row for each in self.workers for row in each.queues()]
+        jobs = [job for each in self.workers for job in each.running()]
+        jobs.sort(key=lambda job: (job.claimed_at, job.id))
+        return {
+            "host": platform.node(),
+            "pid": os.getpid(),
+            "queues": sorted(queues),
+            "tasks": sorted({task for each in self.workers for task in each.unlisted_tasks()}),
+            "jobs": [(j.queue, j.id, j.attempts, j.claimed_at) for j in jobs[:LISTED_JOBS]],
+        }
+
+    async def _maintain(self) -> None:
+        await asyncio.sleep(REPORT_S)
+        if self._store.mark() < self._maintain_mark:
+            return
+        records, mark, now = self._records, self._store.mark(), await self._store.now()
+        minute = now - now % MINUTE
+        self._maintain_mark = mark + minute + MINUTE - now
+        if await records.is_my_turn(f"history/{minute}", history.OPEN_S):
+            await history.compact(records)
+            await records.prune()
+            await history.sample_depth(records, minute)
+        # Compact run times even if another process won the `is_my_turn` check above. The winner
+        # could be a worker of release 0.2 every time, and those do not compact run times.
+        await run_times.compact(records)

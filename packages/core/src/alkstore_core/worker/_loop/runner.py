@@ -1,0 +1,196 @@
+"""The start-up and shutdown that workers and consumers share."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import platform
+import uuid
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core.completion import to_the_end
+from alkstore_core.errors import Closed
+from alkstore_core.stop import StopToken
+from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Alarm
+from alkstore_core.support.validation import check_options
+
+if TYPE_CHECKING:
+    from collections.abc import Coroutine
+    from datetime import timedelta
+    from typing import Any
+
+    from alkstore_core.store import Store
+
+CLEANUP_S: Final = 5.0
+"""Seconds after the grace period that a shutdown waits for cancelled handlers and the database."""
+
+ANSWER_S: Final = 1.0
+"""Seconds that a database call may still run after `CLEANUP_S` is over, before it is cancelled."""
+
+_log = logging.getLogger("alkstore_core.worker._runner")
+
+
+class Runner(ABC):
+    """The base class of workers and consumers: runs until stopped, then shuts down gracefully.
+
+    `str()` names what it serves, such as `queue 'mails'`.
+    """
+
+    _label: str
+
+    def __str__(self) -> str:
+        return self._label
+
+    def __init__(self, store: Store, grace: float | timedelta) -> None:
+        check_options(grace=grace)
+        self._store = store
+        self._grace = to_seconds(grace)
+        self._started = False
+        self._stopping = False
+        self._leaving = False
+        self._broken: BaseException | None = None
+        self._alarm = Alarm(store)
+        self._abort = Alarm(store)
+        self._helpers: set[asyncio.Task[None]] = set()
+        self._working: asyncio.Task[None] | None = None
+
+    @property
+    def store(self) -> Store:
+        """The store that this runner uses."""
+        return self._store
+
+    @property
+    def grace(self) -> float:
+        """The seconds that running handlers get to finish after a stop."""
+        return self._grace
+
+    async def run(self, stop: StopToken | None = None, *, abort: StopToken | None = None) -> None:
+        """Run until `stop`, then shut down gracefully. Database outages are retried.
+
+        Setting `abort` ends the grace period early. Cancelling this call stops the runner with no
+        grace period.
+
+        Raises:
+            Closed: The store is not open, or its notifications have ended.
+            DatabaseError: The caller is on another event loop or in a forked child.
+            RuntimeError: This runner has already run.
+
+        """
+        if self._started:
+            raise RuntimeError(f"a {type(self).__name__} runs once; create a new one")
+        self._store.check()
+        self._started = True
+        serving = asyncio.get_running_loop().create_task(
+            self._serve(stop or StopToken(), abort or StopToken())
+        )
+        try:
+            await asyncio.shield(serving)
+        except asyncio.CancelledError:
+            if not serving.done():
+                self._stop()
+                self._abort.ring()
+            await to_the_end(serving)
+            raise
+
+    @abstractmethod
+    async def _work(self) -> None:
+        """Do the runner's work until a stop is requested and all handlers have ended.
+
+        Also return once `_leaving` is set, which means that the shutdown has timed out.
+        """
+
+    @abstractmethod
+    def _halt(self) -> None:
+        """Stop starting new work. Called once, when a stop is requested."""
+
+    @abstractmethod
+    def _cut_all(self) -> None:
+        """Cancel the running handlers. Called when the grace period ends."""
+
+    async def _serve(self, stop: StopToken, abort: StopToken) -> None:
+        self._help(self._stop_on(stop))
+        self._help(self._abort_on(abort))
+        working = self._working = asyncio.get_running_loop().create_task(self._work())
+        try:
+            await asyncio.wait((working,))
+        finally:
+            helpers = tuple(self._helpers)
+            for task in (working, *helpers):
+                task.cancel()
+            await asyncio.wait(helpers)
+        error = None if working.cancelled() else working.exception()
+        if self._broken is not None:
+            raise self._broken
+        if error is not None:
+            raise error
+        if working.cancelled():
+            if not self._leaving:
+                raise RuntimeError(
+                    f"the main task of a {type(self).__name__} was cancelled unexpectedly"
+                )
+            _log.warning(
+                "a %s shut down while the database was not responding",
+                type(self).__name__,
+                extra=event("runner.unanswered"),
+            )
+
+    def _help(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        """Start a background task that ends with the runner. If it fails, so does `run`."""
+        task = asyncio.get_running_loop().create_task(work)
+        self._helpers.add(task)
+        task.add_done_callback(self._helped)
+        return task
+
+    def _helped(self, task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and (error := task.exception()) is not None:
+            self._break(error)
+
+    def _break(self, error: BaseException) -> None:
+        """Shut down without a grace period, and make `run` raise `error`."""
+        self._broken = self._broken or error
+        self._stop()
+        self._abort.ring()
+
+    def _stop(self) -> None:
+        if not self._stopping:
+            self._stopping = True
+            self._halt()
+            self._help(self._end())
+            self._alarm.ring()
+
+    async def _stop_on(self, stop: StopToken) -> None:
+        await stop.wait()
+        self._stop()
+
+    async def _abort_on(self, abort: StopToken) -> None:
+        await abort.wait()
+        self._stop()
+        self._abort.ring()
+
+    async def _end(self) -> None:
+        await self._abort.wait(self._store.mark() + self._grace)
+        self._cut_all()
+        self._alarm.ring()
+        await self._store.sleep_until(self._store.mark() + CLEANUP_S)
+        self._leaving = True
+        self._alarm.ring()
+        # A database call that never returns must not keep the process alive.
+        while self._working is not None and not self._working.done():
+            await self._store.sleep_until(self._store.mark() + ANSWER_S)
+            self._working.cancel()
+
+
+def wakes_ended(what: str) -> Closed:
+    """Build the error to raise when a runner's notifications have stopped permanently."""
+    return Closed(
+        f"notifications for {what} have ended: the store was closed, or its database was replaced"
+    )
+
+
+def own_id() -> str:
+    """Return a unique worker id, made of the host, the process id and random digits."""
+    return f"{platform.node()[:64]}:{os.getpid()}:{uuid.uuid4().hex[:8]}"

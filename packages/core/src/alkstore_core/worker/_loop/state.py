@@ -1,0 +1,349 @@
+"""What a worker loop knows about its handlers, queues and claimed jobs."""
+
+# ruff: noqa: ARG002 - `Executor` has default methods that ignore their arguments.
+from __future__ import annotations
+
+import math
+import sys
+from collections import Counter
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._records import ref_of
+from alkstore_core.support.decision import (
+    RETRY_ALL,
+    Cause,
+    Decision,
+    RetryPolicy,
+    decide,
+    ending_of,
+)
+from alkstore_core.support.outcomes import Outcome
+from alkstore_core.support.shards import labelled
+
+if TYPE_CHECKING:
+    import asyncio
+    from collections.abc import Awaitable, Callable, Iterable, Sequence
+
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.queues import JobSource
+    from alkstore_core.spi import FollowUp, RecordWrite, Settlement, Topic
+    from alkstore_core.support.outcomes import Ending
+    from alkstore_core.values import Job
+
+MARGIN_S: Final = 1.0
+"""If heartbeats keep failing, a handler is cancelled this many seconds before its claim expires."""
+
+
+class Executor:
+    """Calls one handler or task, and counts its jobs in this process.
+
+    Args:
+        label: Names the handler or task in the log, such as `queue 'mail'`.
+        call: Runs one attempt.
+        is_async: Whether the function is async. Only then can an attempt be cancelled.
+        timeout: The time limit of one attempt, in seconds.
+        concurrency: The most jobs that may run at once.
+        has_middlewares: Whether middlewares wrap the call. They may call `ending()`, which needs
+            the attempt to be stored in a context variable.
+
+    """
+
+    wake: Topic | None = None
+    """The channel to notify when one of this executor's jobs succeeds or is dead-lettered."""
+    task_name: str | None = None
+    policy: RetryPolicy = RETRY_ALL
+    has_alerts: bool = False
+    """Whether an `on_dead` job is enqueued when one of its jobs dies."""
+    interrupts: bool = False
+    """Whether `interrupt` can stop a synchronous function that is running in a thread."""
+
+    def __init__(
+        self,
+        label: str,
+        call: Callable[[Run], Awaitable[object]],
+        *,
+        is_async: bool,
+        timeout: float | None,
+        concurrency: int,
+        has_middlewares: bool,
+    ) -> None:
+        self.label: str = labelled(label)
+        self.call = call
+        self.is_async = is_async
+        self.timeout = timeout
+        self.concurrency: int = concurrency
+        self.has_middlewares = has_middlewares
+        self.running: int = 0
+        self.waiting: int = 0
+        """How many of the running jobs wait for another job's result."""
+        self.awaited: int = 0
+        """The number of waits, by running jobs, for a result of this task."""
+        self.awaits: Counter[Executor] = Counter()
+        """For each task, the number of waits for its results by this task's running jobs."""
+        self.recursive: bool = False
+        """Whether this task's jobs are waiting for jobs of the same task, even indirectly."""
+        self.allowed: int = sys.maxsize
+        """An estimate of how many more jobs the task's rate limit and global concurrency allow."""
+        self.resting: bool = False
+        """Whether claiming is paused because checking the task's limits hit a database error."""
+
+    def room(self) -> int:
+        """Return how many more jobs may start in this process."""
+        # If this task's jobs wait for other jobs of the same task, do not count the waiting ones.
+        # They could otherwise fill the limit and block the jobs that they wait for.
+        return self.concurrency - self.running + (self.recursive and self.waiting)
+
+    @property
+    def used(self) -> int:
+        """How many running jobs count against `concurrency`."""
+        return self.concurrency - self.room()
+
+    def grant(self, count: int) -> None:
+        """Set the limit so that `count` more jobs may start. Used when shards share a limit."""
+        self.concurrency = self.used + count
+
+    def needed(self) -> int:
+        """Return how many more of this task's jobs to start because other jobs await them."""
+        return self.awaited - self.running + self.waiting
+
+    def count_wait(self, other: Executor, change: int) -> None:
+        """Count a wait for another task's result: 1 when it begins, and -1 when it ends."""
+        affected = self._reachable()
+        other.awaited += change
+        self.awaits += Counter({other: change})
+        for executor in affected | self._reachable():
+            executor.recursive = executor in executor._reachable()  # noqa: SLF001 - same class.
+
+    def _reachable(self) -> set[Executor]:
+        found: set[Executor] = set()
+        pending = list(self.awaits)
+        while pending:
+            if (executor := pending.pop()) not in found:
+                found.add(executor)
+                pending += executor.awaits
+        return found
+
+    def interrupt(self, run: Run) -> None:
+        """Tell a synchronous function that its attempt has timed out or lost its claim."""
+
+    def timeout_of(self, job: Job) -> float | None:
+        """Return the time limit of one job, which its headers may override."""
+        return self.timeout
+
+    def task_of(self, job: Job) -> str | None:
+        """Return the name of a dead job's task, or `None` for a handler."""
+        return self.task_name
+
+    def alerts(self, job: Job, error: str) -> Sequence[FollowUp]:
+        """Return the `on_dead` jobs to enqueue because `job` was dead-lettered."""
+        return ()
+
+    def keeps_claim(self, run: Run) -> bool:
+        """Return whether a thread that has timed out must keep its claim until it returns."""
+        return False
+
+    def only_acks(self, run: Run) -> bool:
+        """Return whether a successful job needs only an acknowledgement, with no other writes."""
+        return True
+
+    def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
+        """Add the records to store with an attempt's outcome, such as its result or error."""
+        return settlement
+
+    def interim_records(self, run: Run) -> Sequence[RecordWrite]:
+        """Return the records to store while the job is still running."""
+        return ()
+
+
+class Group:
+    """A queue as users see it, such as `mail`.
+
+    The database stores each task's jobs in a separate queue (`TASK@mail`). A group combines those
+    stored queues, and job priorities apply across all of them.
+
+    Args:
+        limit: The most jobs that may run at once in this process.
+        rank: A group gets only the slots that groups of a lower rank cannot use.
+
+    """
+
+    __slots__ = ("limit", "rank", "ready", "running", "waiting")
+
+    def __init__(self, limit: int | None = None, rank: int = 0) -> None:
+        self.limit: int = limit or sys.maxsize
+        self.rank: int = rank
+        self.running: int = 0
+        self.waiting: int = 0
+        """How many of the running jobs wait for another job's result."""
+        self.ready: dict[Route, None] = {}
+        """The stored queues (`TASK@QUEUE`) in this group that are not paused and may have jobs."""
+
+    def room(self) -> int:
+        """Return how many more jobs may start."""
+        return self.limit - self.running + self.waiting
+
+    @property
+    def used(self) -> int:
+        """How many running jobs count against `limit`."""
+        return self.running - self.waiting
+
+    def grant(self, count: int) -> None:
+        """Set the limit so that `count` more jobs may start. Used when shards share a limit."""
+        self.limit = self.used + count
+
+
+class Route:
+    """One queue as the database stores it, and what runs its jobs.
+
+    It holds the jobs of one handler, or those of one task in one user-visible queue (`TASK@QUEUE`).
+
+    Args:
+        source: The stored queue.
+        executor: Runs its jobs.
+        group: The user-visible queue that it belongs to.
+        names: The names, besides its own, under which it can be paused.
+        listed: Whether operators see it among the worker's queues while it is idle.
+
+    """
+
+    def __init__(
+        self,
+        source: JobSource,
+        executor: Executor,
+        group: Group,
+        names: Iterable[str] = (),
+        *,
+        listed: bool = True,
+    ) -> None:
+        self.source = source
+        self.queue: str = source.name
+        self.executor = executor
+        self.group = group
+        self.names: frozenset[str] = frozenset((self.queue, *names))
+        self.listed = listed
+        self.capacity: int = min(executor.concurrency, group.limit)
+        """The most jobs that may run at once in this process."""
+        self.silent_retries: bool = False
+        """Whether this queue's handler is known to retry jobs without recording an error."""
+        self.suspect: JobHandle | None = None
+        """This queue's latest job that ran alone because it was suspected of causing a crash."""
+        self.more_suspects: bool = False
+
+    def room(self) -> int:
+        """Return how many more jobs of this queue the limits of its handler or task allow."""
+        executor = self.executor
+        if executor.resting:
+            return 0
+        # This repeats the code of `Executor.room` to save a call: every claim runs this method once
+        # for each task in the queue.
+        room = executor.concurrency - executor.running + (executor.recursive and executor.waiting)
+        return room if room < executor.allowed else executor.allowed  # noqa: FURB136
+
+
+class Run:
+    """One claimed job, from the claim until its outcome is committed.
+
+    Times are values of `Store.mark`. The next heartbeat is due at `beat_at`. Without it, the worker
+    gives the job up at `lost_at`, shortly before `until`, the earliest time at which the claim can
+    expire. The attempt times out at `ends_at`.
+    """
+
+    beat_at: float
+    lost_at: float
+
+    __slots__ = (
+        *("_heard_at", "beat_at", "began_at", "begun", "cause", "context", "ends_at", "finished"),
+        *(
+            "error",
+            "handle",
+            "job",
+            "ref",
+            "lock",
+            "lost_at",
+            "overdue",
+            "route",
+            "seconds",
+            "size",
+            "task",
+            "timeout",
+            "until",
+        ),
+    )
+
+    def __init__(self, handle: JobHandle, route: Route, mark: float) -> None:
+        job, timeout = handle.job, route.executor.timeout
+        self.handle: JobHandle = handle
+        self.job: Job = job
+        self.ref: str = ref_of(job) if job.headers else ""
+        if self.ref and len(job.headers or ()) > 1:
+            timeout = route.executor.timeout_of(job)
+        self.timeout: float | None = timeout
+        self.error: BaseException | None = None
+        """The error that dead-lettered the job, kept until the death is committed and logged."""
+        self.route: Route = route
+        self.task: asyncio.Task[None] | None = None
+        self.cause: Cause | None = None
+        self.context: Any = None
+        """The executor's own state for this attempt."""
+        self.lock: tuple[str, str] | None = None
+        """The key and version of the lock record that this job holds."""
+        self.size: int = len(job.payload)
+        self.overdue: bool = False
+        self.begun: bool = False
+        self.finished: bool = False
+        self.began_at: float = mark
+        self.ends_at: float = math.inf if timeout is None else mark + timeout
+        self._heard_at: float = mark
+        seconds = job.visibility_timeout_s
+        self._keep(mark + seconds, seconds)
+
+    def renewed(self, mark: float, seconds: int, now: float) -> None:
+        """Record that a heartbeat extended the claim by `seconds`.
+
+        It was sent at time `mark` and answered at `now`. Later heartbeats also extend the claim by
+        `seconds`, but at most by the job's visibility timeout.
+        """
+        until = mark + seconds
+        if mark < self._heard_at:
+            # The worker's and the handler's heartbeats overlapped, so either may have committed
+            # last. Assume the earlier expiry.
+            until, seconds = min(until, self.until), min(seconds, self.seconds)
+        self._heard_at = now
+        self._keep(until, min(seconds, self.job.visibility_timeout_s))
+
+    def gains(self, mark: float) -> bool:
+        """Return whether a heartbeat sent at time `mark` would not shorten the claim."""
+        return mark + self.seconds >= self.until
+
+    def _keep(self, until: float, seconds: int) -> None:
+        self.until: float = until
+        self.seconds: int = seconds
+        self.beat_at = until - seconds * 2 / 3
+        self.lost_at = until - (MARGIN_S if seconds > 2 * MARGIN_S else seconds / 4)
+
+    def leave(self) -> None:
+        """Stop the heartbeats, so that the claim expires unless an outcome is saved first."""
+        self.beat_at = self.lost_at = math.inf
+
+    def ending(self, error: BaseException | None) -> Ending:
+        """Return the outcome if the attempt ends now. `error` is `None` if it raised nothing."""
+        policy = self.route.executor.policy
+        return ending_of(self.job, error, self.cause, settled=self.handle.settled, policy=policy)
+
+    def decide(self, error: BaseException | None) -> Decision:
+        """Decide what to store for an ended attempt. `error` is `None` if the handler returned."""
+        handle, policy = self.handle, self.route.executor.policy
+        decision = decide(
+            handle.job, error, self.cause, self.timeout, settled=handle.settled, policy=policy
+        )
+        if decision.outcome is Outcome.DEAD and decision.failure and decision.failure.printable:
+            self.error = error
+            if decision.timed_out:
+                self.error = TimeoutError(decision.message)
+                self.error.__cause__ = error
+        return decision
+
+    @property
+    def next(self) -> float:
+        """The time of the next heartbeat or deadline."""
+        return min(self.beat_at, self.lost_at, self.ends_at)

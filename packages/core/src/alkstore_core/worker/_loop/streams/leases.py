@@ -1,0 +1,125 @@
+"""The lock that lets one consumer handle events while others with the same name stand by."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import logging
+import math
+from typing import TYPE_CHECKING
+
+from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core.errors import DatabaseError
+from alkstore_core.support.current_lease import LeaseId
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Backoff
+from alkstore_core.worker._loop.runner import own_id
+from alkstore_core.worker._loop.state import MARGIN_S
+
+if TYPE_CHECKING:
+    from alkstore_core.locks import Lock
+    from alkstore_core.store import Store
+
+_log = logging.getLogger("alkstore_core.worker._streams.leases")
+
+LONGEST_NAME = 255
+
+
+class Lease:
+    """A lock that is renewed until it is released or lost.
+
+    On release, the holder notifies the standby consumers on a channel with the lock's name.
+    """
+
+    def __init__(self, store: Store, name: str, seconds: int) -> None:
+        self._store = store
+        self.name = name
+        self.seconds = seconds
+        # The owner must be unique: two consumers with the same owner would both get the lock.
+        self._owner = own_id()
+        self._lock: Lock | None = None
+        self._renewed_at = 0.0
+
+    @property
+    def live(self) -> bool:
+        """Whether the lease is certain to last for at least another second."""
+        return self._store.mark() < self._renewed_at + self.seconds - MARGIN_S
+
+    @property
+    def id(self) -> LeaseId | None:
+        """The identity of the acquired lease, or `None` after `leave` or `give_up`."""
+        return None if self._lock is None else LeaseId(self.name, self._owner, self._lock.token)
+
+    async def take(self) -> bool:
+        """Try to acquire the lease for its full length, and return whether that succeeded."""
+        lock = self._lock = await self._store.try_lock(self.name, self._owner, self.seconds)
+        # Renew at once, because `try_lock` does not extend a lock that this owner already held.
+        return lock is not None and await self._renew(lock)
+
+    async def keep(self) -> str:
+        """Keep renewing the lease, each time that a third of its duration has passed.
+
+        If a renewal is refused or takes too long, stop and return the reason. A slow renewal is
+        given up before the lease expires.
+        """
+        lock = self._lock
+        while lock is not None:
+            await self._store.sleep_until(self._renewed_at + self.seconds / 3)
+            renewing = asyncio.ensure_future(self._renew_in_time(lock))
+            left = self._store.sleep_until(self._renewed_at + self.seconds - MARGIN_S)
+            deadline = asyncio.ensure_future(left)
+            try:
+                await asyncio.wait((renewing, deadline), return_when=asyncio.FIRST_COMPLETED)
+                if not renewing.done():
+                    return "it could not be renewed in time"
+                if not renewing.result():
+                    break
+            finally:
+                renewing.cancel()
+                deadline.cancel()
+        return "its renewal was refused"
+
+    def leave(self) -> None:
+        """Forget the lease without releasing it, so that no one takes over while a handler runs."""
+        self._lock = None
+
+    async def give_up(self) -> None:
+        """Release the lease and notify the standby consumers.
+
+        Errors are ignored: an unreleased lease expires by itself, so another consumer merely takes
+        over later.
+        """
+        lock, self._lock = self._lock, None
+        if lock is not None:
+            await quietly(self._release(lock))
+
+    async def _release(self, lock: Lock) -> None:
+        if await lock.release():
+            await self._store.notify(self.name)
+
+    async def _renew_in_time(self, lock: Lock) -> bool:
+        backoff = Backoff()
+        while True:
+            try:
+                return await self._renew(lock)
+            except DatabaseError as error:
+                _log.warning(
+                    "lock %r could not be renewed, trying again: %s",
+                    *(self.name, error),
+                    extra=event("lock.refused", lock=self.name),
+                )
+                await asyncio.sleep(backoff.take())
+
+    async def _renew(self, lock: Lock) -> bool:
+        mark = self._store.mark()
+        renewed = await lock.renew(self.seconds)
+        self._renewed_at = mark if renewed else -math.inf
+        return renewed
+
+
+def lease_name(*parts: str) -> str:
+    """Join parts into a lock name that is unambiguous and the same in every process."""
+    escaped = "/".join(part.replace("%", "%25").replace("/", "%2F") for part in parts)
+    if len(escaped.encode()) <= LONGEST_NAME:
+        return escaped
+    return f"{parts[0]}/sha256:{hashlib.sha256(escaped.encode()).hexdigest()}"

@@ -1,0 +1,146 @@
+"""Threads for handlers that are plain functions."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import logging
+import queue
+import threading
+from collections import deque
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from alkstore_core.support.logs import event
+from alkstore_core.support.native_threads import SPAWN
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+T = TypeVar("T")
+
+_log = logging.getLogger("alkstore_core.worker._threads")
+
+_Call = tuple["asyncio.Future[Any]", "Callable[[], Any]"]
+
+AROUND_CALL: contextvars.ContextVar[Callable[[], contextlib.AbstractContextManager[object]]] = (
+    contextvars.ContextVar("alkstore_around_call", default=contextlib.nullcontext)
+)
+"""Returns a context manager to enter around each call, in the call's own thread.
+
+Frameworks use it to manage their per-thread database connections.
+"""
+
+
+class Threads:
+    """A pool that starts a thread whenever all its threads are busy.
+
+    Unlike those of `ThreadPoolExecutor`, they are daemon threads, so a handler that never returns
+    cannot prevent the process from exiting. Its claim expires and another worker runs the job.
+    """
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+        self._calls: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
+        self._started = 0
+        self._busy = 0
+        self._answers: deque[tuple[asyncio.Future[Any], Any, BaseException | None]] = deque()
+        self._loop_woken = False
+
+    @property
+    def busy(self) -> int:
+        """The number of calls that have not returned, including abandoned ones."""
+        return self._busy
+
+    async def run(self, function: Callable[..., T], *args: Any, **kwargs: Any) -> T:
+        """Call a function in a thread, with the caller's context variables.
+
+        Cancellation abandons the call, which keeps running in its thread.
+        """
+        loop = asyncio.get_running_loop()
+        context = contextvars.copy_context()
+        future: asyncio.Future[T] = loop.create_future()
+
+        def work() -> T:
+            with AROUND_CALL.get()():
+                return function(*args, **kwargs)
+
+        self._submit(loop, (future, lambda: context.run(work)))
+        try:
+            return await future
+        finally:
+            # The future holds the error, whose traceback holds this frame. That cycle would keep
+            # the handler's local variables alive until the next garbage collection.
+            del future
+
+    def close(self) -> None:
+        """Stop the idle threads now, and the busy ones when their call returns."""
+        for _ in range(self._started):
+            self._calls.put(None)
+
+    def _submit(self, loop: asyncio.AbstractEventLoop, call: _Call) -> None:
+        if (spawn := SPAWN.get()) is not None:
+            # Pass the call in a list that the lambda empties. If the lambda held the call itself,
+            # an error's traceback would refer to the call's future, which holds the error: a cycle
+            # that keeps them all in memory.
+            calls = [call]
+            spawn(lambda: self._execute(loop, calls.pop()))
+        else:
+            if self._busy >= self._started:
+                self._start(loop)
+            self._calls.put(call)
+        self._busy += 1
+
+    def _start(self, loop: asyncio.AbstractEventLoop) -> None:
+        name = f"{self._name}-{self._started + 1}"
+        threading.Thread(target=self._serve, args=(loop,), name=name, daemon=True).start()
+        self._started += 1
+
+    def _serve(self, loop: asyncio.AbstractEventLoop) -> None:
+        while (call := self._calls.get()) is not None:
+            self._execute(loop, call)
+            del call
+
+    def _execute(self, loop: asyncio.AbstractEventLoop, call: _Call) -> None:
+        future, work = call
+        value: Any = None
+        error: BaseException | None = None
+        try:
+            value = work()
+        except (StopIteration, KeyboardInterrupt) as caught:
+            # A future cannot hold `StopIteration`, and the awaiting task would mistake
+            # `KeyboardInterrupt` for Ctrl-C.
+            error = RuntimeError(f"the handler raised {type(caught).__name__}")
+            error.__cause__ = caught
+        except BaseException as caught:  # noqa: BLE001 - raised in the awaiting task.
+            error = caught
+        self._answers.append((future, value, error))
+        del call, future, work, value, error
+        # Waking the event loop is costly because it releases the GIL. Skip it if a wake-up is
+        # already pending, since `_deliver` handles every finished call.
+        if not self._loop_woken:
+            self._loop_woken = True
+            # If the loop has closed, no task is waiting for the result.
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._deliver)
+
+    def _deliver(self) -> None:
+        self._loop_woken = False
+        while self._answers:
+            self._answer(*self._answers.popleft())
+
+    def _answer(self, future: asyncio.Future[Any], value: Any, error: BaseException | None) -> None:
+        self._busy -= 1
+        if future.done():
+            if error is not None:
+                _log.warning(
+                    "%s: a handler raised after its thread was abandoned",
+                    self._name,
+                    exc_info=error,
+                    extra=event("thread.raised_late"),
+                )
+            return
+        if error is None:
+            future.set_result(value)
+        else:
+            future.set_exception(error)

@@ -1,1 +1,0 @@
-"""What workers record for operators: their presence, history and tracebacks."""

@@ -1,1 +1,0 @@
-"""Spread an App's jobs over several databases."""

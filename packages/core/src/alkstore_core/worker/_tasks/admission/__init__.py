@@ -1,0 +1,1 @@
+"""Decide whether a claimed job may start."""

@@ -1,0 +1,96 @@
+"""Delay a claimed job if starting it would violate its group's order or rate limit."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.exclusion import run_all
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.group_options import rate_of
+from alkstore_core._state.flows.releasing import is_released, released_in
+from alkstore_core._state.limits import Limiter
+from alkstore_core.spi import Settlement
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core._state.flows.releasing import Turns
+    from alkstore_core._state.limits import Limits
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.worker._loop.state import Run
+
+
+async def out_of_turn(
+    records: Records, runs: Sequence[Run], turns: Turns | None = None
+) -> dict[Run, Settlement]:
+    """Find the claimed jobs that may not start yet because their group has not reached them.
+
+    Return a settlement for each, which delays the job and adds it to its group's list of waiting
+    jobs. A redriven job, for example, has to wait like this.
+    """
+    unknown = [run for run in runs if turns is None or not turns.take(run.job)]
+    groups = {run: group for run in unknown if (group := layout.group_of(run.job.headers))}
+    if not groups:
+        return {}
+    keys = [layout.ACTIVE + group for group in set(groups.values())]
+    states = await records.reader().get_records(keys)
+    released = {layout.subject_in(state.key): released_in(state) for state in states}
+    return {
+        run: _parked(run, group, layout.place(group, run.ref, run.job.id))
+        for run, group in groups.items()
+        if not is_released(released.get(group, {}), run.job)
+    }
+
+
+class GroupRates:
+    """Counts the starts of claimed jobs against their groups' rate limits."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+        self._reserved: list[tuple[Limiter, list[Run]]] = []
+        self._unconfirmed: list[tuple[Limiter, str]] = []
+
+    async def over_limit(self, runs: Sequence[Run]) -> dict[Run, Settlement]:
+        """Reserve a start for each job under its group's rate limit. Call `started` afterwards.
+
+        Return a settlement for each job that exceeds its limit, which delays that job.
+        """
+        limited: dict[Limits, list[Run]] = {}
+        for run in runs:
+            if layout.RATE_HEADER in (run.job.headers or ()) and (limits := rate_of(run.job)):
+                limited.setdefault(limits, []).append(run)
+        parked: dict[Run, Settlement] = {}
+
+        async def reserve(limits: Limits, some: list[Run]) -> None:
+            limiter = Limiter(self._records, limits)
+            count = await limiter.admit([run.ref for run in some])
+            self._reserved.append((limiter, some))
+            for run in some[count:]:
+                parked[run] = _parked(run, layout.group_of(run.job.headers) or "")
+
+        if limited:
+            await run_all(reserve(limits, some) for limits, some in limited.items())
+        return parked
+
+    def started(self) -> bool:
+        """Tell each group's rate limiter how many of its jobs really started.
+
+        Return whether there are counts that `confirm` has yet to save.
+        """
+        while self._reserved:
+            limiter, runs = self._reserved.pop()
+            limiter.started(sum(run.task is not None for run in runs))
+            self._unconfirmed.append((limiter, layout.group_of(runs[0].job.headers) or ""))
+        return bool(self._unconfirmed)
+
+    async def confirm(self) -> set[str]:
+        """Save how many jobs really started, freeing unused reservations. Return their groups."""
+        limiters, self._unconfirmed = self._unconfirmed, []
+        await run_all(limiter.close() for limiter, _ in limiters)
+        return {group for _, group in limiters}
+
+
+def _parked(run: Run, group: str, *records: RecordWrite) -> Settlement:
+    writes = (*records, layout.watch(group))
+    return Settlement(run.job.queue, run.handle.claim, "release", layout.IN_LINE_S, records=writes)

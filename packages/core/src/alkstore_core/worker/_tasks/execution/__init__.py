@@ -1,0 +1,1 @@
+"""Call a task's function for one attempt."""

@@ -1,0 +1,32 @@
+"""Await the coroutine if a task function that looked synchronous returns one."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from alkstore_core.tasks._running.context import JobContext
+
+
+def call_and_await(
+    call: Callable[[], object], context: JobContext, loop: asyncio.AbstractEventLoop
+) -> object:
+    """Call a function in a worker thread. If it returns a coroutine, run that on `loop`."""
+    value = call()
+    if not inspect.iscoroutine(value) or asyncio._get_running_loop() is loop:  # noqa: SLF001
+        return value
+    return asyncio.run_coroutine_threadsafe(_interruptible(value, context), loop).result()
+
+
+async def _interruptible(call: Awaitable[object], context: JobContext) -> object:
+    context.interruptible = task = asyncio.current_task()
+    if task is not None and (context.overdue or context.cancel_requested):
+        task.cancel()
+    try:
+        return await call
+    finally:
+        context.interruptible = None

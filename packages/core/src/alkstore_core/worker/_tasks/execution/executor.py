@@ -1,0 +1,297 @@
+"""Call a task's function for claimed jobs, and describe how each attempt ended."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import Records, record
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import lock_of
+from alkstore_core._state.flows import layout
+from alkstore_core._state.statistics.failures import failure_record
+from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core.integers import I64_MAX
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.exceptions import JobInterrupted, Retry, Snooze
+from alkstore_core.support.logs import event
+from alkstore_core.support.outcomes import Outcome
+from alkstore_core.tasks._api.alerts import Alert
+from alkstore_core.tasks._definition.hooks import checked_functions, checked_on_dead
+from alkstore_core.tasks._definition.naming import enqueued_as
+from alkstore_core.tasks._running.around import call_async, call_plain
+from alkstore_core.tasks._running.context import JobContext, running_job
+from alkstore_core.worker._loop.handlers import _answer, wrapped
+from alkstore_core.worker._loop.state import Executor
+from alkstore_core.worker._tasks.execution.attempt import run_checkpoint
+from alkstore_core.worker._tasks.execution.awaiting import call_and_await
+from alkstore_core.worker._tasks.execution.interruption import Interrupter
+from alkstore_core.worker._tasks.workflows.endings import child_result, with_flow_writes
+from alkstore_core.worker._tasks.workflows.workflow import Suspended
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.spi import FollowUp, Settlement, Topic
+    from alkstore_core.support.decision import Decision, RetryPolicy
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.context import Host
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.handlers import Middleware
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._loop.threads import Threads
+
+DEPLOY_DELAY_S: Final = 60
+"""Seconds to delay a job whose arguments cannot be decoded, in case a newer worker can do it."""
+DEPLOY_S: Final = 3600
+"""A job with undecodable arguments is postponed, not dead-lettered, until this age in seconds."""
+
+_DATA: Final = frozenset({type(None), bool, int, float, str, list, dict})
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class TaskExecutor(Executor):
+    """Runs the jobs of one task.
+
+    `middlewares`, `timeout` and `concurrency` are the App's settings. The task's own middlewares
+    are added to them, and its own timeout and concurrency take precedence.
+    """
+
+    run_checkpoint: Callable[..., Awaitable[object]] = staticmethod(run_checkpoint)
+
+    def __init__(
+        self,
+        task: Definition,
+        host: Host,
+        threads: Threads,
+        middlewares: Sequence[Middleware[JobHandle]],
+        timeout: float | None = None,
+        concurrency: int = 1,
+    ) -> None:
+        self._middlewares = (*middlewares, *task.middlewares)
+        super().__init__(
+            f"task {task.name!r}",
+            self._wrapped if self._middlewares else self._invoke,
+            is_async=task.is_async,
+            timeout=task.timeout or timeout,
+            concurrency=task.concurrency or concurrency,
+            has_middlewares=bool(self._middlewares),
+        )
+        self.task = task
+        self.wake: Topic | None = None if task.keep_result is None else keys.finished(task.name)
+        self._host = host
+        self.threads: Threads = threads
+        self._signature = task.signature
+        self._named = f'"task":{json.dumps(task.name)}'
+        self.task_name: str | None = task.name
+        self.policy: RetryPolicy = task.policy
+        self.interrupts: bool = task.interrupt and not task.is_async
+        # Validate the hooks here, because those from Django's settings are not checked earlier.
+        self._around = (*checked_functions("around", task.hooks.around), *task.around)
+        on_dead = task.on_dead or checked_on_dead(task.hooks.on_dead)
+        self._alert = None if on_dead is None else Alert(task, on_dead)
+        self.has_alerts: bool = on_dead is not None
+
+    def timeout_of(self, job: Job) -> float | None:
+        """Return the job's timeout in seconds: the one from `using(timeout=...)`, or the task's."""
+        if text := (job.headers or {}).get(keys.TIMEOUT_HEADER):
+            with contextlib.suppress(ValueError):
+                if (seconds := float(text)) > 0:
+                    return seconds
+        return self.timeout
+
+    def task_of(self, job: Job) -> str:
+        """Return the task's name, or that of the `django.tasks` task that the job calls."""
+        return call[0] if (call := self.task.hooks.call_of(job)) else self.task.name
+
+    def alerts(self, job: Job, error: str) -> Sequence[FollowUp]:
+        """Return the `on_dead` job to enqueue for a dead job, if one is configured."""
+        return () if self._alert is None else self._alert.jobs(job, error)
+
+    def interrupt(self, run: Run) -> None:
+        """Make `CurrentJob.cancelled` true, and raise `JobInterrupted` if the task allows it."""
+        if run.context is not None:
+            run.context.overdue = True
+            if run.context.interruptible is not None:  # A plain function has returned a coroutine.
+                run.context.interruptible.cancel()
+            if run.context.interrupter is not None:
+                run.context.interrupter.interrupt()
+
+    def keeps_claim(self, run: Run) -> bool:
+        """Return whether the job has a lock, global concurrency limit or group.
+
+        Such a job keeps its claim after a timeout. Otherwise another job could take its place while
+        its thread is still running.
+        """
+        job = run.job
+        return bool(self.task.global_concurrency or lock_of(job) or layout.group_of(job.headers))
+
+    def interim_records(self, run: Run) -> Sequence[RecordWrite]:
+        """Return the record of the job's latest progress, if it has reported any."""
+        context: JobContext | None = run.context
+        if context is None:
+            return ()
+        # Clear the flag before reading the progress, so that a new report from the handler's thread
+        # queues another write.
+        context.progress_queued = False
+        if context.progress is None:
+            return ()
+        key = keys.job(context.ref, "progress")
+        return (record(key, context.progress, self.task.status_ttl, context.ref),)
+
+    def only_acks(self, run: Run) -> bool:
+        """Return whether a successful job can be acknowledged without any other write.
+
+        That is true if the job has no lock, parent or checkpoints, and no outcome to store.
+        """
+        headers, context = run.job.headers or (), run.context
+        return (
+            run.lock is None
+            and layout.PARENT_HEADER not in headers
+            and (context is None or context.workflow is None)
+            and not self._has_outcome(run)
+        )
+
+    def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
+        """Return `settlement` with the other writes to commit when the attempt ends.
+
+        They store the job's progress and its result or error, free its lock, and resume the jobs
+        that wait for it.
+        """
+        job, context = run.job, run.context
+        result = context.result if context else "null"
+        records = [*self.interim_records(run)] if context and context.progress else []
+        if decision.outcome is Outcome.ACKED:
+            if self._has_outcome(run):
+                records.append(self._outcome(run, context))
+        elif decision.failure is not None:
+            records.append(failure_record(job, decision.failure, self.task.status_ttl))
+        if decision.requested and decision.delay and self._host.has_real_clock:
+            # Add a second: the engine counts a delay from the start of the current second, so the
+            # job could otherwise run too early.
+            settlement = settlement._replace(delay=min(decision.delay + 1, I64_MAX))
+        if records or run.lock:
+            deletions = (run.lock,) if run.lock else ()
+            settlement = settlement._replace(records=records, deletions=deletions)
+        return with_flow_writes(run, decision, settlement, result)
+
+    def _has_outcome(self, run: Run) -> bool:
+        # Store an outcome record only if the task keeps results, or the job reported progress, was
+        # cancelled or was retried. Other jobs avoid that write.
+        context = run.context
+        return context is not None and bool(
+            self.wake or context.progress or context.cancel_requested or run.job.attempts > 1
+        )
+
+    def _outcome(self, run: Run, context: JobContext) -> RecordWrite:
+        if context.cancel_seen:
+            run.handle._settled_as = "released"  # noqa: SLF001 - the history must not count it.
+        state = "cancelled" if context.cancel_seen else "succeeded"
+        # Store the task name that the producer used, because the producer checks the name when it
+        # reads the outcome. That name can differ from ours if the producer ran as a script.
+        name = enqueued_as(self.task.name, context.job.queue)
+        named = self._named if name is self.task.name else f'"task":{json.dumps(name)}'
+        head = f'{named},"state":"{state}","attempts":{context.job.attempts}'
+        value = f'{{{head},"result":{context.result}}}' if self.wake else f"{{{head}}}"
+        # Drop the result to free its memory: an abandoned thread or a stray asyncio task can keep
+        # the context alive.
+        context.result = "null"
+        key = keys.job(context.ref, "outcome")
+        return RecordWrite(key, value, context.ref, self.task.status_ttl)
+
+    async def _reuse_result(self, context: JobContext) -> bool:
+        """Reuse a result that a killed 0.2 worker stored. Return whether one was found."""
+        try:
+            stored = await Records(self._host.store).get(keys.job(context.ref, "outcome"))
+        except DatabaseError as error:
+            raise Snooze(1) from error
+        outcome = json.loads(stored.value) if stored else {}
+        if outcome.get("state") != "succeeded" or "result" not in outcome:
+            return False
+        context.result = json.dumps(outcome["result"])
+        return True
+
+    def _wrapped(self, run: Run) -> Awaitable[object]:
+        return wrapped(lambda _: self._invoke(run), self._middlewares)(run.handle)
+
+    def _plain(self, context: JobContext, call: Callable[[], object]) -> Callable[[], object]:
+        """Wrap a synchronous task's call with interruption and the `around` context managers.
+
+        The context managers are the outer layer, so that `JobInterrupted` is never raised in their
+        own code.
+        """
+        call = partial(call_and_await, call, context, asyncio.get_running_loop())
+        if self.interrupts:
+            context.interrupter = Interrupter()
+            call = partial(context.interrupter.call, call)
+            if context.cancel_requested or context.run.cause is not None:
+                context.interrupter.interrupt()
+        if self._around:
+            call = partial(call_plain, self._around, call, asyncio.get_running_loop())
+        return call
+
+    async def _invoke(self, run: Run) -> object:  # noqa: C901, PLR0912 - a call costs every job.
+        job, task = run.job, self.task
+        context = run.context = JobContext(self._host, run)
+        if context.ref in self._host.cancelled:
+            context.cancel_requested = context.cancel_seen = True
+            return None
+        if job.attempts > 1 and self.wake and await self._reuse_result(context):
+            return None
+        try:
+            args, kwargs = self._signature.decode(job.payload)
+        except CodecError as error:
+            raise undecodable(job, error) from error
+        running_job.set(context)
+        call = partial(task.function, *args, **kwargs)
+        try:
+            try:
+                if task.is_async:
+                    context.interruptible = asyncio.current_task()
+                    value = await (call_async(self._around, call) if self._around else call())
+                else:
+                    value = await self.threads.run(self._plain(context, call))
+            except (Exception, BaseExceptionGroup, Suspended, asyncio.CancelledError) as error:
+                if context.workflow is not None:
+                    await context.workflow.finish(error)
+                raise
+            if context.workflow is not None:
+                await context.workflow.finish(None)
+        except (Exception, asyncio.CancelledError, JobInterrupted):
+            if not context.cancel_requested:
+                raise
+            context.cancel_seen = True
+            return None
+        finally:
+            context.interruptible = None
+        if type(value) not in _DATA:
+            _answer(value, "task")
+        if self.wake or len(job.headers or ()) > 1:
+            self._keep_result(context, value)
+        return value
+
+    def _keep_result(self, context: JobContext, value: object) -> None:
+        if context.cancel_seen:
+            return
+        if layout.parent_of(context.job):
+            context.result = child_result(self.task, value)
+        elif self.wake:
+            context.result = self._signature.encode_result(value)
+
+
+def undecodable(job: Job, error: CodecError) -> Exception:
+    """Return the `Retry` or `Snooze` to raise for a job whose arguments cannot be decoded.
+
+    During a deploy, a newer worker may be able to decode them.
+    """
+    if job.attempts < job.max_attempts or (job.claimed_at or 0) - job.created_at >= DEPLOY_S:
+        return Retry(str(error), DEPLOY_DELAY_S)
+    extra = event("job.undecodable", queue=job.queue, job_id=job.id)
+    _log.warning("job %d is postponed for a newer worker: %s", job.id, error, extra=extra)
+    return Snooze(DEPLOY_DELAY_S)

@@ -1,0 +1,1 @@
+"""Enqueue the jobs of periodic tasks and saved schedules."""

@@ -1,0 +1,1 @@
+"""Run the checkpoints of workflows, and resume the jobs that wait."""

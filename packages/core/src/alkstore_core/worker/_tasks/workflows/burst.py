@@ -1,0 +1,28 @@
+"""Resume workflows and groups for a burst worker, which exits when no work is left."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.releasing import locate, released_in
+from alkstore_core.worker._tasks.workflows.deploys import check_code
+from alkstore_core.worker._tasks.workflows.watcher import Watcher
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core._records import Records
+    from alkstore_core.tasks._definition.definition import Definition
+
+
+async def resume_all(records: Records, tasks: Mapping[str, Definition]) -> set[str]:
+    """Make ready all the waiting workflow jobs and group jobs that can now continue.
+
+    Return the queues that have jobs waiting only for their group's rate limit.
+    """
+    await check_code(records, tasks)
+    await Watcher(records).catch_up(sweep=True)
+    states = [state async for state in records.scan(layout.ACTIVE + layout.GROUP)]
+    jobs = await locate(records, (ref for state in states for ref in released_in(state)))
+    return {job.queue for job in jobs.values() if layout.is_in_line(job, states[0].read_at)}

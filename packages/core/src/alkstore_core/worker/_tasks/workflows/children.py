@@ -1,0 +1,242 @@
+"""The checkpoint that runs other jobs and waits for their results."""
+
+from __future__ import annotations
+
+import itertools
+import json
+from operator import methodcaller
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core.errors import AlkstoreError, CodecError
+from alkstore_core.spi import Topic
+from alkstore_core.support.exceptions import ClaimLost
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._definition.annotations import codec_of, return_codec
+from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
+from alkstore_core.tasks._refs.refs import TaskCancelled, TaskFailed
+from alkstore_core.tasks._stores import stores
+from alkstore_core.values import JobState
+from alkstore_core.worker._tasks.workflows.workflow import MAX_JOB_BYTES
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
+
+MAX_CHILDREN: Final = 100_000
+
+_Failures = dict[str, tuple[str, str]]
+"""The state and the error of each child that has no result, by its index."""
+
+
+async def gather(
+    point: Checkpoint,
+    given: Iterable[Call[Any]],
+    return_exceptions: bool = False,
+) -> list[Any]:
+    """Return the children's results, or suspend the job until all of them have ended."""
+    calls = _checked(point, given)
+    saved = point.get("value")
+    if saved is None:
+        saved = await _collect(point, await _start(point, calls))
+    if "failed" not in saved:
+        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+    names = [name for name, count in saved["tasks"] for _ in range(count)]
+    functions = {call.name: call._task.function for call in calls}
+    codecs = {name: return_codec(function) for name, function in functions.items()}
+    results: list[Any] = []
+    for index, (name, value) in enumerate(zip(names, saved["value"], strict=True)):
+        if (failure := saved["failed"].get(str(index))) is None:
+            try:
+                results.append(codecs.get(name, codec_of(Any)).decode(value))
+            except CodecError as error:
+                point.fail(f"cannot decode the result of task {name!r}: {error}")
+            continue
+        label = f"{point}: job {layout.child(saved['base'], index)!r} of task {name!r}"
+        if failure[0] == "cancelled":
+            results.append(TaskCancelled(f"{label} was cancelled"))
+        else:
+            results.append(TaskFailed(f"{label} failed: {failure[1]}"))
+        if not return_exceptions:
+            point.raise_failure(results[-1], ("value",), point.write("again"))
+    return results
+
+
+def _checked(point: Checkpoint, given: Iterable[Call[Any]]) -> list[Call[Any]]:
+    if isinstance(given, Call):
+        point.fail("expected a list of calls; use call() for one")
+    calls = list(itertools.islice(given, MAX_CHILDREN + 1))
+    if len(calls) > MAX_CHILDREN:
+        point.fail(f"it has more than {MAX_CHILDREN} children; let each child handle a batch")
+    for call in calls:
+        if not isinstance(call, Call):
+            point.fail(f"expected a call such as task.bind(...), not {call!r:.100}")
+        for option in ("tx", "unique_key"):
+            if call._options.get(option) is not None:
+                point.fail(f"a child cannot use {option}; remove it from the call of {call.name!r}")
+        if "shard" in call._options:
+            own = call._source.named(point.workflow.context.host.shard)
+            if call._source.named(call._options["shard"]) is not own:
+                point.fail(
+                    f"a child runs in its parent's shard; remove shard from the call of "
+                    f"{call.name!r}, or enqueue it in a step"
+                )
+    return calls
+
+
+async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any]:
+    """Enqueue the children and suspend the parent job.
+
+    If an earlier run of the parent enqueued the children, or `calls` is empty, do not suspend it.
+    Return the saved description of the children instead.
+    """
+    workflow, started = point.workflow, point.get("children")
+    again, now = workflow.saved.get(point.key("again")), workflow.context.job.claimed_at or 0
+    if started is not None and again is None:
+        return started
+    names = itertools.groupby(call.name for call in calls)
+    tasks = [[name, len(list(same))] for name, same in names]
+    fields = started or {"base": layout.new_base(), "count": len(calls), "tasks": tasks}
+    base, count = fields["base"], fields["count"]
+    # A redriven parent enqueues its missing children again, but only if its function still calls
+    # the same tasks in the same order.
+    jobs = _new_jobs(point, calls, base) if tasks == fields["tasks"] else []
+    if groups := {job._group for job in jobs} - {None}:
+        await _check_groups(point, groups)
+    write = point.write("children", base=base, count=count, tasks=fields["tasks"])
+
+    async def enqueue(records: Records) -> StoredRecord | RecordWrite | None:
+        async with records.transaction() as session:
+            if again is not None:
+                if await session.delete_record(again.key, again.version):
+                    await _restart(session, base, count, jobs, now)
+            elif not await session.add_records((write,)):
+                return (await session.get_records((write.key,)))[0]
+            elif not await session.has_job(point.ref):
+                return None
+            else:
+                await write_many(session, jobs)
+            await session.put_records((layout.fan_out(point.ref, base, count),))
+        return write
+
+    if (first := await point.on_store(enqueue)) is None:
+        workflow.stop(ClaimLost(f"job {point.ref} was finished by another worker, or deleted"))
+    workflow.remember((first,))
+    saved: dict[str, Any] = json.loads(first.value)
+    if saved["count"]:
+        workflow.park(point, children=(saved["base"], saved["count"]))
+    return saved
+
+
+def _new_jobs(point: Checkpoint, calls: Sequence[Call[Any]], base: str) -> list[NewJob]:
+    # ruff: noqa: SLF001 - internal to core.
+    clock, parent = stores.clock_of(point.store), point.ref
+    try:
+        jobs = [
+            NewJob(c._task, c._payload, c._options, clock, layout.child(base, i), parent=parent)
+            for i, c in enumerate(calls)
+        ]
+    except (AlkstoreError, ValueError, TypeError) as error:
+        point.fail(str(error))
+    return jobs
+
+
+async def _check_groups(point: Checkpoint, groups: set[str | None]) -> None:
+    """Fail the job if a child would join the group of this job or of one of its ancestors.
+
+    The child would wait for that job to end, while that job waits for the child.
+    """
+    job, whose, seen = point.workflow.context.job, "parent", {point.ref}
+    while layout.group_of(job.headers) not in groups:
+        ref = layout.parent_of(job)
+        if ref is None or ref in seen:
+            return
+        seen.add(ref)
+        above = await point.on_store(methodcaller("locate_job", ref))
+        if above is None or above.died_at is not None:
+            return
+        job, whose = above, "ancestor"
+    point.fail(
+        f"a child in its {whose}'s group {(job.headers or {})[layout.GROUP_HEADER]!r} would wait "
+        f"for the {whose} forever; give it another group, or none"
+    )
+
+
+async def _restart(
+    session: Session, base: str, count: int, jobs: Sequence[NewJob], now: int
+) -> None:
+    """Run the failed children again, after their dead parent was redriven."""
+    for index in range(count):
+        ref = layout.child(base, index)
+        # Read the job before its result. The result is written no later than the job is deleted, so
+        # this order cannot miss both.
+        found = await session.locate_jobs((ref,))
+        if await session.get_previews((layout.CHILDREN + ref,), 1):
+            continue
+        if found and (job := found[0]).state is JobState.DEAD:
+            await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
+        elif jobs and (
+            not found
+            or (
+                job.standing(now) == "expired" and await session.delete_unclaimed(job.queue, job.id)
+            )
+        ):
+            await session.delete_record(keys.job(ref, "outcome"), None)
+            await session.delete_record(keys.CANCELS + ref, None)
+            await write_many(session, (jobs[index],))
+
+
+async def _collect(point: Checkpoint, started: dict[str, Any]) -> dict[str, Any]:
+    """Save and return the children's outcomes. If a child has not ended, suspend the parent."""
+    base, count = started["base"], started["count"]
+    refs = [layout.child(base, index) for index in range(count)]
+    results: dict[str, StoredRecord] = {}
+
+    async def read(records: Records) -> _Failures | None:
+        # Read the jobs before their results. A result is written no later than its job is deleted,
+        # so this order cannot miss both.
+        jobs = await locate(records, refs)
+        # Use the parent's claim time, which precedes the read, to decide which children have
+        # expired. With a later time, a child that started just after the read could wrongly count
+        # as expired.
+        now = point.workflow.context.job.claimed_at or 0
+        if not all(layout.has_ended(job, now) for job in jobs.values()):
+            return None
+        size = 0
+        async for stored in records.scan(layout.CHILDREN + base):
+            results[stored.key.removeprefix(layout.CHILDREN)] = stored
+            if (size := size + len(stored.value)) > MAX_JOB_BYTES:
+                break
+        missing = {keys.job(ref, "outcome"): ref for ref in refs if ref not in results}
+        outcomes = records.get_many(list(missing))
+        states = {missing[each.key]: json.loads(each.value)["state"] async for each in outcomes}
+        failures = {}
+        for ref in missing.values():
+            job = jobs.get(ref)
+            error = "it was deleted" if job is None else job.died_at and job.last_error
+            failures[str(int(ref[len(base) :], 16))] = (
+                states.get(ref, "failed"),
+                error or "expired",
+            )
+        return failures
+
+    if (failures := await point.on_store(read)) is None:
+        point.workflow.park(point, children=(base, count))
+    text = "[" + ",".join(results[ref].value if ref in results else "null" for ref in refs) + "]"
+    fields = {"base": base, "tasks": started["tasks"], "failed": failures}
+    saved = await point.save(point.write("value", text, **fields))
+    obsolete = [(layout.fan_outs(point.ref) + base, base)]
+    if not saved.get("failed"):
+        obsolete += [(stored.key, stored.version) for stored in results.values()]
+
+    async def discard(records: Records) -> None:
+        for start in range(0, len(obsolete), 2000):
+            await (await records.writer()).discard_records(obsolete[start : start + 2000])
+
+    await point.on_store(discard)
+    return saved

@@ -1,0 +1,54 @@
+"""Build the writes that tell a job's parent and children that the job has ended."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.spi import RecordWrite
+from alkstore_core.tasks._definition.annotations import return_codec
+from alkstore_core.worker._tasks.workflows.workflow import check_size
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import Settlement
+    from alkstore_core.support.decision import Decision
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.worker._loop.state import Run
+
+
+def child_result(task: Definition, value: object) -> str:
+    """Encode the result of a child for its parent, or raise `CodecError`."""
+    try:
+        return check_size(return_codec(task.function).encode(value))
+    except (CodecError, InvalidArgument) as error:
+        raise CodecError(f"cannot pass the result to the parent job: {error}") from None
+
+
+def with_flow_writes(
+    run: Run, decision: Decision, settlement: Settlement, result: str
+) -> Settlement:
+    """Add a workflow's unsaved checkpoint records to `settlement`, which ends the job's claim.
+
+    If the job has ended, also add its result for its parent to read, and the records that ask
+    workers to resume the parent or to cancel the job's children.
+    """
+    context = run.context
+    if context is not None and context.workflow is not None:
+        settlement = context.workflow.with_writes(decision, settlement)
+        context.workflow = None  # Break the reference cycle with the context.
+    if settlement.action not in {"ack", "dead"}:
+        return settlement
+    # Do not write a record that asks workers to check the job's group: this worker checks the group
+    # itself right after the commit. If it crashes first, the periodic check in `Watcher` finds the
+    # group.
+    parent = layout.parent_of(run.job)
+    subjects, records = [layout.JOB + parent] if parent else [], []
+    if context is not None and context.cancel_seen:
+        subjects.append(layout.JOB + run.ref)
+    elif settlement.action == "ack" and parent:
+        key = layout.CHILDREN + run.ref
+        records.append(RecordWrite(key, result, run.ref, keys.SHORT_TTL, parent))
+    records += map(layout.watch, subjects)
+    return settlement._replace(records=(*settlement.records, *records)) if records else settlement

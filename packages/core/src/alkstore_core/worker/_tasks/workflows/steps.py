@@ -1,0 +1,278 @@
+"""The checkpoints that call a function and save its value."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import json
+import logging
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
+
+from attrs import evolve
+
+from alkstore_core._joined_store import JoinedStore
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
+from alkstore_core._uncommitted import Changes
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.support.decision import decide
+from alkstore_core.support.exceptions import ClaimLost
+from alkstore_core.support.logs import job_event
+from alkstore_core.support.outcomes import Outcome
+from alkstore_core.tasks._definition.annotations import return_codec
+from alkstore_core.tasks._refs.refs import TaskFailed
+from alkstore_core.tasks._running import once
+from alkstore_core.tasks._running.factories import transaction_of
+from alkstore_core.tasks._stores import stores
+from alkstore_core.worker._tasks.workflows.workflow import check_size
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from alkstore_core.spi import RecordWrite, Session
+    from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class _Call(NamedTuple):
+    function: Callable[..., Any]
+    args: Sequence[Any]
+    kwargs: Mapping[str, Any]
+
+
+async def step(point: Checkpoint, call: functools.partial[Any]) -> Any:
+    """Return the step's saved result. If there is none, call the function and save its result."""
+    if (saved := point.get("value")) is None:
+        await _back_off(point)
+        try:
+            with Changes(call) as changes:
+                if point.blocks or inspect.iscoroutinefunction(call):
+                    value = call()
+                else:
+                    value = await _in_thread(point, call)
+                if not point.blocks and inspect.isawaitable(value):
+                    value = await value
+        except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
+            return await _failed(point, call, error)
+        # An open transaction is fine if the store is joined to the application's connection,
+        # because the step's value is then saved in that same transaction.
+        is_joined = isinstance(point.store, JoinedStore)
+        if not is_joined and await changes.are_uncommitted(blocks=point.blocks):
+            point.fail(
+                "it returned with a transaction still open, so a wait or a crash would undo its "
+                "changes and never repeat them; commit in the step, or use job.transaction"
+            )
+        saved = await point.save(_encoded(point, call, value))
+    return _result(point, call, saved)
+
+
+async def transaction(
+    point: Checkpoint,
+    factory: Callable[[], Any],
+    function: Callable[..., Any],
+    args: Sequence[Any],
+    kwargs: Mapping[str, Any],
+) -> Any:
+    """Like `step`, but save the result in the same transaction as the function's own writes."""
+    call = _Call(function, args, kwargs)
+    if (saved := point.get("value")) is None:
+        if not callable(factory):
+            point.fail(f"expected a factory such as engine.begin or atomic, not {factory!r}")
+        await _back_off(point)
+        try:
+            manager = factory()
+            if hasattr(manager, "__aenter__") and not point.blocks:
+                await _transact(point, factory, manager, call)
+            elif not hasattr(manager, "__enter__"):
+                point.fail(f"its factory returned {manager!r}, which `with` cannot enter")
+            elif point.blocks:
+                _transact_sync(point, factory, manager, call)
+            else:
+                await _in_thread(point, lambda: _transact_sync(point, factory, manager, call))
+        except ClaimLost as error:
+            point.workflow.stop(error)
+        except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
+            return await _failed(point, function, error)
+        stored = await point.on_store(lambda records: records.get(point.key("value")))
+        if stored is None:
+            point.fail(
+                "its transaction was not committed; pass a factory that commits, such as "
+                "engine.begin, Session.begin or atomic, and call it outside other transactions"
+            )
+        point.workflow.remember((stored,))
+        saved = json.loads(stored.value)
+    return _result(point, function, saved)
+
+
+async def _back_off(point: Checkpoint) -> None:
+    """Suspend the job again if it was resumed, as by a signal, before this step's retry is due."""
+    workflow = point.workflow
+    due = (point.get("tries") or {}).get("due", 0)
+    if due <= (workflow.context.job.claimed_at or 0):
+        return
+    if not _was_run_now(point) and (left := due - await point.now()) > 0:
+        workflow.park(point, left)
+
+
+def _was_run_now(point: Checkpoint) -> bool:
+    """Return whether someone ran the job early, as with "run now", to skip this step's backoff.
+
+    This is assumed if the job was waiting for this step's retry, was claimed before the retry was
+    due, and cannot have been resumed by a signal or a child.
+    """
+    saved = point.workflow.saved
+    if (stored := saved.get(layout.wait(point.ref))) is None:
+        return False
+    wait = json.loads(stored.value)
+    return (
+        [point.kind, point.name] in wait["for"]
+        and (point.workflow.context.job.claimed_at or 0) < wait["until"]
+        and not wait["children"]
+        and not any(layout.step(point.ref, name, "signal") in saved for name in wait["signals"])
+    )
+
+
+async def _in_thread(point: Checkpoint, call: Callable[[], Any]) -> Any:
+    """Call a synchronous function in a thread.
+
+    If the job has a lock, a group or a global concurrency limit, a cancellation waits for the
+    thread to return. Otherwise another job could start while the function still runs.
+    """
+    executor = point.workflow.executor
+    if not executor.keeps_claim(point.workflow.context.run):
+        return await executor.threads.run(call)
+    returned: Future[None] = Future()
+    returned.set_running_or_notify_cancel()
+
+    def work() -> Any:
+        try:
+            return call()
+        finally:
+            returned.set_result(None)
+
+    try:
+        return await executor.threads.run(work)
+    except asyncio.CancelledError:
+        await asyncio.wrap_future(returned)
+        raise
+
+
+async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Call) -> None:
+    async with manager as entered:
+        tx, marker = transaction_of(factory, manager, entered), point.write("value")
+        try:
+            # Insert the step's record, still without a value, before calling the function. Another
+            # worker that runs the same job then blocks on that row, and skips the function.
+            if not await once.add(point.store, handle := stores.join(point.store, tx), marker):
+                return
+        except (InvalidArgument, TypeError) as error:
+            _unusable(point, error)
+        value = call.function(tx, *call.args, **call.kwargs)
+        write = _encoded(point, call.function, await value if inspect.isawaitable(value) else value)
+        await stores.in_tx(handle, functools.partial(_complete, point, marker, write))
+
+
+def _transact_sync(point: Checkpoint, factory: object, manager: Any, call: _Call) -> None:
+    with manager as entered:
+        tx, marker = transaction_of(factory, manager, entered), point.write("value")
+        try:
+            if not once.add_sync(point.store, handle := stores.join(point.store, tx), marker):
+                return
+        except (InvalidArgument, TypeError) as error:
+            _unusable(point, error)
+        write = _encoded(point, call.function, call.function(tx, *call.args, **call.kwargs))
+        stores.in_tx_sync(handle, functools.partial(_complete, point, marker, write))
+
+
+async def _complete(
+    point: Checkpoint, marker: RecordWrite, write: RecordWrite, session: Session
+) -> None:
+    if not await session.swap_record(write, marker.version):
+        point.fail("its function rolled the transaction back; raise an exception instead")
+
+
+def _unusable(point: Checkpoint, error: Exception) -> NoReturn:
+    point.fail(str(error).replace("once() needs", "it needs"))
+
+
+def _encoded(point: Checkpoint, call: Callable[..., Any], value: object) -> RecordWrite:
+    if inspect.iscoroutine(value):
+        value.close()
+        point.fail(
+            "an async function needs the async method, and an async transaction; with a blocking "
+            "one, such as Django's atomic, pass a plain function"
+        )
+    try:
+        return point.write("value", check_size(return_codec(call).encode(value)))
+    except (CodecError, InvalidArgument) as error:
+        # Fail the job instead of raising an error that the workflow could catch: the step itself
+        # has succeeded, and must not be treated as failed.
+        point.fail(f"cannot save its value: {error}")
+
+
+def _result(
+    point: Checkpoint,
+    call: Callable[..., Any],
+    saved: dict[str, Any],
+    cause: Exception | None = None,
+) -> Any:
+    if "error" in saved:
+        failure = TaskFailed(f"{point} failed: {saved['error']}")
+        failure.__cause__ = cause
+        point.raise_failure(failure, ("value", "tries"))
+    if "value" not in saved:
+        point.fail("its function committed the transaction and then failed; remove the commit")
+    if "failed" in saved:
+        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+    try:
+        return return_codec(call).decode(saved["value"])
+    except CodecError as error:
+        point.fail(f"cannot decode its saved value: {error}")
+
+
+async def _failed(point: Checkpoint, call: Callable[..., Any], error: Exception) -> Any:
+    """Suspend the job until the failed step's next attempt, or save the failure as final."""
+    workflow = point.workflow
+    context = workflow.context
+    if context.cancel_requested or context.overdue:
+        # The step may have raised because of the cancellation or timeout, so do not count this as a
+        # failed attempt of the step.
+        workflow.stop(error)
+    # If the claim may have expired, do not save the failure: another worker may be running the same
+    # step, and may succeed.
+    workflow.check_claim()
+    before = point.get("tries") or {"count": 0}
+    tries = before["count"] + 1
+    job = evolve(context.job, attempts=tries)
+    decision = decide(job, error, policy=workflow.executor.policy)
+    delay = decision.delay + bool(decision.requested and context.host.has_real_clock)
+    due = await point.now() + delay
+    if decision.failure is None:
+        kept = {key: before[key] for key in ("count", "error") if key in before}
+        point.defer(point.write("tries", **kept, due=due))
+        workflow.park(point, delay)
+    earlier = [each.value for key, each in workflow.saved.items() if key.endswith(".tries")]
+    # A job has `KEPT_ERRORS` numbered error records. Failed attempts of the job use the lowest
+    # numbers, so failed steps count down from the highest.
+    slot = -1 - sum(json.loads(value)["count"] for value in earlier)
+    failure = decision.failure._replace(error=f"{point}: {decision.failure.error}")
+    write = failure_record(job, failure, workflow.task.status_ttl)
+    point.defer(write._replace(key=keys.job(point.ref, f"error/{slot % KEPT_ERRORS}")))
+    is_final = decision.outcome is Outcome.DEAD
+    _log.warning(
+        "%s: job %d: %s failed (attempt %d of %d), %s: %s",
+        *(workflow.executor.label, job.id, point, tries, job.max_attempts),
+        *("giving up" if is_final else f"retrying in {delay} s", decision.message),
+        exc_info=error if decision.unexpected and failure.printable else None,
+        extra=job_event("step.failed", job, step=point.name, error=decision.message),
+    )
+    if not is_final:
+        point.defer(point.write("tries", count=tries, error=decision.message, due=due))
+        workflow.park(point, delay, error=error)
+    return _result(
+        point, call, await point.save(point.write("value", error=decision.message)), error
+    )

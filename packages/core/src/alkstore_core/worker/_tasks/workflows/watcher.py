@@ -1,0 +1,318 @@
+"""Resume waiting workflows, and let the next jobs of groups start.
+
+A *watch record* asks workers to check one job or group, its *subject*; see `layout.py`. Workers
+also check periodically, in case no such record was written. Any worker can do this for the jobs of
+any task.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+import time
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import PAGE, record
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.releasing import Turns, release
+from alkstore_core._state.flows.resuming import resume
+from alkstore_core.errors import DatabaseError
+from alkstore_core.spi import Fired
+from alkstore_core.support.logs import event
+from alkstore_core.support.timers import Alarm, Backoff
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Iterable
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.worker._loop.state import Run
+
+CHECK_S: Final = 5
+"""Seconds between the periodic checks for workflows and groups that no notification announced."""
+
+PLACES_PER_ROUND: Final = 5000
+"""The most waiting jobs to read in one check of a batch of groups, with at least one per group."""
+
+LINGER_S: Final = 0.1
+"""The most real seconds for which a busy worker collects check requests to handle as a batch."""
+LINGER_GAP_S: Final = 0.02
+"""A busy worker stops collecting check requests once none has arrived for this many seconds."""
+LINGER_POLL_S: Final = 0.002
+LINGER_FROM: Final = 4
+"""A busy worker waits to batch check requests only if at least this many are pending.
+
+With fewer, waiting could leave a group with no job running.
+"""
+
+DELAYS_S: Final = (0, 0, 0, 0.01, 0.05, 0.5)
+"""The real seconds to wait before acting on a notification, indexed by consecutive lost races.
+
+All workers get each notification and race to handle the same watch records. A worker *loses* if
+another has deleted the records first. Losers wait longer each time, so soon only one worker reacts
+at once. The others check twice a second, and take over if they see the same watch record in two
+successive checks.
+"""
+
+_CURSOR: Final = "chore/flow-cursor"
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class Watcher:
+    """Resumes waiting workflows, and lets the next jobs of groups start.
+
+    Args:
+        records: The store's records.
+        rates: Whether to observe the rate limits of groups.
+        has_backlog: Returns whether the worker has other jobs to claim.
+
+    """
+
+    def __init__(
+        self, records: Records, *, rates: bool = True, has_backlog: Callable[[], bool] = bool
+    ) -> None:
+        self.turns = Turns()
+        self._records = records
+        self._has_backlog = has_backlog
+        self._rates = rates
+        self._alarm = Alarm(records.store)
+        self._pending: dict[str, set[tuple[str, str]]] = {}
+        """The jobs and groups to check, each with the watch records to delete afterwards."""
+        self._depths: dict[str, int] = {}
+        """For each group that must be checked again, how many of its waiting jobs to read then."""
+        self._timers: dict[str, float] = {}
+        self._hints: dict[str, int] = {}
+        self._added_at = 0.0
+        self._notified = False
+        self._losses = 0
+        self._is_racing = False
+        """Whether the next scan follows a notification, so other workers are scanning too."""
+        self._prize: tuple[str, str] | None = None
+        """A watch record that other workers may be handling too.
+
+        If this worker is the one that deletes it, it has won the race; see `DELAYS_S`.
+        """
+        self._left: set[str] = set()
+        """The keys of the watch records that the last scan left for other workers to handle."""
+        self._looks_again = False
+        self._after = ""
+        """The key after which the scan of watch records continues, or "" to start over."""
+
+    def add(self, watches: Iterable[RecordWrite | StoredRecord]) -> None:
+        """Schedule a check of the job or group that each committed watch record names."""
+        for each in watches:
+            subject = layout.subject_in(each.key)
+            self._pending.setdefault(subject, set()).add((each.key, each.version))
+            self._added_at = time.monotonic()
+            self._alarm.ring()
+
+    def check(self, subjects: Iterable[str]) -> None:
+        """Schedule a check of these jobs and groups, given as `job/REF` or `group/DIGEST`."""
+        for subject in subjects:
+            self._pending.setdefault(subject, set())
+            self._alarm.ring()
+
+    def settled(self, run: Run) -> None:
+        """After a job's outcome is committed, check whether its group can start another job."""
+        if run.finished and (group := layout.group_of(run.job.headers)):
+            self._added_at = time.monotonic()
+            self.check((group,))
+
+    def ring(self) -> None:
+        """Wake the loop in `run`, so that it starts its next iteration now."""
+        self._alarm.ring()
+
+    async def listen(self) -> None:
+        """Wake the loop in `run` whenever a job or group may need a check, until cancelled."""
+        backoff = Backoff()
+        while True:
+            try:
+                async with self._records.listen(layout.WATCH_CHANNEL) as wakes:
+                    fired = Fired.SIGNALLED
+                    while fired is not Fired.CLOSED:
+                        self._notified = True
+                        self._alarm.ring()
+                        fired = await wakes.wait()
+                        await self._hold_back()
+                    return
+            except DatabaseError:
+                await asyncio.sleep(backoff.take())
+
+    async def run(self, before: Callable[[], Awaitable[None]]) -> None:
+        """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
+        store, backoff = self._records.store, Backoff()
+        sweep_at = store.mark()
+        while True:
+            try:
+                await self._linger()
+                await before()
+                mark = store.mark()
+                if mark >= sweep_at:
+                    await self._sweep()
+                    sweep_at = mark + CHECK_S
+                self.check([each for each, until in self._timers.items() if until <= mark])
+                await self._round()
+                backoff.reset()
+            except DatabaseError as error:
+                text = "cannot resume workflows and groups now, retrying: %s"
+                _log.warning(text, error, extra=event("tasks.refused"))
+                await asyncio.sleep(backoff.take())
+            if not self._has_work():
+                await self._alarm.wait(min([sweep_at, *self._timers.values()]))
+
+    async def catch_up(self, *, sweep: bool = False) -> None:
+        """Check every job and group for which a request (a watch record) is stored.
+
+        With `sweep`, also check every group that has jobs in progress and every job that waits for
+        children.
+        """
+        self._notified = True
+        if sweep:
+            active = self._records.scan(layout.ACTIVE)
+            self.check([layout.subject_in(each.key) async for each in active])
+        while self._has_work():
+            await self._round()
+
+    async def close(self) -> None:
+        """Finish the pending checks at shutdown, rather than leave them to a periodic check."""
+        with contextlib.suppress(DatabaseError):
+            while self._pending:
+                await self._handle()
+
+    async def _hold_back(self) -> None:
+        if delay := DELAYS_S[self._losses]:
+            await asyncio.sleep(delay)
+        self._is_racing = True
+
+    def _leaves(self, page: list[StoredRecord]) -> bool:
+        """Return whether to leave these watch records to another worker that keeps being faster.
+
+        If so, schedule a second scan. This worker then handles the records if any are still there.
+        """
+        before, self._left = self._left, {each.key for each in page}
+        if self._losses < len(DELAYS_S) - 1 or not before.isdisjoint(self._left):
+            return False
+        self._looks_again = True
+        asyncio.get_running_loop().call_later(DELAYS_S[-1], self._look_again)
+        return True
+
+    def _look_again(self) -> None:
+        self._looks_again = False
+        self._notified = self._is_racing = True
+        self._alarm.ring()
+
+    def _has_work(self) -> bool:
+        return bool(self._pending or self._notified or self._after)
+
+    async def _linger(self) -> None:
+        """While the worker has other jobs to claim, wait briefly to batch more checks together."""
+        events = (len(watches) or 1 for watches in self._pending.values())
+        if not self._has_backlog() or sum(events) < LINGER_FROM:
+            return
+        end = time.monotonic() + LINGER_S
+        while self._has_backlog() and not self._after and len(self._pending) < PAGE:
+            if time.monotonic() >= min(end, self._added_at + LINGER_GAP_S):
+                return
+            await asyncio.sleep(LINGER_POLL_S)
+
+    async def _round(self) -> None:
+        if (self._notified or self._after) and len(self._pending) < PAGE:
+            await self._scan()
+        if self._pending:
+            await self._handle()
+
+    async def _scan(self) -> None:
+        """Read a page of watch records, and schedule a check of the job or group that each names.
+
+        If the page is full, the next page starts after all the records of this page's last job or
+        group, so that one busy job or group cannot delay the others. The skipped records are read
+        when the scan starts over.
+        """
+        is_racing, self._is_racing = self._is_racing and not self._after, False
+        if not self._after:
+            self._notified = False
+        if is_racing and self._looks_again:
+            return
+        try:
+            page = await self._records.reader().scan_records(layout.WATCHES, self._after, PAGE)
+        except BaseException:
+            self._notified = True
+            raise
+        if is_racing and page:
+            if self._leaves(page):
+                return
+            self._prize = page[0].key, page[0].version
+        elif is_racing:
+            self._score(won=False)
+        self.add(page)
+        self._after = ""
+        if len(page) == PAGE:
+            self._after = f"{layout.WATCHES}{layout.subject_in(page[-1].key)}/~"
+            self._notified = True
+
+    async def _sweep(self) -> None:
+        """Do the periodic check, which finds work that no notification announced.
+
+        Every worker schedules a scan for stored check requests (watch records). In each interval,
+        one worker also checks the next page of groups with jobs in progress and of jobs that wait
+        for children.
+        """
+        records = self._records
+        if records.can_skip_check(CHECK_S):
+            return
+        if not await records.reader().scan_records(layout.FLOWS, "", 1):
+            return
+        self._notified = True
+        if not await records.is_my_turn("flows", CHECK_S):
+            return
+        cursor = await records.get(_CURSOR)
+        after = json.loads(cursor.value) if cursor else ""
+        page = await records.reader().scan_records(layout.ACTIVE, after, PAGE)
+        self.check(layout.subject_in(each.key) for each in page)
+        if len(page) == PAGE:
+            await (await records.writer()).put_records((record(_CURSOR, page[-1].key, 3600),))
+        elif cursor:
+            await (await records.writer()).delete_record(_CURSOR, None)
+
+    async def _handle(self) -> None:
+        """Check a batch of jobs and groups, then delete the records that asked for the check."""
+        batch = {subject: self._pending.pop(subject) for subject in list(self._pending)[:PAGE]}
+        groups = [subject for subject in batch if subject.startswith(layout.GROUP)]
+        refs = [each.removeprefix(layout.JOB) for each in batch if each.startswith(layout.JOB)]
+        left = set(batch)
+        try:
+            if refs:
+                gone = await resume(self._records, refs, self._hints)
+                self.check(layout.JOB + ref for ref in gone)
+                self._notified |= bool(gone)  # The cancelled children may have been in groups.
+            again, obsolete = await self._release(groups) if groups else (set(), [])
+            obsolete += [watch for each in batch if each not in again for watch in batch[each]]
+            await self._discard(obsolete)
+            left = again
+        finally:
+            for subject in left:
+                self._pending.setdefault(subject, set()).update(batch[subject])
+
+    async def _discard(self, obsolete: list[tuple[str, str]]) -> None:
+        if self._prize is not None and self._prize in obsolete:
+            obsolete.remove(prize := self._prize)
+            self._prize = None
+            self._score(won=await (await self._records.writer()).delete_record(*prize))
+        for start in range(0, len(obsolete), 4 * PAGE):
+            await (await self._records.writer()).discard_records(obsolete[start : start + 4 * PAGE])
+
+    def _score(self, *, won: bool) -> None:
+        self._losses = 0 if won else min(self._losses + 1, len(DELAYS_S) - 1)
+
+    async def _release(self, groups: list[str]) -> tuple[set[str], list[tuple[str, str]]]:
+        wanted = max(self._depths.pop(group, 1) for group in groups)
+        depth = max(min(wanted, PAGE, PLACES_PER_ROUND // len(groups)), 1)
+        progress = await release(self._records, groups, depth, self.turns, rates=self._rates)
+        for group in groups:
+            self._timers.pop(group, None)
+        self._timers.update(progress.later)
+        self._depths.update(dict.fromkeys(progress.again, depth * 8))
+        return progress.again, progress.obsolete
