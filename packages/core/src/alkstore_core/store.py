@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from alkstore_core import _requests as requests
 from alkstore_core import _scheduler as scheduler
+from alkstore_core._copy_marker import MARK
 from alkstore_core._policy.options import PLAIN, OptionResolver
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core.completion import Attaching
-from alkstore_core.copying._marker import MARK
 from alkstore_core.integers import check_duration
 from alkstore_core.locks import Lock
 from alkstore_core.outboxes import Outbox

@@ -1,5 +1,6 @@
 """Register an application's tasks and handlers, and run them."""
 
+# ruff: noqa: PLC0415 - a process that only enqueues must not load the worker loop.
 from __future__ import annotations
 
 import asyncio
@@ -8,9 +9,8 @@ import logging
 from typing import TYPE_CHECKING, Any, Literal, TypeVar
 
 from alkstore_core._app.app_store import AsyncAppStore
-from alkstore_core._app.database_wait import wait_limit, when_available
+from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
 from alkstore_core._app.selection import choose, name_list
-from alkstore_core._app.shard_runner import app_runners, close_soon
 from alkstore_core.registry import open_store
 from alkstore_core.support.durations import optional_seconds, to_seconds
 from alkstore_core.support.logs import event
@@ -21,12 +21,6 @@ from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.hooks import Hooks
 from alkstore_core.tasks._stores.directory import checked_shards
 from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, WrapsStore, call, is_local
-from alkstore_core.worker._loop.jobs.worker import OutboxWorker, Worker
-from alkstore_core.worker._loop.service import check_runners, pass_on, run_together
-from alkstore_core.worker._loop.streams.consumer import Consumer
-from alkstore_core.worker._tasks.coordinator import Coordinator
-from alkstore_core.worker._tasks.routing import Routing
-from alkstore_core.worker._tasks.worker import TaskWorker
 
 if TYPE_CHECKING:
     from collections.abc import (
@@ -43,11 +37,13 @@ if TYPE_CHECKING:
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
+    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.sync._store import SyncStore
-    from alkstore_core.tasks._definition.hooks import Around, OnDead, OnEnqueue
+    from alkstore_core.tasks._definition.hooks import OnDead, OnEnqueue
+    from alkstore_core.tasks._running.around import Around
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._loop.handlers import Handler, Middleware
     from alkstore_core.worker._loop.runner import Runner
+    from alkstore_core.worker._tasks.routing import Routing
 
 _log = logging.getLogger("alkstore_core.worker._app")
 
@@ -108,7 +104,6 @@ class App(TaskRegistry):
         self._makers: dict[tuple[str, ...], Callable[[Store, int], Runner]] = {}
         hooks = Hooks(around, on_enqueue, on_dead)
         super().__init__(StoreSource(store), checked_queues(queues), hooks)
-        self._source.app = self
         checked_shards(self._source, shards)
 
     @property
@@ -118,7 +113,7 @@ class App(TaskRegistry):
         Read this property each time, because its value changes with `use_store` and `use_shard`,
         inside a worker or a shard's job, and after a fork. The App closes the store.
         """
-        from alkstore_core.sync._borrowed import borrow  # noqa: PLC0415 - it imports this package.
+        from alkstore_core.sync._borrowed import borrow
 
         return borrow(self._source.current().open_sync())
 
@@ -197,7 +192,7 @@ class App(TaskRegistry):
 
         """
         _check_names('handler("queue")', queue)
-        make = self._worker(Worker, queue, concurrency, timeout, middlewares)
+        make = self._worker(queue, concurrency, timeout, middlewares, is_outbox=False)
         return self._registering(("queue", queue), make)
 
     def outbox(
@@ -216,7 +211,7 @@ class App(TaskRegistry):
 
         """
         _check_names('outbox("name")', name)
-        make = self._worker(OutboxWorker, name, concurrency, timeout, middlewares)
+        make = self._worker(name, concurrency, timeout, middlewares, is_outbox=True)
         return self._registering(("outbox", name), make)
 
     def consumer(
@@ -239,7 +234,9 @@ class App(TaskRegistry):
         _check_names('consumer("stream", "name")', stream, name)
         around = checked_middlewares(middlewares)
 
-        def make(store: Store, function: Handler, _: int) -> Consumer:
+        def make(store: Store, function: Handler, _: int) -> Runner:
+            from alkstore_core.worker._loop.streams.consumer import Consumer
+
             return Consumer(
                 store,
                 stream,
@@ -298,6 +295,9 @@ class App(TaskRegistry):
             ReservedName: A name is reserved.
 
         """
+        from alkstore_core.worker._tasks.coordinator import Coordinator
+        from alkstore_core.worker._tasks.worker import TaskWorker
+
         default = self._concurrency if concurrency is None else concurrency
         check_options(concurrency=default)
         ordered = None if queues is None else name_list("queue", queues)
@@ -351,6 +351,9 @@ class App(TaskRegistry):
         served as soon as it can be reached, but an App with a `lifespan` first waits for the main
         store. The other arguments are those of `runners`.
         """
+        from alkstore_core._app.shard_runner import app_runners
+        from alkstore_core.worker._loop.service import check_runners, pass_on, run_together
+
         seconds, shutdown = wait_limit(wait_for_database), Shutdown()
         # Pass these options only if they are set: a subclass may override `runners` without them.
         newer: dict[str, Any] = {"exclude_queues": exclude_queues, "in_order": in_order}
@@ -359,6 +362,7 @@ class App(TaskRegistry):
         async def serve(store: Store) -> None:
             runners = app_runners(
                 self._source,
+                self.runners,
                 store,
                 shards,
                 queues=queues,
@@ -443,6 +447,8 @@ class App(TaskRegistry):
         *,
         in_order: bool = False,
     ) -> Routing:
+        from alkstore_core.worker._tasks.routing import Routing
+
         handlers = [name for kind, name, *_ in self._makers if kind == "queue"]
         return Routing(dict(self._tasks), dict(self._queues), handlers, chosen, excluded, in_order)
 
@@ -452,16 +458,19 @@ class App(TaskRegistry):
 
     def _worker(
         self,
-        kind: type[Worker | OutboxWorker],
         name: str,
         concurrency: int | None,
         timeout: float | timedelta | None,
         middlewares: Iterable[Middleware[JobHandle]],
+        *,
+        is_outbox: bool,
     ) -> Callable[[Store, Handler, int], Runner]:
         around = (*self._middlewares, *checked_middlewares(middlewares))
 
         def make(store: Store, function: Handler, default: int) -> Runner:
-            return kind(
+            from alkstore_core.worker._loop.jobs.worker import OutboxWorker, Worker
+
+            return (OutboxWorker if is_outbox else Worker)(
                 store,
                 name,
                 function,

@@ -1,4 +1,4 @@
-"""Wait for a database that is not up yet when a worker starts."""
+"""Wait for a database that is not up yet when a worker starts, but not when it stops."""
 
 from __future__ import annotations
 
@@ -20,10 +20,13 @@ from alkstore_core.support.timers import Backoff
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from alkstore_core.store import Store
+
 T = TypeVar("T")
 
 VARIABLE: Final = "ALKSTORE_WAIT_FOR_DATABASE"
 DEFAULT_S: Final = 60.0
+CLOSE_S: Final = 1.0
 
 _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
 """SQLSTATEs: connection failures, too many connections, and a server that stops or starts."""
@@ -88,3 +91,11 @@ def is_unavailable(error: BaseException) -> bool:
             return bool(state.startswith(_UNAVAILABLE))
     # Errors about a local file, such as a missing certificate, are permanent.
     return any(isinstance(cause, OSError) and cause.filename is None for cause in causes)
+
+
+async def close_soon(store: Store) -> None:
+    """Close a store, waiting at most `CLOSE_S` in case its database has stopped responding."""
+    closing = asyncio.ensure_future(store.close())
+    await asyncio.wait((closing,), timeout=CLOSE_S)
+    if closing.done():
+        closing.result()

@@ -8,7 +8,7 @@ import logging
 import time
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._app.database_wait import is_unavailable
+from alkstore_core._app.database_wait import close_soon, is_unavailable
 from alkstore_core._app.selection import name_list
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
@@ -20,11 +20,11 @@ from alkstore_core.support.timers import Backoff
 from alkstore_core.tasks._stores.stores import is_local
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.jobs.pool import Pool
-from alkstore_core.worker._loop.runner import ANSWER_S, Runner
+from alkstore_core.worker._loop.runner import Runner
 from alkstore_core.worker._loop.service import run_together
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Callable, Iterable, Sequence
 
     from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource
@@ -119,26 +119,29 @@ class ShardRunner(Runner):
 
 def app_runners(
     sources: StoreSource,
+    make: Callable[..., list[Runner]],
     main: Store,
     names: Iterable[str | None] | None,
     wait: float | None = None,
     **options: Any,
 ) -> list[Runner]:
-    """Create an App's runners. With shards, create one `ShardRunner` per selected store.
+    """Create runners with `make`, which is `App.runners`.
+
+    With shards, create one `ShardRunner` per selected store.
 
     Raises:
         ValueError: The App has no such shard, or none is named.
 
     """
-    app, chosen = sources.app, chosen_sources(sources, names)
-    if not app.shards:
+    chosen = chosen_sources(sources, names)
+    if sources.shards is None:
         with in_shard(None):
-            return list(app.runners(main, **options))
+            return list(make(main, **options))
     shards: list[ShardRunner] = []
     for source in chosen:
         store = main if source.name is None else unopened(source)
         with in_shard(source.name):
-            runners = app.runners(store, **options)
+            runners = make(store, **options)
         schedules = options.get("schedules", True)
         shards.append(ShardRunner(source, store, runners, schedules=schedules, wait=wait))
     loops = [[each for each in shard.runners if isinstance(each, Loop)] for shard in shards]
@@ -173,11 +176,3 @@ def unopened(source: StoreSource) -> Store:
     """Return a new, unopened store for a source's URL, or the `Store` that it was given."""
     found = source.configured
     return open_store(found) if isinstance(found, str) else found
-
-
-async def close_soon(store: Store) -> None:
-    """Close a store, waiting at most `ANSWER_S` in case its database has stopped responding."""
-    closing = asyncio.ensure_future(store.close())
-    await asyncio.wait((closing,), timeout=ANSWER_S)
-    if closing.done():
-        closing.result()

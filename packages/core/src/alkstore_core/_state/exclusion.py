@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
 from alkstore_core._records import PAGE, new_id, record, ref_of
 from alkstore_core._state import keys
@@ -24,9 +24,9 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Collection, Iterable, Mapping, Sequence
 
     from alkstore_core._records import Records
+    from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import StoredRecord
     from alkstore_core.values import Job
-    from alkstore_core.worker._loop.state import Run
 
 T = TypeVar("T")
 
@@ -38,20 +38,28 @@ WAITERS_PER_READ: Final = 32
 _LOCKS: Final = "lock/"
 
 
+class Contender(Protocol):
+    """A claimed job that wants a lock."""
+
+    ref: str
+    lock: tuple[str, str] | None
+    """The key and version of the lock's record, once the job holds it."""
+
+
 def lock_of(job: Job) -> str | None:
     """Return the digest of a job's lock name, or `None` if it has no lock."""
     name = job.headers.get(keys.LOCK_HEADER) if job.headers else None
     return None if name is None or not ref_of(job) else keys.digest(name)
 
 
-async def acquire(records: Records, wanted: Mapping[str, Sequence[Run]]) -> None:
-    """Give each free lock to the first job that wants it, and set that job's `Run.lock`."""
+async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -> None:
+    """Give each free lock to the first job that wants it, and set that job's `lock`."""
 
-    def offer(key: str, run: Run) -> None:
+    def offer(key: str, run: Contender) -> None:
         offers[key] = run, RecordWrite(key, "null", version, keys.SHORT_TTL, run.ref)
 
     version = new_id()
-    offers: dict[str, tuple[Run, RecordWrite]] = {}
+    offers: dict[str, tuple[Contender, RecordWrite]] = {}
     for lock, runs in wanted.items():
         offer(_LOCKS + lock, runs[0])
     won = set(offers)
@@ -76,17 +84,17 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Run]]) -> None
         offers[key][0].lock = (key, version)
 
 
-def parked(run: Run, gate: str, unique_key: str | None = None) -> Settlement:
+def parked(handle: JobHandle, gate: str, unique_key: str | None = None) -> Settlement:
     """Return the settlement that delays a job until a lock or unique key is free.
 
     `gate` is the digest of that lock or key. The wait does not use up an attempt.
     """
-    job = run.job
+    job = handle.job
     ref, until = ref_of(job), (job.claimed_at or 0) + PARK_S
     key = f"{keys.WAITERS}{gate}/{keys.digest(job.queue)}/{ref}"
     value = {"run_at": job.run_at, "until": until, "key": unique_key}
     waiter = record(key, value, keys.STATUS_TTL, ref)
-    return Settlement(job.queue, run.handle.claim, "release", PARK_S, records=(waiter,))
+    return Settlement(job.queue, handle.claim, "release", PARK_S, records=(waiter,))
 
 
 async def has_waiters(records: Records) -> bool:

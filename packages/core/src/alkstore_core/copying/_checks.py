@@ -7,9 +7,9 @@ import uuid
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._copy_marker import MARK, read_mark
 from alkstore_core._runtime.transaction import begin
 from alkstore_core.copying._keyed_records import has_records
-from alkstore_core.copying._marker import MARK, read_mark
 from alkstore_core.errors import CopyRefused, DatabaseError
 from alkstore_core.support.names import SCHEDULER_LOCK
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NoReturn
 
+from alkstore_core._copy_marker import MARK, Mark, Marked, read_mark
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
 from alkstore_core.copying._keyed_records import RecordCopier
-from alkstore_core.copying._marker import MARK, Mark, Marked, read_mark
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying._report import CopyProgress, CopyReport
 from alkstore_core.copying._verify import Different, Verifier, check_named

@@ -12,6 +12,7 @@ import functools
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import PREVIEW_LENGTH, load_previews
+from alkstore_core._state.flows.layout import for_copy
 from alkstore_core.copying._report import CopyProgress
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused, NotSupported
@@ -21,8 +22,8 @@ from alkstore_core.support.sizes import RECORD_BATCH_BYTES
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable
 
+    from alkstore_core._copy_marker import Marked
     from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.copying._marker import Marked
     from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import RecordPreview, Session, StoredRecord
 
@@ -63,9 +64,6 @@ async def _scan(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
 
 
 async def _as_copied(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
-    # Imported late, so that `import alkstore_core` does not load the worker.
-    from alkstore_core._state.flows.layout import for_copy  # noqa: PLC0415
-
     async for stored in _scan(session):
         yield for_copy(stored)
 

@@ -71,7 +71,6 @@ class DjangoApp(App):
         """The cron expression of each task that was declared without a time zone."""
         self._hooks = SettingsHooks()
         self._source = DjangoSource()
-        self._source.app = self
         if shards := {alias: DjangoSource() for alias in project_shards()}:
             DjangoShards(self._source, shards)
         self._sources: list[DjangoSource] = [self._source, *shards.values()]

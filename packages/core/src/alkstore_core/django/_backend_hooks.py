@@ -47,7 +47,6 @@ class QueueHooks(Hooks):
 
     def __init__(self) -> None:
         super().__init__()
-        self.tasks = project_app()._hooks.tasks
         del self.on_dead
 
     def __getattr__(self, name: str) -> Any:

@@ -10,7 +10,7 @@ from asgiref.sync import SyncToAsync, ThreadSensitiveContext
 from django.db import close_old_connections, connections, reset_queries
 from django.db.backends.signals import connection_created
 
-from alkstore_core.worker._loop.threads import AROUND_CALL
+from alkstore_core.support.native_threads import AROUND_CALL
 
 if TYPE_CHECKING:
     from collections.abc import Generator

@@ -15,9 +15,9 @@ from alkstore_core.django._results import State, as_json, new_state, to_result, 
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.support.decision import describe, ending_of
+from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
-from alkstore_core.worker._tasks.execution.executor import undecodable
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -11,6 +11,7 @@ from alkstore_core._selection import Selection, select
 from alkstore_core._state import keys, status
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.statistics.history import MINUTE, read_minutes
+from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
@@ -24,10 +25,8 @@ from alkstore_core.support.names import check_name
 from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.tasks._schedules import schedules
+from alkstore_core.tasks._schedules.periodic_records import enqueue_extra, is_listed, unlist
 from alkstore_core.values import ScheduleOpts
-from alkstore_core.worker._loop.reporting.reporter import WORKERS
-from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
-from alkstore_core.worker._tasks.schedules.periodic import enqueue_extra, is_listed, unlist
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -160,7 +159,7 @@ class Fleet:
             The id of the job, or of the one that holds its unique key; `None` for an unknown name.
 
         """
-        return await ScheduleRunner(self._records).fire_extra(name)
+        return await schedules.enqueue_extra(self._records, name)
 
     async def delete_task_schedule(self, name: str) -> bool:
         """Delete one of the `task_schedules`. Return false if there is none with this name."""

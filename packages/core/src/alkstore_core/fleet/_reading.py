@@ -11,6 +11,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import AttemptError, State, TaskStatus, read_status
+from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._values import (
     HistoryPoint,
@@ -20,7 +21,6 @@ from alkstore_core.fleet._values import (
     WorkerInfo,
     WorkerQueue,
 )
-from alkstore_core.worker._loop.reporting.reporter import WORKERS
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -38,8 +38,8 @@ if TYPE_CHECKING:
     from opentelemetry.trace import Span, TracerProvider
 
     from alkstore_core.jobs import JobHandle
+    from alkstore_core.support.handler_types import CallNext, Middleware
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._loop.handlers import CallNext, Middleware
 
 _FAILED = frozenset({Outcome.RETRIED, Outcome.DEAD})
 

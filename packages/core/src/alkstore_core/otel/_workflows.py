@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import json
 from typing import TYPE_CHECKING
 
 from opentelemetry import trace
 from opentelemetry.context import Context
 
-from alkstore_core._records import record
-from alkstore_core._state.flows import layout
 from alkstore_core.otel._propagation import carrier_of, creation_context
 from alkstore_core.tasks._running.context import running_job
 
@@ -24,13 +21,14 @@ def link_runs(span: Span) -> None:
     and read with the workflow's checkpoints, so it needs no extra SQL statement.
     """
     context = running_job.get(None)
-    if context is None or (workflow := context.workflow) is None or not workflow.is_loaded:
+    if (
+        context is None
+        or not span.get_span_context().is_valid
+        or creation_context(context.job.headers)
+    ):
         return
-    if not span.get_span_context().is_valid or creation_context(context.job.headers):
-        return
-    key = layout.steps(context.ref) + "trace"
-    if (stored := workflow.saved.get(key)) is None:
-        carrier = carrier_of(trace.set_span_in_context(span, Context()))
-        workflow.deferred[key] = record(key, carrier, workflow.task.status_ttl, context.ref)
-    elif first := creation_context(json.loads(stored.value)):
+    saved = context.remember(
+        "trace", lambda: carrier_of(trace.set_span_in_context(span, Context()))
+    )
+    if first := creation_context(saved):
         span.add_link(first)

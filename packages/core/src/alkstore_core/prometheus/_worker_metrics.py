@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from prometheus_client.metrics_core import Metric
 
     from alkstore_core.jobs import JobHandle
+    from alkstore_core.support.handler_types import CallNext
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._loop.handlers import CallNext
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)
 """Histogram bucket bounds in seconds, for handlers that take from 5 ms to 15 minutes."""

@@ -1,11 +1,18 @@
-"""Exceptions with which a handler controls its outcome, and those that workers raise."""
+"""The exceptions of tasks and workers.
 
+Their qualified names are stored data: tracebacks, traces and `django.tasks` results contain them,
+and Django and pickle import an exception by that name. Each class therefore keeps the `__module__`
+that it was released with, and those module names are aliases of this module.
+"""
+
+# ruff: noqa: N818 - the names are released, and read well as `raise Retry`.
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING
+import sys
+from typing import TYPE_CHECKING, Final
 
-from alkstore_core.errors import AlkstoreError
+from alkstore_core.errors import AlkstoreError, CodecError
 from alkstore_core.integers import check_i64
 from alkstore_core.support.durations import (
     to_seconds,
@@ -16,8 +23,17 @@ if TYPE_CHECKING:
     from datetime import timedelta
     from typing import Any
 
+_HANDLERS: Final = "alkstore_core.worker._exceptions"
+_REFS: Final = "alkstore_core.worker._tasks.refs"
+_CALLS: Final = "alkstore_core.worker._tasks.signature"
+_WORKFLOWS: Final = "alkstore_core.worker._flows.workflow"
 
-class Retry(AlkstoreError):  # noqa: N818 - reads well as `raise Retry`.
+# Importing an alias first imports its parent package, so `_flows` needs an alias too.
+for _alias in (_HANDLERS, _REFS, _CALLS, _WORKFLOWS, _WORKFLOWS.rpartition(".")[0]):
+    sys.modules[_alias] = sys.modules[__name__]
+
+
+class Retry(AlkstoreError):
     """Raise it from a handler to retry in `delay` seconds, or by default after the backoff.
 
     `reason`, a string or exception, becomes the job's `last_error`. A job that is out of attempts
@@ -27,6 +43,8 @@ class Retry(AlkstoreError):  # noqa: N818 - reads well as `raise Retry`.
         InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
 
     """
+
+    __module__ = _HANDLERS
 
     # Defaults for subclasses whose `__init__` does not call this one.
     reason: Any = None
@@ -41,8 +59,10 @@ class Retry(AlkstoreError):  # noqa: N818 - reads well as `raise Retry`.
         return "the handler wants to try again" if self.reason is None else str(self.reason)
 
 
-class Fail(AlkstoreError):  # noqa: N818 - as above.
+class Fail(AlkstoreError):
     """Raise it from a handler to mark the job as dead with `reason`, without retrying."""
+
+    __module__ = _HANDLERS
 
     # The default for subclasses whose `__init__` does not call this one.
     reason: Any = None
@@ -55,27 +75,33 @@ class Fail(AlkstoreError):  # noqa: N818 - as above.
         return "failed" if self.reason is None else str(self.reason)
 
 
-class Snooze(AlkstoreError):  # noqa: N818 - as above.
+class Snooze(AlkstoreError):
     """Raise it to run the job again in `delay` seconds, without using up an attempt."""
+
+    __module__ = _HANDLERS
 
     def __init__(self, delay: float | timedelta) -> None:
         super().__init__(delay)
         self.delay: int = check_i64("delay", math.ceil(to_seconds(delay)))
 
 
-class ClaimLost(AlkstoreError):  # noqa: N818 - as the others.
+class ClaimLost(AlkstoreError):
     """The handler was cancelled because another worker may now take over its work.
 
     The handler sees an `asyncio.CancelledError` whose first argument is this error.
     """
 
+    __module__ = _HANDLERS
 
-class PoisonedEvent(AlkstoreError):  # noqa: N818 - as the others.
+
+class PoisonedEvent(AlkstoreError):
     """A consumer stopped at an event that its handler cannot process.
 
     `stream`, `consumer` and `offset` identify the event, and `__cause__` is the handler's last
     error. When the consumer is restarted, it begins with the same event.
     """
+
+    __module__ = _HANDLERS
 
     def __init__(self, stream: str, consumer: str, offset: int) -> None:
         super().__init__(stream, consumer, offset)
@@ -93,3 +119,47 @@ class PoisonedEvent(AlkstoreError):  # noqa: N818 - as the others.
 
 class JobInterrupted(BaseException):
     """Raised in a synchronous task with `interrupt=True` when it times out or is cancelled."""
+
+    __module__ = _HANDLERS
+
+
+class TaskFailed(AlkstoreError):
+    """The job is dead or has expired. `TaskRef.status` has the tracebacks."""
+
+    __module__ = _REFS
+
+
+class TaskCancelled(AlkstoreError):
+    """The job was cancelled."""
+
+    __module__ = _REFS
+
+
+class ResultUnavailable(AlkstoreError):
+    """The task keeps no result, the result has expired, or there is no such committed job."""
+
+    __module__ = _REFS
+
+
+class InvalidCall(CodecError, TypeError):
+    """The arguments do not match the task's signature. Nothing was enqueued."""
+
+    __module__ = _CALLS
+
+
+class Suspended(BaseException):
+    """Unwinds the task function of a job that must stop now. Catching it does not undo the stop."""
+
+    __module__ = _WORKFLOWS
+
+
+class Parked(Snooze):
+    """Suspends a job that waits. If it waits to retry a step, `__cause__` is the step's error."""
+
+    __module__ = _WORKFLOWS
+
+
+class Unhandled(Fail):
+    """Fails a job whose function did not catch a checkpoint's error, which is the `__cause__`."""
+
+    __module__ = _WORKFLOWS

@@ -10,6 +10,7 @@ Patching is checked on each use: `gunicorn --preload` patches after importing th
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import importlib.util
 import queue
@@ -29,6 +30,14 @@ SPAWN: Final[ContextVar[Spawn | None]] = ContextVar("alkstore_spawn", default=No
 """Under gevent, a function that starts a synchronous handler in the application's thread.
 
 The handler must run there, because gevent's sockets work only in the thread that created them.
+"""
+
+AROUND_CALL: Final[ContextVar[Callable[[], contextlib.AbstractContextManager[object]]]] = (
+    ContextVar("alkstore_around_call", default=contextlib.nullcontext)
+)
+"""Returns a context manager to enter around each synchronous handler, in the handler's thread.
+
+Frameworks use it to manage their per-thread database connections.
 """
 
 

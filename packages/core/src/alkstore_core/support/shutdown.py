@@ -9,7 +9,7 @@ import logging
 import signal
 import threading
 import time
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Protocol
 
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
@@ -19,12 +19,16 @@ from alkstore_core.support.os_signals import ENDS, StopRequests, on_signals, pas
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Generator, Iterable
 
-    from alkstore_core.worker._loop.runner import Runner
 
 STARTUP_S: Final = 5.0
 """Seconds that a start-up gets to stop after a signal, before we resend it to force an exit."""
 
 _log = logging.getLogger("alkstore_core.worker._service")
+
+
+class _HasGrace(Protocol):
+    @property
+    def grace(self) -> float: ...
 
 
 class Shutdown:
@@ -75,7 +79,7 @@ class Shutdown:
                     _log.info("ended", extra=event("run.ended"))
 
     @contextlib.contextmanager
-    def running(self, runners: Iterable[Runner]) -> Generator[None]:
+    def running(self, runners: Iterable[_HasGrace]) -> Generator[None]:
         """Mark the block as the phase in which jobs run, between start-up and clean-up."""
         self._starting = False
         self._grace = max((runner.grace for runner in runners), default=0)

@@ -9,7 +9,6 @@ from typing import TYPE_CHECKING, Protocol, runtime_checkable
 from alkstore_core.stop import StopToken
 from alkstore_core.support.native_threads import SPAWN, spawner
 from alkstore_core.support.shutdown import Shutdown, cancelled_at
-from alkstore_core.worker._loop.service import check_runners, run_together
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -40,6 +39,9 @@ def run_until_stopped(
     signals: bool,
 ) -> None:
     """See `SyncStore.run`."""
+    # Imported late, so that a process that only enqueues does not load the worker loop.
+    from alkstore_core.worker._loop.service import check_runners, run_together  # noqa: PLC0415
+
     firing = store if schedules else None
     # On a signal, stop the caller's own token too, because other threads may be watching it.
     asked = StopToken() if stop is None else stop

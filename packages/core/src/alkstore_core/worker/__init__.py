@@ -1,5 +1,8 @@
 """Tasks, workers and stream consumers, and the `App` that runs them."""
 
+import importlib as _importlib
+from typing import TYPE_CHECKING
+
 from alkstore_core._app.app import App
 from alkstore_core._app.app_store import AppLock, AsyncAppStore
 from alkstore_core._state.status import AttemptError, TaskStatus
@@ -8,23 +11,47 @@ from alkstore_core.support.exceptions import (
     Fail,
     JobInterrupted,
     PoisonedEvent,
+    ResultUnavailable,
     Retry,
     Snooze,
+    TaskCancelled,
+    TaskFailed,
 )
+from alkstore_core.support.handler_types import CallNext, Handler, Middleware
 from alkstore_core.support.outcomes import Ending, Outcome, ending
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.task import Task
 from alkstore_core.tasks._definition.definition import TaskOptions
 from alkstore_core.tasks._definition.hooks import DeadJob
 from alkstore_core.tasks._enqueuing.producer import CallOptions
-from alkstore_core.tasks._refs.refs import ResultUnavailable, TaskCancelled, TaskFailed, TaskRef
+from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import CurrentJob, current_job
 from alkstore_core.tasks._schedules.schedules import TaskSchedule
-from alkstore_core.worker._loop.handlers import CallNext, Handler, Middleware
-from alkstore_core.worker._loop.jobs.worker import OutboxWorker, Worker
-from alkstore_core.worker._loop.runner import Runner
-from alkstore_core.worker._loop.service import run
-from alkstore_core.worker._loop.streams.consumer import Consumer
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._loop.jobs.worker import OutboxWorker, Worker
+    from alkstore_core.worker._loop.runner import Runner
+    from alkstore_core.worker._loop.service import run
+    from alkstore_core.worker._loop.streams.consumer import Consumer
+else:
+    # A process that only enqueues does not load the worker loop, so import these on first use.
+    _IN_LOOP = {
+        "Consumer": "streams.consumer",
+        "OutboxWorker": "jobs.worker",
+        "Runner": "runner",
+        "Worker": "jobs.worker",
+        "run": "service",
+    }
+
+    def __getattr__(name: str) -> object:
+        if name not in _IN_LOOP:
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        module = _importlib.import_module(f"._loop.{_IN_LOOP[name]}", __name__)
+        return globals().setdefault(name, getattr(module, name))
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *_IN_LOOP})
+
 
 __all__ = [
     "App",

@@ -189,7 +189,7 @@ async def test_a_process_is_replaced_without_a_missing_shard(link):
     work = app.task(lambda: started.append(1), name="work", keep_result=60)
     link.before |= {"save": refuse, "probe": refuse}
     await work.using(shard="eu").enqueue()
-    runners = app_runners(app._source, await app._source.open(), None)
+    runners = app_runners(app._source, app.runners, await app._source.open(), None)
     activity = Activity(runners, max_jobs=1)
     serving = asyncio.create_task(run_together(runners, None, stop, stop, StopToken()))
     try:

@@ -145,7 +145,7 @@ async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
     """A rollback leaves neither jobs, keys nor schedules."""
     caller = Caller(sites, kind)
     task, name = caller.site.task, caller.name
-    app = task._source.app
+    app = task._app
     keyed = task.using(unique_key=name, headers={"a": 'é"\\'}).bind()
 
     async def write(tx):

@@ -93,7 +93,7 @@ class TestWaiting(OnEveryEngine):
         route = handler_route(queue, "", None)
         runs = [Run(handle, route, 0) for handle in await queue.claim_batch("killed", 100)]
         await acquire(records, {keys.digest(first): runs[:1]})
-        await commit(records, {run: parked(run, lock_of(run.job)) for run in runs[1:]})
+        await commit(records, {run: parked(run.handle, lock_of(run.job)) for run in runs[1:]})
         await promote_waiters(records, [keys.digest(second)] if named else None)
         promoted = await queue.claim_batch("w", 100)
         assert [lock_of(each.job) for each in promoted] == [keys.digest(second)]

@@ -8,7 +8,7 @@ import contextlib
 import functools
 import itertools
 import queue
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from alkstore_core import ManualClock, Store, open_store
 from alkstore_core.support.native_threads import SPAWN
@@ -38,13 +38,13 @@ class AppDrain:
     """One call of `drain` for an App or for one of its tasks."""
 
     def __init__(self, subject: App | Task[..., Any, Any], options: Options) -> None:
-        self._app: App = subject if isinstance(subject, App) else subject._source.app
+        self._app = subject if isinstance(subject, App) else cast("App", subject._app)
         handled = self._app.handled  # A Django project's App discovers its tasks here.
         self._chosen = handled if isinstance(subject, App) else [("queue", subject.name)]
         self._tasks = [t for name, t in self._app._tasks.items() if ("queue", name) in self._chosen]
         self._options = options
         self._source = self._app._source.current()
-        self._shards: Any = self._source.shards
+        self._shards = self._source.shards
         self._clocks: dict[object, object] = {}
 
     async def awaited(self, store: Store | None) -> list[Handled]:
@@ -164,15 +164,13 @@ class AppDrain:
     async def _run(self, store: Store, spawn: Any = None) -> Report:
         app, threads, waits = self._app, Threads("alkstore-drain"), Waits()
         self._clocks[self._source] = store._runtime.engine.clock
-        host = Host(store, waits=waits.count)
+        host = Host(store, threads, waits=waits.count)
         original = store.original if isinstance(store, JoinedStore) else store
         async with contextlib.AsyncExitStack() as stack:
             stack.callback(threads.close)
             stack.callback(SPAWN.reset, SPAWN.set(spawn))
             stack.enter_context(self._source.serving(store))
-            executor_of = functools.cache(
-                lambda task: TaskExecutor(task, host, threads, app._middlewares)
-            )
+            executor_of = functools.cache(lambda task: TaskExecutor(task, host, app._middlewares))
             routing = app._routing([task.name for task in self._tasks])
             routes = routing.routes(store, executor_of)
             routes += await routing.former_routes(store, executor_of, {r.queue for r in routes})

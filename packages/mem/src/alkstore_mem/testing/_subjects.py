@@ -39,7 +39,7 @@ def store_of(subject: object) -> Store:
 
 def source_of(task: Task[..., Any, Any]) -> Any:
     """Return the object that provides a task's store: that of its `shard` option, if it has one."""
-    source, options = task._source, task._options
+    source, options = task._app._source, task._options
     return source.named(options["shard"]) if "shard" in options else source.current()
 
 

@@ -28,6 +28,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from alkstore_core._records import channel, new_id
 from alkstore_core._state.keys import digest
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite
 
@@ -62,6 +63,10 @@ IN_LINE_S: Final = 2000 * _YEAR_S
 
 COPIED: Final = "-"
 """Marks the id of a group's waiting job as copied from another database. It sorts before digits."""
+
+MAX_VALUE_BYTES: Final = 2**20
+MAX_JOB_BYTES: Final = 16 * 2**20
+MAX_NAME: Final = 200
 
 Part = Literal["value", "tries", "until", "signal", "children", "again"]
 
@@ -194,3 +199,18 @@ def for_copy(stored: StoredRecord) -> StoredRecord:
         released = {ref: [0, limit] for ref, (_, limit) in json.loads(stored.value).items()}
         return stored._replace(value=json.dumps(released))
     return stored
+
+
+def check_size(text: str) -> str:
+    """Return JSON text unchanged if it is short enough to be saved.
+
+    Raises:
+        InvalidArgument: It is too long.
+
+    """
+    if (size := len(text.encode())) > MAX_VALUE_BYTES:
+        raise InvalidArgument(
+            f"the value is {size} bytes of JSON and the limit is {MAX_VALUE_BYTES}; store it "
+            "elsewhere and pass its id"
+        )
+    return text

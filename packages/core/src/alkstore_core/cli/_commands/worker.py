@@ -17,8 +17,8 @@ import click
 from click.core import ParameterSource
 
 from alkstore_core import AlkstoreError, open_store
-from alkstore_core._app.database_wait import wait_limit, when_available
-from alkstore_core._app.shard_runner import ShardRunner, app_runners, close_soon
+from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
+from alkstore_core._app.shard_runner import ShardRunner, app_runners
 from alkstore_core._supervisor.application import describe, load, log_start
 from alkstore_core._supervisor.serving import run_loop, serve
 from alkstore_core._supervisor.settings import Settings
@@ -36,8 +36,7 @@ if TYPE_CHECKING:
 
     from alkstore_core import StopToken, Store
     from alkstore_core._supervisor.child import Child
-    from alkstore_core.worker import App
-    from alkstore_core.worker._loop.runner import Runner
+    from alkstore_core.worker import App, Runner
 
 _ONLY = "Process only this {0}. Can be repeated."
 _LEVELS = ("debug", "info", "warning", "error")
@@ -213,6 +212,7 @@ async def _work(app: App, settings: Settings, child: Child | None) -> int:
         try:
             runners = app_runners(
                 app._source,  # noqa: SLF001 - internal to core.
+                app.runners,
                 store,
                 settings.shards or None,
                 settings.wait_for_database if settings.burst else None,

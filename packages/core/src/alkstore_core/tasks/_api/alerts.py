@@ -19,7 +19,9 @@ from alkstore_core.values import EnqueueOpts
 
 if TYPE_CHECKING:
     from alkstore_core.jobspec import JobSpec
+    from alkstore_core.tasks._api.task import Task
     from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._enqueuing.producer import CallOptions
     from alkstore_core.values import Job
 
 ALERT_HEADER: Final = "alkstore-alert"
@@ -35,16 +37,18 @@ class Alert:
 
     """
 
-    def __init__(self, subject: Definition, on_dead: Any) -> None:
-        if isinstance(on_dead, str) and on_dead not in subject.hooks.tasks:
+    def __init__(self, subject: Definition, on_dead: str | Task[..., Any, Any]) -> None:
+        if isinstance(on_dead, str) and on_dead not in subject.siblings:
             raise ValueError(
                 f"on_dead={on_dead!r} is not the name of a task of this App; a task's default "
                 "name is 'module.function'"
             )
         self._subject, self._hooks = subject.name, subject.hooks
-        named = isinstance(on_dead, str)
-        self.task: Definition = subject.hooks.tasks[on_dead] if named else on_dead._task  # noqa: SLF001
-        self._options: dict[str, Any] = {} if named else on_dead._options  # noqa: SLF001
+        self._options: CallOptions = {}
+        if isinstance(on_dead, str):
+            self.task: Definition = subject.siblings[on_dead]
+        else:
+            self.task, self._options = on_dead._task, on_dead._options  # noqa: SLF001
         if "shard" in self._options:
             raise ValueError(
                 f"on_dead task {self.task.name!r} cannot use shard=: it is enqueued in the "

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.store import Store
@@ -11,7 +11,7 @@ from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._definition.definition import _timetable
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
-from alkstore_core.tasks._running.checkpoints import Child
+from alkstore_core.tasks._running.job_context import Child
 from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
 from alkstore_core.tasks._stores import destination, stores
 
@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from zoneinfo import ZoneInfo
 
     from alkstore_core.clock import Clock
+    from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions
 
@@ -33,13 +34,14 @@ class Call(Child[R_co]):
     call is enqueued, it becomes a new job. The type parameter is the job's result.
     """
 
-    __slots__ = ("_options", "_payload", "_source", "_task")
+    __slots__ = ("_app", "_options", "_payload", "_source", "_task")
 
     def __init__(
-        self, task: Definition, source: stores.StoreSource, payload: bytes, options: CallOptions
+        self, task: Definition, app: Catalog, payload: bytes, options: CallOptions
     ) -> None:
         self._task = task
-        self._source = source
+        self._app = app
+        self._source = app._source  # noqa: SLF001 - the call's own App
         self._payload = payload
         self._options = options
 
@@ -122,9 +124,9 @@ class Call(Child[R_co]):
         return destination.save_sync(self._source, tx, self._shard, new.write)
 
     def _schedule(self, name: str, **times: object) -> NewSchedule:
-        given = {key: value for key, value in times.items() if value is not None}
+        given: Any = {key: value for key, value in times.items() if value is not None}
         try:
-            timetable = _timetable(self._source.app._in_default_zone(given))  # noqa: SLF001
+            timetable = _timetable(self._app._in_default_zone(given))  # noqa: SLF001
         except (ValueError, InvalidArgument) as error:
             raise ValueError(f"schedule {name!r}: {error}") from None
         if timetable is None:
@@ -145,4 +147,4 @@ class Call(Child[R_co]):
         `holder` is `job.ref`, or the ref of the existing job if its unique key made `job` a
         duplicate.
         """
-        return TaskRef(self._task, self._source, public_id(source.name, holder), holder != job.ref)
+        return TaskRef(self._task, self._app, public_id(source.name, holder), holder != job.ref)

@@ -10,6 +10,7 @@ from alkstore_core.support.shards import DEFAULT
 from alkstore_core.tasks._api.batches import Batch
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.task import Task, TaskDecorator
+from alkstore_core.tasks._definition.catalog import Catalog
 from alkstore_core.tasks._definition.definition import Definition, TaskOptions
 from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
 from alkstore_core.tasks._enqueuing.sending import RemoteTask, encode_arguments
@@ -25,21 +26,14 @@ from alkstore_core.tasks._stores import destination, stores
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Mapping
 
-    from alkstore_core.tasks._definition.hooks import Hooks, OnDead
-    from alkstore_core.tasks._stores.stores import StoreSource
+    from alkstore_core.tasks._definition.hooks import OnDead
 
 P = ParamSpec("P")
 R = TypeVar("R")
 
 
-class TaskRegistry:
+class TaskRegistry(Catalog):
     """The tasks of an `App`."""
-
-    def __init__(self, source: StoreSource, queues: dict[str, int | None], hooks: Hooks) -> None:
-        self._source = source
-        self._queues = queues
-        self._hooks = hooks
-        self._tasks: dict[str, Definition] = {}
 
     @overload
     def task(
@@ -66,9 +60,9 @@ class TaskRegistry:
             raise ValueError(f"task name {task.name!r} is already in use; pass another name=")
         if task.queue is not None:
             self._queues.setdefault(task.queue, None)
-        task.named_queues = self._queues
+        task.named_queues, task.siblings = self._queues, self._tasks
         self._tasks[task.name] = task
-        return Task(task, self._source, {})
+        return Task(task, self, {})
 
     async def enqueue_many(
         self, calls: Iterable[Call[R]], *, tx: object = None
@@ -120,7 +114,7 @@ class TaskRegistry:
             source = await destination.choose(self._source, *_where(options))
             remote = await stores.call(await source.open(), read)
         ref = await self._sent_call(name, remote, payload, options).enqueue()
-        return TaskRef(None, self._source, ref.id, ref.duplicate)
+        return TaskRef(None, self, ref.id, ref.duplicate)
 
     def send_sync(
         self,
@@ -137,7 +131,7 @@ class TaskRegistry:
             source = destination.choose_sync(self._source, *_where(options))
             remote = stores.call_sync(source.open_sync(), read)
         ref = self._sent_call(name, remote, payload, options).enqueue_sync()
-        return TaskRef(None, self._source, ref.id, ref.duplicate)
+        return TaskRef(None, self, ref.id, ref.duplicate)
 
     def ref(self, id: str) -> TaskRef[Any]:  # noqa: A002 - the name of the attribute
         """Return a `TaskRef` for a job id of any task, without reading the database.
@@ -145,7 +139,7 @@ class TaskRegistry:
         The job's result has the annotated type if this App has the task, and is plain JSON
         otherwise.
         """
-        return TaskRef(None, self._source, str(id))
+        return TaskRef(None, self, str(id))
 
     async def schedules(
         self, *, prefix: str = "", after: str = "", limit: int | None = None
@@ -191,15 +185,6 @@ class TaskRegistry:
     def on_dead(self, task: OnDead | None) -> None:
         self._hooks.on_dead = task
 
-    def _default_timezone(self) -> str | None:
-        """Return the default time zone of periodic tasks and schedules. `None` means UTC."""
-        return None
-
-    def _in_default_zone(self, options: TaskOptions) -> TaskOptions:
-        if options.get("cron") is None or (zone := self._default_timezone()) is None:
-            return options
-        return {"timezone": zone, **options}
-
     def _sent_payload(
         self, name: str, arguments: Mapping[str, object] | None, options: CallOptions
     ) -> bytes:
@@ -214,9 +199,9 @@ class TaskRegistry:
         self, name: str, remote: RemoteTask | None, payload: bytes, options: CallOptions
     ) -> Call[Any]:
         if remote is None:
-            return Call(self._tasks[name], self._source, payload, options)
+            return Call(self._tasks[name], self, payload, options)
         task, options = remote.stand_in(options, self._hooks)
-        return Call(task, self._source, payload, options)
+        return Call(task, self, payload, options)
 
     def _has_handler(self, queue: str) -> bool:
         raise NotImplementedError

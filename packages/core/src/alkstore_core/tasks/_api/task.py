@@ -16,8 +16,8 @@ from alkstore_core.tasks._running.context import direct_call
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
 
+    from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._stores.stores import StoreSource
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -31,10 +31,10 @@ class Task(Generic[P, R, C]):
     returns (a coroutine for an async function).
     """
 
-    def __init__(self, task: Definition, source: StoreSource, options: CallOptions) -> None:
+    def __init__(self, task: Definition, app: Catalog, options: CallOptions) -> None:
         functools.update_wrapper(self, task.function, updated=())
         self._task = task
-        self._source = source
+        self._app = app
         self._options = options
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> C:
@@ -67,12 +67,12 @@ class Task(Generic[P, R, C]):
         check_options(timeout=options.get("timeout"))
         self._task.engine_queue(options.get("queue"))
         if "shard" in options:
-            self._source.named(options["shard"])
-        return Task(self._task, self._source, {**self._options, **options})
+            self._app._source.named(options["shard"])  # noqa: SLF001 - the task's own App
+        return Task(self._task, self._app, {**self._options, **options})
 
     def ref(self, id: str) -> TaskRef[R]:  # noqa: A002 - the name of the attribute
         """Return a `TaskRef` for a job id of this task, without reading the database."""
-        return TaskRef(self._task, self._source, str(id))
+        return TaskRef(self._task, self._app, str(id))
 
     def bind(self, /, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
         """Return a call with these arguments and the task's `using` options, without enqueuing it.
@@ -82,7 +82,7 @@ class Task(Generic[P, R, C]):
 
         """
         payload = encode_stored(self._task.signature.encode(args, kwargs))
-        return Call(self._task, self._source, payload, self._options)
+        return Call(self._task, self._app, payload, self._options)
 
     @log_if_dropped
     async def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:

@@ -21,7 +21,6 @@ from alkstore_core.support.validation import check_options, checked_middlewares
 from alkstore_core.tasks._definition import callables
 from alkstore_core.tasks._definition.decorated import signature_for
 from alkstore_core.tasks._definition.hooks import (
-    Around,
     Hooks,
     OnDead,
     RetryOn,
@@ -33,12 +32,13 @@ from alkstore_core.tasks._definition.naming import default_name
 from alkstore_core.values import QueueOpts
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
+    from collections.abc import Collection, Mapping
     from zoneinfo import ZoneInfo
 
     from alkstore_core.jobs import JobHandle
+    from alkstore_core.support.handler_types import Middleware
     from alkstore_core.tasks._definition.signature import Signature
-    from alkstore_core.worker._loop.handlers import Middleware
+    from alkstore_core.tasks._running.around import Around
 
 
 class TaskOptions(TypedDict, total=False):
@@ -127,6 +127,8 @@ class Definition:
             raise TypeError(f"task {self.name!r}: unknown option {min(unknown)!r}; use {known}")
         self.named_queues: Collection[str] = ()
         """The queue names that the App declares. The App adds more as tasks are defined."""
+        self.siblings: Mapping[str, Definition] = {}
+        """The App's tasks by name, in which a worker looks up an `on_dead` name."""
         try:
             self._read(options)
         except (ValueError, InvalidArgument, InvalidName, ReservedName) as error:
@@ -135,7 +137,6 @@ class Definition:
         """The codec for arguments and results."""
         if self.timetable is not None:
             self.signature.check_periodic()
-        self.hooks.tasks.setdefault(self.name, self)
 
     def engine_queue(self, queue: str | None = None) -> str:
         """Return the stored queue name for this task's jobs in `queue`, usually `TASK@QUEUE`.

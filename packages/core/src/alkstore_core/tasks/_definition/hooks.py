@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable
-from contextlib import AbstractAsyncContextManager, AbstractContextManager
-from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, runtime_checkable
 
 from attrs import frozen
 
-from alkstore_core.tasks._running.context import CurrentJob
-
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core.tasks._running.around import Around
     from alkstore_core.values import Job
 
 F = TypeVar("F")
@@ -33,9 +33,6 @@ class DeadJob:
     """The error of the job's last attempt, or else why the job died, such as expiry."""
 
 
-Around: TypeAlias = Callable[
-    [CurrentJob], AbstractContextManager[object] | AbstractAsyncContextManager[object]
-]
 OnEnqueue: TypeAlias = Callable[[str, dict[str, str]], object]
 OnDead: TypeAlias = Callable[[DeadJob], object] | str
 RetryOn: TypeAlias = type[BaseException] | Iterable[type[BaseException]] | Callable[[Any], object]
@@ -58,8 +55,6 @@ class Hooks:
         self.around: tuple[Around, ...] = checked_functions("around", around)
         self.on_enqueue: tuple[OnEnqueue, ...] = checked_functions("on_enqueue", on_enqueue)
         self.on_dead: OnDead | None = on_dead
-        self.tasks: dict[str, Any] = {}
-        """The `Definition` of each of the App's tasks by name, to look up an `on_dead` name."""
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name in {"around", "on_enqueue"}:
@@ -95,25 +90,34 @@ def checked_functions(option: str, functions: Iterable[F]) -> tuple[F, ...]:
     return found
 
 
-def checked_on_dead(on_dead: Any) -> OnDead | None:
+@runtime_checkable
+class _TaskLike(Protocol):
+    """What `checked_on_dead` needs from a `Task`."""
+
+    __wrapped__: Callable[..., object]
+    _options: Mapping[str, object]
+
+    def __call__(self, dead: DeadJob, /) -> object: ...
+
+
+def checked_on_dead(on_dead: object) -> OnDead | None:
     """Return `on_dead` if it is a valid task, task name or `None`. Otherwise raise `TypeError`."""
     if on_dead is None or (isinstance(on_dead, str) and on_dead):
         return on_dead
-    if not (hasattr(on_dead, "_task") and hasattr(on_dead, "_options")):
+    if not isinstance(on_dead, _TaskLike):
         raise TypeError(f"on_dead must be a task or the name of one, not {on_dead!r}")
-    if unknown := on_dead._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - `Task` imports this.
+    if unknown := on_dead._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - internal to core.
         raise TypeError(
             f"on_dead={on_dead!r} cannot have using({min(unknown)}=...); it can have "
             f"{', '.join(sorted(_ALERT_OPTIONS))}"
         )
     try:
-        inspect.signature(on_dead._task.function, follow_wrapped=False).bind(None)  # noqa: SLF001
+        inspect.signature(on_dead.__wrapped__, follow_wrapped=False).bind(None)
     except TypeError:
         raise TypeError(
             f"on_dead={on_dead!r} must take one positional parameter, annotated as DeadJob"
         ) from None
-    task: OnDead = on_dead
-    return task
+    return on_dead
 
 
 def retry_predicate(retry_on: Any) -> Callable[[BaseException], object] | None:

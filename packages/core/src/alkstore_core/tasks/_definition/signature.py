@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload
+from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.tasks._definition.annotations import parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import parameters_of
 
@@ -20,10 +21,6 @@ CALL_KEY: Final = "*"
 
 _SCALARS = frozenset({str, int, float, bool})
 _NAMED = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
-
-
-class InvalidCall(CodecError, TypeError):  # noqa: N818 - named like the other errors
-    """The arguments do not match the task's signature. Nothing was enqueued."""
 
 
 class Signature:

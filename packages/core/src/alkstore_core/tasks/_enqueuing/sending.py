@@ -18,10 +18,10 @@ from alkstore_core._state import keys
 from alkstore_core._state.task_names import DAY, KEEP_S, TASKS
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored, to_json
+from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import check_named_queue
 from alkstore_core.tasks._definition.definition import Definition
-from alkstore_core.tasks._definition.signature import InvalidCall
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

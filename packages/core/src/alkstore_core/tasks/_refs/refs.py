@@ -16,9 +16,10 @@ from alkstore_core._state.status import (
     read_queue,
     read_status,
 )
-from alkstore_core.errors import AlkstoreError, InvalidArgument
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.support.durations import optional_seconds
+from alkstore_core.support.exceptions import ResultUnavailable, TaskCancelled, TaskFailed
 from alkstore_core.support.names import is_queue_of, split_task_queue
 from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
@@ -31,22 +32,11 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
     from alkstore_core._records import Records
+    from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._stores.stores import StoreSource
 
 R_co = TypeVar("R_co", covariant=True)
-
-
-class TaskFailed(AlkstoreError):  # noqa: N818 - named like the other errors
-    """The job is dead or has expired. `TaskRef.status` has the tracebacks."""
-
-
-class TaskCancelled(AlkstoreError):  # noqa: N818
-    """The job was cancelled."""
-
-
-class ResultUnavailable(AlkstoreError):  # noqa: N818
-    """The task keeps no result, the result has expired, or there is no such committed job."""
 
 
 @frozen
@@ -58,7 +48,7 @@ class TaskRef(Generic[R_co]):
     """
 
     _task: Definition | None = field(repr=False, eq=False)
-    _source: StoreSource = field(repr=False, eq=False)
+    _app: Catalog = field(repr=False, eq=False, alias="source")
     id: str = field()
     """The job's id, including its shard. Retries, redrive and `alkstore copy` do not change it."""
     duplicate: bool = field(default=False, eq=False)
@@ -144,6 +134,10 @@ class TaskRef(Generic[R_co]):
         return call_sync(self._home.open_sync(), signal.has_job) if taken is None else taken
 
     @property
+    def _source(self) -> StoreSource:
+        return self._app._source  # noqa: SLF001 - the ref's own App
+
+    @property
     def _home(self) -> StoreSource:
         return self._source if self._source.shards is None else self._locate()[0]
 
@@ -192,12 +186,12 @@ class TaskRef(Generic[R_co]):
 
         The definition is `None` if this App does not have the task.
         """
-        tasks: dict[str, Definition] = self._source.app._tasks  # noqa: SLF001 - the ref's own App
+        tasks = self._app._tasks  # noqa: SLF001 - the ref's own App
         name = queue if queue in tasks else split_task_queue(queue)[0]
         return name, tasks.get(name)
 
     async def _result(self, name: str, limit: float | timedelta | None, records: Records) -> R_co:
-        task = self._task or self._source.app._tasks.get(name)  # noqa: SLF001
+        task = self._task or self._app._tasks.get(name)  # noqa: SLF001
         label = f"job {self.id!r} of task {name!r}"
         if task is not None and task.keep_result is None:
             raise ResultUnavailable(f"task {name!r} keeps no result; set its keep_result")

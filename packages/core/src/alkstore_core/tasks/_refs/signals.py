@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 from alkstore_core._records import new_id
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_NAME, check_size
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import encode_stored
 from alkstore_core.spi import RecordWrite
 from alkstore_core.tasks._definition.annotations import codec_of
-from alkstore_core.worker._tasks.workflows.workflow import MAX_NAME, check_size
 
 if TYPE_CHECKING:
     from alkstore_core._records import Records

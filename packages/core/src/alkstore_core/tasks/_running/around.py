@@ -5,15 +5,20 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any
+from contextlib import AbstractAsyncContextManager, AbstractContextManager
+from typing import TYPE_CHECKING, Any, TypeAlias
 
-from alkstore_core.tasks._running.context import current_job
+from alkstore_core.tasks._running.context import CurrentJob, current_job
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Awaitable, Sequence
 
-    from alkstore_core.tasks._definition.hooks import Around
+
+Around: TypeAlias = Callable[
+    [CurrentJob], AbstractContextManager[object] | AbstractAsyncContextManager[object]
+]
 
 
 async def call_async(around: Sequence[Around], call: Callable[[], Awaitable[object]]) -> object:

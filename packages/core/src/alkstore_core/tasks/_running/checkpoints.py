@@ -9,7 +9,6 @@ from typing import (
     TYPE_CHECKING,
     Any,
     Concatenate,
-    Generic,
     Literal,
     ParamSpec,
     TypeVar,
@@ -23,15 +22,10 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
     from datetime import datetime, timedelta
 
+    from alkstore_core.tasks._running.job_context import Child, JobContext
+
 P = ParamSpec("P")
 R = TypeVar("R")
-R_co = TypeVar("R_co", covariant=True)
-
-
-class Child(Generic[R_co]):
-    """The base class of `Call`: a task call that a workflow can run as a child job."""
-
-    __slots__ = ()
 
 
 class Checkpoints:
@@ -42,7 +36,7 @@ class Checkpoints:
     ends the function until the job is resumed.
     """
 
-    _context: Any
+    _context: JobContext | None
 
     @overload
     async def step(
@@ -67,7 +61,8 @@ class Checkpoints:
         """
         if self._context is None:
             return await _resolved(function(*args, **kwargs))
-        return await self._run("step", name, functools.partial(function, *args, **kwargs))
+        call = functools.partial(function, *args, **kwargs)
+        return await self._context.step(name, call, blocks=False)
 
     def step_sync(
         self, name: str, function: Callable[P, R], /, *args: P.args, **kwargs: P.kwargs
@@ -75,7 +70,8 @@ class Checkpoints:
         """Call `step` from a plain function."""
         if self._context is None:
             return function(*args, **kwargs)
-        value: R = self._run_sync("step", name, functools.partial(function, *args, **kwargs))
+        call = functools.partial(function, *args, **kwargs)
+        value: R = run_blocking(self._context.step(name, call, blocks=True))
         return value
 
     @overload
@@ -123,7 +119,9 @@ class Checkpoints:
 
         """
         if self._context is not None:
-            return await self._run("transaction", name, factory, function, args, kwargs)
+            return await self._context.transaction(
+                name, factory, function, args, kwargs, blocks=False
+            )
         if not hasattr(manager := factory(), "__aenter__"):
             return self.transaction_sync(name, lambda: manager, function, *args, **kwargs)
         async with manager as entered:
@@ -143,7 +141,9 @@ class Checkpoints:
         if self._context is None:
             with (manager := factory()) as entered:
                 return function(transaction_of(factory, manager, entered), *args, **kwargs)
-        value: R = self._run_sync("transaction", name, factory, function, args, kwargs)
+        value: R = run_blocking(
+            self._context.transaction(name, factory, function, args, kwargs, blocks=True)
+        )
         return value
 
     async def sleep(self, name: str, duration: float | timedelta | datetime) -> None:
@@ -151,11 +151,11 @@ class Checkpoints:
 
         The wait does not occupy a worker or use up an attempt.
         """
-        await self._run("sleep", name, duration)
+        await self._running("sleep", name).sleep(name, duration, blocks=False)
 
     def sleep_sync(self, name: str, duration: float | timedelta | datetime) -> None:
         """Call `sleep` from a plain function."""
-        self._run_sync("sleep", name, duration)
+        run_blocking(self._running("sleep", name).sleep(name, duration, blocks=True))
 
     @overload
     async def wait_for(
@@ -175,7 +175,7 @@ class Checkpoints:
             CodecError: Its value does not match `kind`.
 
         """
-        return await self._run("wait_for", name, kind, timeout)
+        return await self._running("wait_for", name).wait_for(name, kind, timeout, blocks=False)
 
     @overload
     def wait_for_sync(
@@ -189,7 +189,8 @@ class Checkpoints:
         self, name: str, kind: Any = Any, /, timeout: float | timedelta | datetime | None = None
     ) -> Any:
         """Call `wait_for` from a plain function."""
-        return self._run_sync("wait_for", name, kind, timeout)
+        context = self._running("wait_for", name)
+        return run_blocking(context.wait_for(name, kind, timeout, blocks=True))
 
     @overload
     async def gather(
@@ -212,7 +213,8 @@ class Checkpoints:
             TaskCancelled: A child was cancelled.
 
         """
-        return await self._run("gather", name, calls, return_exceptions)
+        context = self._running("gather", name)
+        return await context.gather(name, calls, blocks=False, return_exceptions=return_exceptions)
 
     @overload
     def gather_sync(
@@ -226,30 +228,30 @@ class Checkpoints:
         self, name: str, calls: Iterable[Child[Any]], *, return_exceptions: bool = False
     ) -> Any:
         """Call `gather` from a plain function."""
-        return self._run_sync("gather", name, calls, return_exceptions)
+        context = self._running("gather", name)
+        return run_blocking(
+            context.gather(name, calls, blocks=True, return_exceptions=return_exceptions)
+        )
 
     async def call(self, name: str, call: Child[R]) -> R:
         """Enqueue one call as a child job, wait for it, and return its result; see `gather`."""
-        results: list[R] = await self._run("call", name, [call])
+        context = self._running("call", name)
+        results: list[R] = await context.gather(name, [call], blocks=False, kind="call")
         return results[0]
 
     def call_sync(self, name: str, call: Child[R]) -> R:
         """Call `call` from a plain function."""
-        results: list[R] = self._run_sync("call", name, [call])
+        context = self._running("call", name)
+        results: list[R] = run_blocking(context.gather(name, [call], blocks=True, kind="call"))
         return results[0]
 
-    def _run(self, kind: str, name: str, *args: Any, blocks: bool = False) -> Any:
-        if (context := self._context) is None:
+    def _running(self, method: str, name: str) -> JobContext:
+        if self._context is None:
             raise RuntimeError(
-                f"{kind} {name!r} needs a job, but the task was called directly; enqueue it, and "
+                f"{method} {name!r} needs a job, but the task was called directly; enqueue it, and "
                 "in a test run it with drain()"
             )
-        # Call the implementation through the executor. Importing it here would be circular, because
-        # it imports `Call`, which imports this module.
-        return context.run.route.executor.run_checkpoint(context, kind, name, *args, blocks=blocks)
-
-    def _run_sync(self, kind: str, name: str, *args: Any) -> Any:
-        return run_blocking(self._run(kind, name, *args, blocks=True))
+        return self._context
 
 
 async def _resolved(value: Any) -> Any:

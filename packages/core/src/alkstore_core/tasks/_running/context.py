@@ -6,86 +6,22 @@ import asyncio
 import contextlib
 from contextvars import ContextVar
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._records import new_id
 from alkstore_core._state import keys
-from alkstore_core.clock import SystemClock
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Generator
+    from collections.abc import Generator
 
     from alkstore_core.store import Store
+    from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.values import Job
-    from alkstore_core.worker._loop.state import Run
-    from alkstore_core.worker._tasks.execution.interruption import Interrupter
-
-
-class Host:
-    """The worker that runs a job. Its callbacks may be called from any thread.
-
-    Args:
-        store: The worker's store.
-        progressed: Called when a job has new progress to store.
-        waits: Called when a job starts or stops waiting for another job's result. It gets the
-            waiting job, the name of the other job's task, and 1 at the start or -1 at the end.
-
-    """
-
-    def __init__(
-        self,
-        store: Store,
-        progressed: Callable[[Run], None] = lambda _: None,
-        waits: Callable[[Run, str, int], None] = lambda *_: None,
-    ) -> None:
-        self.store = store
-        self.shard: str | None = active_shard.get()
-        clock = store._runtime.engine.clock  # noqa: SLF001 - internal to core.
-        self.has_real_clock: bool = clock is None or isinstance(clock, SystemClock)
-        self.progressed = progressed
-        self.waits = waits
-        self.cancelled: frozenset[str] = frozenset()
-        """The refs of the jobs that were cancelled while they were claimed."""
-
-
-class JobContext:
-    """The state of one attempt, shared by its worker and its `CurrentJob`."""
-
-    __slots__ = (
-        *("cancel_requested", "cancel_seen", "host", "interruptible", "job", "overdue"),
-        *("interrupter", "progress", "progress_queued", "ref", "result", "run", "workflow"),
-    )
-
-    def __init__(self, host: Host, run: Run) -> None:
-        self.host: Host = host
-        self.run: Run = run
-        self.job: Job = run.job
-        self.ref: str = run.ref
-        self.result: str = "null"
-        self.cancel_requested: bool = False
-        self.cancel_seen: bool = False
-        self.overdue: bool = False
-        self.progress: tuple[float, str | None] | None = None
-        self.progress_queued: bool = False
-        self.workflow: Any = None
-        """The `Workflow`, or `None` until the task function reaches its first checkpoint."""
-        self.interruptible: asyncio.Task[Any] | None = None
-        self.interrupter: Interrupter | None = None
-
-    def cancel(self) -> None:
-        """Cancel an async task function. Interrupt a synchronous one, or ask it to return."""
-        if not self.cancel_requested:
-            self.cancel_requested = True
-            if self.interruptible is not None:
-                self.cancel_seen = True
-                self.interruptible.cancel("the job was cancelled")
-            elif self.interrupter is not None and self.interrupter.interrupt():
-                self.cancel_seen = True
 
 
 running_job: Final[ContextVar[JobContext]] = ContextVar("alkstore_running_job")
@@ -111,11 +47,11 @@ def waiting_for(task: str) -> Generator[None]:
     if (context := running_job.get(None)) is None:
         yield
         return
-    context.host.waits(context.run, task, 1)
+    context.count_wait(task, 1)
     try:
         yield
     finally:
-        context.host.waits(context.run, task, -1)
+        context.count_wait(task, -1)
 
 
 def own_headers(job: Job) -> dict[str, str]:
@@ -145,7 +81,7 @@ class CurrentJob(Checkpoints):
 
     def __init__(self, ref: str, context: JobContext | None) -> None:
         self._ref = ref
-        self._context: JobContext | None = context
+        self._context = context
 
     @property
     def id(self) -> str:
@@ -155,7 +91,7 @@ class CurrentJob(Checkpoints):
     @property
     def shard(self) -> str | None:
         """The name of the shard that holds the job, or `None` for the main store."""
-        return self._context.host.shard if self._context else active_shard.get()
+        return self._context.shard if self._context else active_shard.get()
 
     @property
     def attempt(self) -> int:
@@ -175,7 +111,7 @@ class CurrentJob(Checkpoints):
     @property
     def store(self) -> Store:
         """The worker's open store, for async functions."""
-        return self._stored().host.store
+        return self._stored().store
 
     @property
     def scheduled_at(self) -> datetime | None:
@@ -209,7 +145,7 @@ class CurrentJob(Checkpoints):
             context.progress = (min(float(fraction), 1.0), text)
             if not (context.progress_queued or context.overdue):
                 context.progress_queued = True
-                context.host.progressed(context.run)
+                context.progressed()
 
     async def once(self, tx: object, name: str = "") -> bool:
         """Return true in exactly one committed transaction for this job and `name`.

@@ -22,10 +22,12 @@ from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.names import check_name
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._enqueuing.producer import NewJob
+from alkstore_core.tasks._enqueuing.sending import RemoteTask
 
 if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core._state.timetable import Timetable
+    from alkstore_core.clock import Clock
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions
@@ -68,7 +70,7 @@ class NewSchedule:
         kept: Any = {key: value for key, value in options.items() if key not in {"tx", "shard"}}
         kept["headers"] = hooked_headers(task, options.get("headers") or {})
         # Validate the job now, so that an error reaches the caller and not a worker.
-        NewJob(task, payload, at_time(kept, 2**63), hooks="skip")
+        NewJob(task, payload, _at_time(kept, 2**63), hooks="skip")
         for key, value in kept.items():
             if value is not None:
                 is_name = key in {"unique_key", "lock", "group"}
@@ -135,6 +137,35 @@ async def list_schedules(
     return found
 
 
+async def enqueue_extra(records: Records, name: str) -> int | None:
+    """Enqueue an extra run of a schedule without changing its next run time.
+
+    Return the job's id, or `None` if there is no such schedule.
+    """
+    stored = await records.get(key_of(name))
+    if stored is None or (state := state_of(stored)) is None:
+        return None
+    task = await RemoteTask.read(records, state["task"])
+    job = job_at(state, stored.read_at, task, records.runtime.engine.clock)
+    async with records.transaction() as session:
+        holder = await job.write(session)
+        found = await session.locate_jobs((holder,))
+    # If no job is found, nothing was enqueued because another job held the unique key, and that job
+    # has since finished. The key is now free, so try again.
+    return found[0].id if found else await enqueue_extra(records, name)
+
+
+def job_at(
+    state: dict[str, Any], time: int, task: Definition | RemoteTask, clock: Clock | None
+) -> NewJob:
+    """Build the job for the run of a schedule at `time`."""
+    options = _at_time(state["options"], time)
+    if isinstance(task, RemoteTask):
+        task, options = task.stand_in(options)
+    # Skip the `on_enqueue` hooks. They ran when the application saved the schedule.
+    return NewJob(task, state["payload"].encode(), options, clock, hooks="skip")
+
+
 def key_of(name: str) -> str:
     """Validate a schedule's name, and return the key of its record."""
     return _key(check_name("schedule", name))
@@ -157,7 +188,7 @@ def writes_of(key: str, state: dict[str, Any]) -> tuple[RecordWrite, RecordWrite
     return write, record(keys.due(state["next"], write.version), key)
 
 
-def at_time(options: CallOptions, time: int) -> CallOptions:
+def _at_time(options: CallOptions, time: int) -> CallOptions:
     """Return `options` with a header that gives the scheduled time of one run."""
     headers = {**(options.get("headers") or {}), keys.SCHEDULED_HEADER: str(time)}
     return {**options, "headers": headers}

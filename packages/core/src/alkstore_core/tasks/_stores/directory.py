@@ -43,7 +43,7 @@ class Shards:
         self.sources.update(shards.items())
         self._opening: dict[tuple[int, str | None], Future[Store]] = {}
         for name, source in self.sources.items():
-            source.name, source.shards, source.app = name, self, main.app
+            source.name, source.shards = name, self
 
     def named(self, name: object) -> StoreSource:
         """Return a shard's `StoreSource`, or the main store's for `None` and `"main"`.

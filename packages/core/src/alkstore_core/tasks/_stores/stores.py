@@ -67,6 +67,8 @@ class Directory(Protocol):
     async def open(self) -> None: ...
     def open_sync(self) -> None: ...
     async def open_one(self, source: StoreSource) -> Store: ...
+    async def testable(self) -> list[StoreSource]: ...
+    def testable_sync(self) -> list[StoreSource]: ...
 
 
 class StoreSource:
@@ -83,7 +85,6 @@ class StoreSource:
     its store.
     """
 
-    app: Any = None
     name: str | None = None
     """The name of this source's shard, or `None` for the main store."""
     shards: Directory | None = None

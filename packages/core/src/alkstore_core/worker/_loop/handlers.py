@@ -19,18 +19,11 @@ from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
 
 if TYPE_CHECKING:
+    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.worker._loop.threads import Threads
 
 T = TypeVar("T")
 
-Handler: TypeAlias = Callable[..., object]
-"""An async or plain function. Its annotations select its arguments."""
-
-CallNext: TypeAlias = Callable[[], Awaitable[object]]
-"""What a middleware awaits to call the next middleware, or finally the handler."""
-
-Middleware: TypeAlias = Callable[[T, CallNext], Awaitable[object]]
-"""Wraps each call of a handler: `async def timed(handle, call_next): await call_next()`."""
 
 Source: TypeAlias = Callable[[T], Any]
 """A function that extracts one argument from a job handle or an event."""
@@ -260,7 +253,7 @@ def _around(
 async def _checked_await(call: Awaitable[object], who: str = "handler") -> object:
     """Await a call, validate its result, and raise any cancellation that is still pending."""
     if (answer := await call) is not None:
-        _answer(answer, who)
+        checked_result(answer, who)
     if is_cancelled():
         await asyncio.sleep(0)
     return answer
@@ -277,10 +270,10 @@ def is_cancelled() -> bool:
 
 
 def _checked_call(function: Handler, arguments: list[Any], keywords: dict[str, Any]) -> object:
-    return _answer(function(*arguments, **keywords))
+    return checked_result(function(*arguments, **keywords))
 
 
-def _answer(result: object, who: str = "handler") -> object:
+def checked_result(result: object, who: str = "handler") -> object:
     """Return a handler's result, or raise `TypeError` for a generator, awaitable or future.
 
     Such a result means that the handler returned before its work was done.

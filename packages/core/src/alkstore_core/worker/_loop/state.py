@@ -6,7 +6,7 @@ from __future__ import annotations
 import math
 import sys
 from collections import Counter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import ref_of
 from alkstore_core.support.decision import (
@@ -283,7 +283,7 @@ class Run:
         self.route: Route = route
         self.task: asyncio.Task[None] | None = None
         self.cause: Cause | None = None
-        self.context: Any = None
+        self.context: object = None
         """The executor's own state for this attempt."""
         self.lock: tuple[str, str] | None = None
         """The key and version of the lock record that this job holds."""

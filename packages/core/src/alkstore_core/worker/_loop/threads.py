@@ -12,7 +12,7 @@ from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.support.logs import event
-from alkstore_core.support.native_threads import SPAWN
+from alkstore_core.support.native_threads import AROUND_CALL, SPAWN
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,14 +22,6 @@ T = TypeVar("T")
 _log = logging.getLogger("alkstore_core.worker._threads")
 
 _Call = tuple["asyncio.Future[Any]", "Callable[[], Any]"]
-
-AROUND_CALL: contextvars.ContextVar[Callable[[], contextlib.AbstractContextManager[object]]] = (
-    contextvars.ContextVar("alkstore_around_call", default=contextlib.nullcontext)
-)
-"""Returns a context manager to enter around each call, in the call's own thread.
-
-Frameworks use it to manage their per-thread database connections.
-"""
 
 
 class Threads:

@@ -13,7 +13,7 @@ from alkstore_core._runtime.claim import claim_many
 from alkstore_core._state.unique import free_keys
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
-from alkstore_core.support.exceptions import Fail, Retry, Snooze
+from alkstore_core.support.exceptions import Fail, Parked, Retry, Snooze, Unhandled
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker._loop.jobs.completer import commit, log_deaths
@@ -25,7 +25,6 @@ from alkstore_core.worker._tasks.admission.group_gate import out_of_turn
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.workflows.deploys import resume_removed
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
-from alkstore_core.worker._tasks.workflows.workflow import Parked, Unhandled
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable

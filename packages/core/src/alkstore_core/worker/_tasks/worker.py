@@ -10,11 +10,12 @@ from typing import TYPE_CHECKING, Final, cast
 from alkstore_core._state.status import cancelled_refs
 from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.support.timers import Backoff
-from alkstore_core.tasks._running.context import Host
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
+from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+from alkstore_core.worker._tasks.host import Host
 from alkstore_core.worker._tasks.workflows.deploys import after_deploy
 
 if TYPE_CHECKING:
@@ -22,9 +23,9 @@ if TYPE_CHECKING:
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.store import Store
+    from alkstore_core.support.handler_types import Middleware
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._stores.stores import StoreSource
-    from alkstore_core.worker._loop.handlers import Middleware
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.routing import Routing
 
@@ -59,12 +60,12 @@ class TaskWorker(Loop):
         grace: float,
         middlewares: Sequence[Middleware[JobHandle]],
     ) -> None:
-        threads, host = Threads("alkstore-task"), Host(store, self._progressed, self._waits)
+        host = Host(store, Threads("alkstore-task"), self._progressed, self._waits)
         executors: dict[str, TaskExecutor] = {}
 
         def executor_of(task: Definition) -> TaskExecutor:
             if task.name not in executors:
-                executor = TaskExecutor(task, host, threads, middlewares, timeout, concurrency)
+                executor = TaskExecutor(task, host, middlewares, timeout, concurrency)
                 executors[task.name] = executor
             return executors[task.name]
 
@@ -74,7 +75,7 @@ class TaskWorker(Loop):
         super().__init__(
             store,
             f"{len(names)} {'task' if len(names) == 1 else 'tasks'} ({shown})",
-            threads,
+            host.threads,
             concurrency=concurrency,
             grace=grace,
             worker_id=None,
@@ -105,8 +106,8 @@ class TaskWorker(Loop):
         """Stop the running jobs among `refs`, and make the others end as soon as they start."""
         self._host.cancelled = refs
         for run in self._heartbeat.runs if refs else ():
-            if run.context is not None and run.context.ref in refs:
-                run.context.cancel()
+            if run.ref in refs and (attempt := attempt_of(run)) is not None:
+                attempt.cancel()
 
     async def _work(self) -> None:
         admission, self._home = self._tasks_admission, asyncio.get_running_loop()

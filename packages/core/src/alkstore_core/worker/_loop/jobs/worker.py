@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_core.outboxes import Outbox
     from alkstore_core.queues import JobSource
     from alkstore_core.store import Store
-    from alkstore_core.worker._loop.handlers import Handler, Middleware
+    from alkstore_core.support.handler_types import Handler, Middleware
 
 
 class Worker(Loop):

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._records import Records, new_id
 from alkstore_core._state.statistics.history import MINUTE, Totals, contribution
+from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import NotSupported
-from alkstore_core.worker._loop.reporting.reporter import WORKERS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

@@ -21,7 +21,7 @@ from alkstore_core._state.pauses import PAUSE_CHANNEL, read_paused
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import MINUTE, Totals
 from alkstore_core._state.statistics.run_times import RunTimes
-from alkstore_core._state.task_names import WORKERS as WORKERS  # noqa: PLC0414 - re-exported.
+from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event

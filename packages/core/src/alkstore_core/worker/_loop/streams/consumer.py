@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import EventReceiver, StreamHandle
+    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.values import StreamEvent
-    from alkstore_core.worker._loop.handlers import Handler, Middleware
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
 

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
-    from alkstore_core.worker._loop.handlers import Handler, Middleware
+    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.worker._loop.threads import Threads
 
 

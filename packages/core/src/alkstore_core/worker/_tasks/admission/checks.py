@@ -166,7 +166,7 @@ class TaskAdmission(Admission):
             if self._parking and (gate := self._parking.pop(run, None)):
                 self._check_gate(gate)
                 if keys.KEY_HEADER not in (headers or ()):
-                    self.key_turns.add(parked(run, gate).records[0].key)
+                    self.key_turns.add(parked(run.handle, gate).records[0].key)
         if self.limiters:
             for executor in self.limiters.keys() & {
                 r.route.executor for r in batch.runs if r.finished
@@ -266,7 +266,9 @@ class TaskAdmission(Admission):
         if not wanted:
             return runs
         await acquire(self._records, wanted)
-        waiting = {r: parked(r, lock) for lock, some in wanted.items() for r in some if not r.lock}
+        waiting = {
+            r: parked(r.handle, lock) for lock, some in wanted.items() for r in some if not r.lock
+        }
         return self._without(runs, waiting)
 
     async def _limit(self, runs: list[Run]) -> list[Run]:
@@ -296,7 +298,7 @@ class TaskAdmission(Admission):
         """Delay the jobs whose unique key an open transaction has locked. Return the others."""
         for run in runs if busy else ():
             if key := busy.get(run.ref):
-                self._completer.add(run, parked(run, gate := keys.digest(key), key))
+                self._completer.add(run, parked(run.handle, gate := keys.digest(key), key))
                 self._parking[run] = gate
         return [run for run in runs if run not in self._parking]
 

@@ -9,11 +9,11 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core.tasks._running.context import JobContext
+    from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 
 
 def call_and_await(
-    call: Callable[[], object], context: JobContext, loop: asyncio.AbstractEventLoop
+    call: Callable[[], object], context: TaskAttempt, loop: asyncio.AbstractEventLoop
 ) -> object:
     """Call a function in a worker thread. If it returns a coroutine, run that on `loop`."""
     value = call()
@@ -22,7 +22,7 @@ def call_and_await(
     return asyncio.run_coroutine_threadsafe(_interruptible(value, context), loop).result()
 
 
-async def _interruptible(call: Awaitable[object], context: JobContext) -> object:
+async def _interruptible(call: Awaitable[object], context: TaskAttempt) -> object:
     context.interruptible = task = asyncio.current_task()
     if task is not None and (context.overdue or context.cancel_requested):
         task.cancel()

@@ -5,9 +5,8 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import logging
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core._records import Records, record
 from alkstore_core._state import keys
@@ -17,21 +16,20 @@ from alkstore_core._state.statistics.failures import failure_record
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import RecordWrite
-from alkstore_core.support.exceptions import JobInterrupted, Retry, Snooze
-from alkstore_core.support.logs import event
+from alkstore_core.support.exceptions import JobInterrupted, Snooze, Suspended
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._api.alerts import Alert
 from alkstore_core.tasks._definition.hooks import checked_functions, checked_on_dead
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._running.around import call_async, call_plain
-from alkstore_core.tasks._running.context import JobContext, running_job
-from alkstore_core.worker._loop.handlers import _answer, wrapped
+from alkstore_core.tasks._running.context import running_job
+from alkstore_core.tasks._running.undecodable import undecodable
+from alkstore_core.worker._loop.handlers import checked_result, wrapped
 from alkstore_core.worker._loop.state import Executor
-from alkstore_core.worker._tasks.execution.attempt import run_checkpoint
+from alkstore_core.worker._tasks.execution.attempt import TaskAttempt, attempt_of
 from alkstore_core.worker._tasks.execution.awaiting import call_and_await
 from alkstore_core.worker._tasks.execution.interruption import Interrupter
 from alkstore_core.worker._tasks.workflows.endings import child_result, with_flow_writes
-from alkstore_core.worker._tasks.workflows.workflow import Suspended
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -39,21 +37,15 @@ if TYPE_CHECKING:
     from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import FollowUp, Settlement, Topic
     from alkstore_core.support.decision import Decision, RetryPolicy
+    from alkstore_core.support.handler_types import Middleware
+    from alkstore_core.tasks._api.task import Task
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._running.context import Host
     from alkstore_core.values import Job
-    from alkstore_core.worker._loop.handlers import Middleware
     from alkstore_core.worker._loop.state import Run
-    from alkstore_core.worker._loop.threads import Threads
+    from alkstore_core.worker._tasks.host import Host
 
-DEPLOY_DELAY_S: Final = 60
-"""Seconds to delay a job whose arguments cannot be decoded, in case a newer worker can do it."""
-DEPLOY_S: Final = 3600
-"""A job with undecodable arguments is postponed, not dead-lettered, until this age in seconds."""
 
 _DATA: Final = frozenset({type(None), bool, int, float, str, list, dict})
-
-_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class TaskExecutor(Executor):
@@ -63,13 +55,10 @@ class TaskExecutor(Executor):
     are added to them, and its own timeout and concurrency take precedence.
     """
 
-    run_checkpoint: Callable[..., Awaitable[object]] = staticmethod(run_checkpoint)
-
     def __init__(
         self,
         task: Definition,
         host: Host,
-        threads: Threads,
         middlewares: Sequence[Middleware[JobHandle]],
         timeout: float | None = None,
         concurrency: int = 1,
@@ -86,7 +75,6 @@ class TaskExecutor(Executor):
         self.task = task
         self.wake: Topic | None = None if task.keep_result is None else keys.finished(task.name)
         self._host = host
-        self.threads: Threads = threads
         self._signature = task.signature
         self._named = f'"task":{json.dumps(task.name)}'
         self.task_name: str | None = task.name
@@ -95,7 +83,9 @@ class TaskExecutor(Executor):
         # Validate the hooks here, because those from Django's settings are not checked earlier.
         self._around = (*checked_functions("around", task.hooks.around), *task.around)
         on_dead = task.on_dead or checked_on_dead(task.hooks.on_dead)
-        self._alert = None if on_dead is None else Alert(task, on_dead)
+        self._alert = (
+            None if on_dead is None else Alert(task, cast("str | Task[..., Any, Any]", on_dead))
+        )
         self.has_alerts: bool = on_dead is not None
 
     def timeout_of(self, job: Job) -> float | None:
@@ -116,12 +106,12 @@ class TaskExecutor(Executor):
 
     def interrupt(self, run: Run) -> None:
         """Make `CurrentJob.cancelled` true, and raise `JobInterrupted` if the task allows it."""
-        if run.context is not None:
-            run.context.overdue = True
-            if run.context.interruptible is not None:  # A plain function has returned a coroutine.
-                run.context.interruptible.cancel()
-            if run.context.interrupter is not None:
-                run.context.interrupter.interrupt()
+        if (context := attempt_of(run)) is not None:
+            context.overdue = True
+            if context.interruptible is not None:  # A plain function has returned a coroutine.
+                context.interruptible.cancel()
+            if context.interrupter is not None:
+                context.interrupter.interrupt()
 
     def keeps_claim(self, run: Run) -> bool:
         """Return whether the job has a lock, global concurrency limit or group.
@@ -134,7 +124,7 @@ class TaskExecutor(Executor):
 
     def interim_records(self, run: Run) -> Sequence[RecordWrite]:
         """Return the record of the job's latest progress, if it has reported any."""
-        context: JobContext | None = run.context
+        context = attempt_of(run)
         if context is None:
             return ()
         # Clear the flag before reading the progress, so that a new report from the handler's thread
@@ -150,12 +140,11 @@ class TaskExecutor(Executor):
 
         That is true if the job has no lock, parent or checkpoints, and no outcome to store.
         """
-        headers, context = run.job.headers or (), run.context
+        headers, context = run.job.headers or (), attempt_of(run)
         return (
             run.lock is None
             and layout.PARENT_HEADER not in headers
-            and (context is None or context.workflow is None)
-            and not self._has_outcome(run)
+            and (context is None or not (context.workflow or self._has_outcome(context)))
         )
 
     def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
@@ -164,11 +153,11 @@ class TaskExecutor(Executor):
         They store the job's progress and its result or error, free its lock, and resume the jobs
         that wait for it.
         """
-        job, context = run.job, run.context
+        job, context = run.job, attempt_of(run)
         result = context.result if context else "null"
         records = [*self.interim_records(run)] if context and context.progress else []
         if decision.outcome is Outcome.ACKED:
-            if self._has_outcome(run):
+            if context and self._has_outcome(context):
                 records.append(self._outcome(run, context))
         elif decision.failure is not None:
             records.append(failure_record(job, decision.failure, self.task.status_ttl))
@@ -179,17 +168,20 @@ class TaskExecutor(Executor):
         if records or run.lock:
             deletions = (run.lock,) if run.lock else ()
             settlement = settlement._replace(records=records, deletions=deletions)
-        return with_flow_writes(run, decision, settlement, result)
+        if context and context.workflow:
+            settlement = context.workflow.with_writes(decision, settlement)
+            context.workflow = None  # Break the reference cycle with the context.
+        cancelled = context is not None and context.cancel_seen
+        return with_flow_writes(run, settlement, result, cancelled=cancelled)
 
-    def _has_outcome(self, run: Run) -> bool:
+    def _has_outcome(self, context: TaskAttempt) -> bool:
         # Store an outcome record only if the task keeps results, or the job reported progress, was
         # cancelled or was retried. Other jobs avoid that write.
-        context = run.context
-        return context is not None and bool(
-            self.wake or context.progress or context.cancel_requested or run.job.attempts > 1
+        return bool(
+            self.wake or context.progress or context.cancel_requested or context.job.attempts > 1
         )
 
-    def _outcome(self, run: Run, context: JobContext) -> RecordWrite:
+    def _outcome(self, run: Run, context: TaskAttempt) -> RecordWrite:
         if context.cancel_seen:
             run.handle._settled_as = "released"  # noqa: SLF001 - the history must not count it.
         state = "cancelled" if context.cancel_seen else "succeeded"
@@ -205,7 +197,7 @@ class TaskExecutor(Executor):
         key = keys.job(context.ref, "outcome")
         return RecordWrite(key, value, context.ref, self.task.status_ttl)
 
-    async def _reuse_result(self, context: JobContext) -> bool:
+    async def _reuse_result(self, context: TaskAttempt) -> bool:
         """Reuse a result that a killed 0.2 worker stored. Return whether one was found."""
         try:
             stored = await Records(self._host.store).get(keys.job(context.ref, "outcome"))
@@ -220,7 +212,7 @@ class TaskExecutor(Executor):
     def _wrapped(self, run: Run) -> Awaitable[object]:
         return wrapped(lambda _: self._invoke(run), self._middlewares)(run.handle)
 
-    def _plain(self, context: JobContext, call: Callable[[], object]) -> Callable[[], object]:
+    def _plain(self, context: TaskAttempt, call: Callable[[], object]) -> Callable[[], object]:
         """Wrap a synchronous task's call with interruption and the `around` context managers.
 
         The context managers are the outer layer, so that `JobInterrupted` is never raised in their
@@ -238,7 +230,7 @@ class TaskExecutor(Executor):
 
     async def _invoke(self, run: Run) -> object:  # noqa: C901, PLR0912 - a call costs every job.
         job, task = run.job, self.task
-        context = run.context = JobContext(self._host, run)
+        context = run.context = TaskAttempt(self._host, task, run)
         if context.ref in self._host.cancelled:
             context.cancel_requested = context.cancel_seen = True
             return None
@@ -256,7 +248,7 @@ class TaskExecutor(Executor):
                     context.interruptible = asyncio.current_task()
                     value = await (call_async(self._around, call) if self._around else call())
                 else:
-                    value = await self.threads.run(self._plain(context, call))
+                    value = await self._host.threads.run(self._plain(context, call))
             except (Exception, BaseExceptionGroup, Suspended, asyncio.CancelledError) as error:
                 if context.workflow is not None:
                     await context.workflow.finish(error)
@@ -271,27 +263,15 @@ class TaskExecutor(Executor):
         finally:
             context.interruptible = None
         if type(value) not in _DATA:
-            _answer(value, "task")
+            checked_result(value, "task")
         if self.wake or len(job.headers or ()) > 1:
             self._keep_result(context, value)
         return value
 
-    def _keep_result(self, context: JobContext, value: object) -> None:
+    def _keep_result(self, context: TaskAttempt, value: object) -> None:
         if context.cancel_seen:
             return
         if layout.parent_of(context.job):
             context.result = child_result(self.task, value)
         elif self.wake:
             context.result = self._signature.encode_result(value)
-
-
-def undecodable(job: Job, error: CodecError) -> Exception:
-    """Return the `Retry` or `Snooze` to raise for a job whose arguments cannot be decoded.
-
-    During a deploy, a newer worker may be able to decode them.
-    """
-    if job.attempts < job.max_attempts or (job.claimed_at or 0) - job.created_at >= DEPLOY_S:
-        return Retry(str(error), DEPLOY_DELAY_S)
-    extra = event("job.undecodable", queue=job.queue, job_id=job.id)
-    _log.warning("job %d is postponed for a newer worker: %s", job.id, error, extra=extra)
-    return Snooze(DEPLOY_DELAY_S)

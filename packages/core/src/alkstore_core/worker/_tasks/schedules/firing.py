@@ -13,7 +13,7 @@ import contextlib
 import functools
 import json
 import logging
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._state import keys
 from alkstore_core._state.timetable import Timetable
@@ -115,24 +115,6 @@ class ScheduleRunner:
         later = await scan(keys.due(now + 1, ""), 1)
         return keys.due_time(later[0].key) if later else None
 
-    async def fire_extra(self, name: str) -> int | None:
-        """Enqueue an extra run of a schedule without changing its next run time.
-
-        Return the job's id, or `None` if there is no such schedule.
-        """
-        records = self._records
-        stored = await records.get(schedules.key_of(name))
-        if stored is None or (state := schedules.state_of(stored)) is None:
-            return None
-        self._remote[state["task"]] = await RemoteTask.read(records, state["task"])
-        job = self._job(state, stored.read_at)
-        async with records.transaction() as session:
-            holder = await job.write(session)
-            found = await session.locate_jobs((holder,))
-        # If no job is found, nothing was enqueued because another job held the unique key, and that
-        # job has since finished. The key is now free, so try again.
-        return found[0].id if found else await self.fire_extra(name)
-
     async def _scan(self, after: str, limit: int) -> list[StoredRecord]:
         return await self._records.reader().scan_records(keys.DUE, after, limit)
 
@@ -177,7 +159,11 @@ class ScheduleRunner:
         try:
             rule = (state["when"], state["timezone"], state["catch_up"])
             times, upcoming = _occurrences(rule, state["last"], now)
-            jobs = [self._job(state, time) for time in times]
+            known, clock = (
+                self._tasks.get(task) or self._remote[task],
+                self._records.runtime.engine.clock,
+            )
+            jobs = [schedules.job_at(state, time, known, clock) for time in times]
         except (AlkstoreError, ValueError) as error:
             # The schedule may use a named queue that was removed, or a time zone that this host
             # lacks.
@@ -189,14 +175,6 @@ class ScheduleRunner:
             return None
         state |= {"last": now, "next": upcoming, "ran": times[-1] if times else state["ran"]}
         return _Firing(stored, due, schedules.writes_of(stored.key, state), jobs)
-
-    def _job(self, state: dict[str, Any], time: int) -> NewJob:
-        options = schedules.at_time(state["options"], time)
-        if (task := self._tasks.get(state["task"])) is None:
-            task, options = self._remote[state["task"]].stand_in(options)
-        clock = self._records.runtime.engine.clock
-        # Skip the `on_enqueue` hooks. They ran when the application saved the schedule.
-        return NewJob(task, state["payload"].encode(), options, clock, hooks="skip")
 
 
 async def _write(session: Session, firings: Sequence[_Firing]) -> int:

@@ -6,29 +6,24 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._policy.options import OptionResolver
 from alkstore_core._records import new_id, record, segment
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._state import keys
 from alkstore_core._state.timetable import ON_TIME_S
-from alkstore_core.headers import REF_HEADER
-from alkstore_core.spi import Topic
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.tasks._enqueuing.producer import NewJob
-from alkstore_core.values import EnqueueOpts, QueueOpts
+from alkstore_core.tasks._schedules.periodic_records import KEEP_S, amend
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Iterable
 
     from alkstore_core._records import Records
     from alkstore_core._state.timetable import Timetable
-    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.spi import Session
     from alkstore_core.tasks._definition.definition import Definition
 
 LEASE_S: Final = 15
-KEEP_S: Final = 366 * 86_400
-"""How long a periodic task's record outlives its next run time if no worker updates it."""
 OVERLAP_S: Final = 300
 """Seconds for which a periodic task's record keeps the previous schedule after a change."""
 
@@ -54,7 +49,7 @@ async def retire_schedules(records: Records, tasks: Iterable[Definition]) -> Non
     plain = {keys.PERIODIC + segment(task.name) for task in tasks if task.timetable is None}
     async for stored in records.scan(keys.PERIODIC):
         if stored.key in plain and not json.loads(stored.value).get("retired"):
-            await _amend(records, stored, listed=False, retired=True)
+            await amend(records, stored, listed=False, retired=True)
 
 
 def _starts(state: dict[str, Any], timetable: Timetable, now: int) -> dict[str, int]:
@@ -106,48 +101,6 @@ async def _advance(records: Records, task: Definition, timetable: Timetable, now
             headers = {keys.SCHEDULED_HEADER: str(time)}
             await NewJob(task, b"{}", {"headers": headers}, hooks="log").write(session)
     return upcoming
-
-
-def is_listed(stored: StoredRecord) -> bool:
-    """Return whether a periodic task's record is shown in the list of schedules."""
-    return bool(json.loads(stored.value).get("listed"))
-
-
-async def unlist(records: Records, name: str) -> bool:
-    """Hide a periodic task from the list of schedules until a worker stores its schedule again.
-
-    Return false if the task was not in the list.
-    """
-    key = keys.PERIODIC + segment(name)
-    while (stored := await records.get(key)) and is_listed(stored):
-        # Mark the record instead of deleting it. It holds the last run time, without which a worker
-        # that still has the task would skip a run.
-        if await _amend(records, stored, listed=False):
-            return True
-    return False
-
-
-async def enqueue_extra(records: Records, name: str) -> int | None:
-    """Enqueue an extra run of a periodic task, with the options that its workers declared.
-
-    Return the job's id, or `None` if the task is not in the list of schedules.
-    """
-    stored = await records.get(keys.PERIODIC + segment(name))
-    if stored is None or not is_listed(stored):
-        return None
-    state = json.loads(stored.value)
-    headers = {keys.SCHEDULED_HEADER: str(stored.read_at), REF_HEADER: new_id()}
-    resolver = OptionResolver(QueueOpts(**state["options"]))
-    spec = resolver.resolve(EnqueueOpts(priority=state["priority"], headers=headers))
-    session = await records.writer()
-    queue = state.get("queue", name)
-    return (await session.insert_jobs(queue, (b"{}",), spec, wake=(Topic("queue", queue),)))[0]
-
-
-async def _amend(records: Records, stored: StoredRecord, **changes: bool) -> bool:
-    state = {**json.loads(stored.value), **changes}
-    ttl = state["next"] - stored.read_at + KEEP_S
-    return await records.replace(stored, record(stored.key, state, ttl))
 
 
 def _declaration(task: Definition, timetable: Timetable) -> dict[str, Any]:

@@ -9,23 +9,23 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_JOB_BYTES
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core.errors import AlkstoreError, CodecError
 from alkstore_core.spi import Topic
-from alkstore_core.support.exceptions import ClaimLost
+from alkstore_core.support.exceptions import ClaimLost, TaskCancelled, TaskFailed
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
-from alkstore_core.tasks._refs.refs import TaskCancelled, TaskFailed
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import JobState
-from alkstore_core.worker._tasks.workflows.workflow import MAX_JOB_BYTES
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core._records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.tasks._running.job_context import Child
     from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
 
 MAX_CHILDREN: Final = 100_000
@@ -36,7 +36,7 @@ _Failures = dict[str, tuple[str, str]]
 
 async def gather(
     point: Checkpoint,
-    given: Iterable[Call[Any]],
+    given: Iterable[Child[Any]],
     return_exceptions: bool = False,
 ) -> list[Any]:
     """Return the children's results, or suspend the job until all of them have ended."""
@@ -67,10 +67,10 @@ async def gather(
     return results
 
 
-def _checked(point: Checkpoint, given: Iterable[Call[Any]]) -> list[Call[Any]]:
+def _checked(point: Checkpoint, given: Iterable[Child[Any]]) -> list[Call[Any]]:
     if isinstance(given, Call):
         point.fail("expected a list of calls; use call() for one")
-    calls = list(itertools.islice(given, MAX_CHILDREN + 1))
+    calls: list[Any] = list(itertools.islice(given, MAX_CHILDREN + 1))
     if len(calls) > MAX_CHILDREN:
         point.fail(f"it has more than {MAX_CHILDREN} children; let each child handle a batch")
     for call in calls:
@@ -80,7 +80,7 @@ def _checked(point: Checkpoint, given: Iterable[Call[Any]]) -> list[Call[Any]]:
             if call._options.get(option) is not None:
                 point.fail(f"a child cannot use {option}; remove it from the call of {call.name!r}")
         if "shard" in call._options:
-            own = call._source.named(point.workflow.context.host.shard)
+            own = call._source.named(point.workflow.context.shard)
             if call._source.named(call._options["shard"]) is not own:
                 point.fail(
                     f"a child runs in its parent's shard; remove shard from the call of "

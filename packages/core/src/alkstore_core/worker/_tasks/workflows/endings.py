@@ -6,14 +6,13 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import check_size
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.spi import RecordWrite
 from alkstore_core.tasks._definition.annotations import return_codec
-from alkstore_core.worker._tasks.workflows.workflow import check_size
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
-    from alkstore_core.support.decision import Decision
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Run
 
@@ -27,17 +26,12 @@ def child_result(task: Definition, value: object) -> str:
 
 
 def with_flow_writes(
-    run: Run, decision: Decision, settlement: Settlement, result: str
+    run: Run, settlement: Settlement, result: str, *, cancelled: bool
 ) -> Settlement:
-    """Add a workflow's unsaved checkpoint records to `settlement`, which ends the job's claim.
+    """If `settlement` ends the job, add its result for its parent to read.
 
-    If the job has ended, also add its result for its parent to read, and the records that ask
-    workers to resume the parent or to cancel the job's children.
+    Also add the records that ask workers to resume the parent or to cancel the job's children.
     """
-    context = run.context
-    if context is not None and context.workflow is not None:
-        settlement = context.workflow.with_writes(decision, settlement)
-        context.workflow = None  # Break the reference cycle with the context.
     if settlement.action not in {"ack", "dead"}:
         return settlement
     # Do not write a record that asks workers to check the job's group: this worker checks the group
@@ -45,7 +39,7 @@ def with_flow_writes(
     # group.
     parent = layout.parent_of(run.job)
     subjects, records = [layout.JOB + parent] if parent else [], []
-    if context is not None and context.cancel_seen:
+    if cancelled:
         subjects.append(layout.JOB + run.ref)
     elif settlement.action == "ack" and parent:
         key = layout.CHILDREN + run.ref

@@ -15,19 +15,18 @@ from attrs import evolve
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import check_size
 from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
 from alkstore_core._uncommitted import Changes
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.support.decision import decide
-from alkstore_core.support.exceptions import ClaimLost
+from alkstore_core.support.exceptions import ClaimLost, TaskFailed
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._definition.annotations import return_codec
-from alkstore_core.tasks._refs.refs import TaskFailed
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.factories import transaction_of
 from alkstore_core.tasks._stores import stores
-from alkstore_core.worker._tasks.workflows.workflow import check_size
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -142,9 +141,9 @@ async def _in_thread(point: Checkpoint, call: Callable[[], Any]) -> Any:
     If the job has a lock, a group or a global concurrency limit, a cancellation waits for the
     thread to return. Otherwise another job could start while the function still runs.
     """
-    executor = point.workflow.executor
-    if not executor.keeps_claim(point.workflow.context.run):
-        return await executor.threads.run(call)
+    run, threads = point.workflow.run, point.workflow.host.threads
+    if not run.route.executor.keeps_claim(run):
+        return await threads.run(call)
     returned: Future[None] = Future()
     returned.set_running_or_notify_cancel()
 
@@ -155,7 +154,7 @@ async def _in_thread(point: Checkpoint, call: Callable[[], Any]) -> Any:
             returned.set_result(None)
 
     try:
-        return await executor.threads.run(work)
+        return await threads.run(work)
     except asyncio.CancelledError:
         await asyncio.wrap_future(returned)
         raise
@@ -248,8 +247,8 @@ async def _failed(point: Checkpoint, call: Callable[..., Any], error: Exception)
     before = point.get("tries") or {"count": 0}
     tries = before["count"] + 1
     job = evolve(context.job, attempts=tries)
-    decision = decide(job, error, policy=workflow.executor.policy)
-    delay = decision.delay + bool(decision.requested and context.host.has_real_clock)
+    decision = decide(job, error, policy=workflow.task.policy)
+    delay = decision.delay + bool(decision.requested and workflow.host.has_real_clock)
     due = await point.now() + delay
     if decision.failure is None:
         kept = {key: before[key] for key in ("count", "error") if key in before}
@@ -265,7 +264,7 @@ async def _failed(point: Checkpoint, call: Callable[..., Any], error: Exception)
     is_final = decision.outcome is Outcome.DEAD
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",
-        *(workflow.executor.label, job.id, point, tries, job.max_attempts),
+        *(workflow.run.route.executor.label, job.id, point, tries, job.max_attempts),
         *("giving up" if is_final else f"retrying in {delay} s", decision.message),
         exc_info=error if decision.unexpected and failure.printable else None,
         extra=job_event("step.failed", job, step=point.name, error=decision.message),

@@ -90,4 +90,4 @@ def _deadline(point: Checkpoint, limit: float | timedelta | datetime, now: int) 
         point.fail(f"expected seconds, a timedelta or a datetime, not {limit!r}")
     # Add a second on a real clock. The engine rounds its time down, so the wait could otherwise end
     # up to a second early.
-    return now + seconds + (seconds > 0 and point.workflow.context.host.has_real_clock)
+    return now + seconds + (seconds > 0 and point.workflow.host.has_real_clock)

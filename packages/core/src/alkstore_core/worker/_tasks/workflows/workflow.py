@@ -7,13 +7,21 @@ import contextlib
 import json
 import math
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, TypeVar
 
 from alkstore_core._records import new_id, record
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_JOB_BYTES, MAX_NAME
 from alkstore_core.errors import AlkstoreError, InvalidArgument
 from alkstore_core.spi import RecordWrite
-from alkstore_core.support.exceptions import ClaimLost, Fail, Retry, Snooze
+from alkstore_core.support.exceptions import (
+    ClaimLost,
+    Fail,
+    Parked,
+    Retry,
+    Suspended,
+    Unhandled,
+)
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._running.factories import in_atomic_block
 from alkstore_core.tasks._stores import stores
@@ -26,15 +34,14 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Settlement, StoredRecord
     from alkstore_core.support.decision import Decision
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._running.context import JobContext
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.host import Host
 
 T = TypeVar("T")
 
 MAX_CHECKPOINTS: Final = 1000
 """The most checkpoints per job. Each resumption rereads them all, so total cost is quadratic."""
-MAX_VALUE_BYTES: Final = 2**20
-MAX_JOB_BYTES: Final = 16 * 2**20
-MAX_NAME: Final = 200
 
 QUIET_TURNS: Final = 16
 """A workflow's concurrent asyncio tasks count as idle after this many event loop iterations.
@@ -45,20 +52,8 @@ The count restarts whenever one of them enters a checkpoint.
 _inside: Final[ContextVar[Checkpoint | None]] = ContextVar("alkstore_checkpoint", default=None)
 
 
-class Suspended(BaseException):
-    """Unwinds the task function of a job that must stop now. Catching it does not undo the stop."""
-
-
 class _MustWait(BaseException):
     """Raised inside a checkpoint that has to wait. The task function gets `Suspended` instead."""
-
-
-class Parked(Snooze):
-    """Suspends a job that waits. If it waits to retry a step, `__cause__` is the step's error."""
-
-
-class Unhandled(Fail):
-    """Fails a job whose function did not catch a checkpoint's error, which is the `__cause__`."""
 
 
 class _Raised(NamedTuple):
@@ -78,10 +73,11 @@ class _Raised(NamedTuple):
 class Workflow:
     """The state of one execution of a task function, created at its first checkpoint."""
 
-    def __init__(self, context: JobContext) -> None:
+    def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         self.context = context
-        self.executor = cast("Any", context.run.route.executor)
-        self.task: Definition = self.executor.task
+        self.task = task
+        self.run = run
+        self.host = host
         self.saved: dict[str, StoredRecord | RecordWrite] = {}
         self.size = 0
         self.is_loaded = False
@@ -161,7 +157,7 @@ class Workflow:
 
     def check_claim(self) -> None:
         """Stop the task function if the job's claim may have expired."""
-        if self.context.host.store.mark() >= self.context.run.lost_at:
+        if self.context.store.mark() >= self.run.lost_at:
             self.stop(ClaimLost(f"the claim of job {self.context.ref} may have expired"))
 
     def park(
@@ -177,7 +173,7 @@ class Workflow:
         self._waits.append([point.kind, point.name])
         self._signals += [point.name] if signal else []
         self._children.update([children] if children else [])
-        self._due = min(self._due, self.context.host.store.mark() + seconds)
+        self._due = min(self._due, self.context.store.mark() + seconds)
         self._retried = self._retried or error
         raise _MustWait
 
@@ -246,7 +242,7 @@ class Workflow:
                     deletions += raised.deletions
                     records.update({write.key: write for write in raised.records})
         elif is_parked and decision.requested and decision.outcome is Outcome.RELEASED:
-            left = self._due - context.host.store.mark()
+            left = self._due - context.store.mark()
             delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
             settlement = settlement._replace(delay=delay)
             wait = {
@@ -301,7 +297,7 @@ class Checkpoint:
         self.name = name
         self.blocks = blocks
         self.ref: str = workflow.context.ref
-        self.store = workflow.context.host.store
+        self.store = workflow.context.store
         self._position = len(workflow.names)
 
     def __str__(self) -> str:
@@ -385,21 +381,6 @@ class Checkpoint:
         deletions = [(stored.key, stored.version) for stored in found if stored is not None]
         workflow.raised.append(_Raised(error, len(workflow.names), deletions, records))
         raise error
-
-
-def check_size(text: str) -> str:
-    """Return JSON text unchanged if it is short enough to be saved.
-
-    Raises:
-        InvalidArgument: It is too long.
-
-    """
-    if (size := len(text.encode())) > MAX_VALUE_BYTES:
-        raise InvalidArgument(
-            f"the value is {size} bytes of JSON and the limit is {MAX_VALUE_BYTES}; store it "
-            "elsewhere and pass its id"
-        )
-    return text
 
 
 def _contains(outer: BaseException | None, error: BaseException) -> bool:

@@ -1,0 +1,29 @@
+"""The part of an App that its tasks, calls and refs refer to."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._definition.definition import Definition, TaskOptions
+    from alkstore_core.tasks._definition.hooks import Hooks
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+
+class Catalog:
+    """The stores, named queues, hooks and task definitions of an `App`, which subclasses this."""
+
+    def __init__(self, source: StoreSource, queues: dict[str, int | None], hooks: Hooks) -> None:
+        self._source = source
+        self._queues = queues
+        self._hooks = hooks
+        self._tasks: dict[str, Definition] = {}
+
+    def _default_timezone(self) -> str | None:
+        """Return the default time zone of periodic tasks and schedules. `None` means UTC."""
+        return None
+
+    def _in_default_zone(self, options: TaskOptions) -> TaskOptions:
+        if options.get("cron") is None or (zone := self._default_timezone()) is None:
+            return options
+        return {"timezone": zone, **options}
