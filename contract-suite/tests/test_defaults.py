@@ -9,8 +9,8 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core._spi_keys import KeySession
 from alkstore_core.spi import BatchSession, PreviewSession
+from alkstore_core.spi._keys import KeySession
 
 DEFAULTS = {
     name: method

@@ -17,8 +17,8 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core._spi_keys import KeySession
 from alkstore_core.spi import BatchSession, PreviewSession, RecordSession, Session
+from alkstore_core.spi._keys import KeySession
 
 pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.timeout(900)]
 

@@ -16,7 +16,7 @@ from sqlalchemy import (
     union_all,
 )
 
-from alkstore_core._spi_search import ERROR_PREFIX
+from alkstore_core.spi._search import ERROR_PREFIX
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, unindexed
 from alkstore_core.sql.expressions import (
     ONE,

@@ -8,10 +8,10 @@ import logging
 import math
 from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core._spi_batches import has_writes
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Settlement, Topic
+from alkstore_core.spi._claims import has_writes
 from alkstore_core.support.lock_timeouts import timed_out_on_lock
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome

@@ -12,7 +12,7 @@ from alkstore_core.worker._loop.jobs.suspects import cleared_error, was_interrup
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from alkstore_core._spi_batches import Action
+    from alkstore_core.spi._claims import Action
     from alkstore_core.support.decision import Decision
     from alkstore_core.worker._loop.state import Run
 

@@ -10,15 +10,15 @@ from contextvars import ContextVar
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core._spi_keys import KeySession
-from alkstore_core._spi_records import Claim, Topic
+from alkstore_core.spi._keys import KeySession
+from alkstore_core.spi._records import Claim, Topic
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-    from alkstore_core._spi_records import RecordWrite, StoredRecord
     from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi._records import RecordWrite, StoredRecord
     from alkstore_core.values import Job, QueueStats
 
 Action = Literal["ack", "retry", "dead", "release", "refund"]

@@ -20,21 +20,21 @@ from abc import ABC, abstractmethod
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core._spi_batches import CLAIM_BYTES as CLAIM_BYTES  # noqa: PLC0414
-from alkstore_core._spi_batches import BatchSession
-from alkstore_core._spi_batches import Claimed as Claimed  # noqa: PLC0414
-from alkstore_core._spi_batches import FollowUp as FollowUp  # noqa: PLC0414
-from alkstore_core._spi_batches import Settlement as Settlement  # noqa: PLC0414
-from alkstore_core._spi_batches import Share as Share  # noqa: PLC0414
-from alkstore_core._spi_previews import PreviewSession
-from alkstore_core._spi_previews import RecordPreview as RecordPreview  # noqa: PLC0414
-from alkstore_core._spi_records import Claim as Claim  # noqa: PLC0414, TC001
-from alkstore_core._spi_records import RecordSession as RecordSession  # noqa: PLC0414
-from alkstore_core._spi_records import RecordWrite as RecordWrite  # noqa: PLC0414
-from alkstore_core._spi_records import StoredRecord as StoredRecord  # noqa: PLC0414
-from alkstore_core._spi_records import Topic as Topic  # noqa: PLC0414, TC001
-from alkstore_core._spi_records import TopicKind as TopicKind  # noqa: PLC0414
-from alkstore_core._spi_search import SearchSession
+from alkstore_core.spi._claims import CLAIM_BYTES as CLAIM_BYTES  # noqa: PLC0414
+from alkstore_core.spi._claims import BatchSession
+from alkstore_core.spi._claims import Claimed as Claimed  # noqa: PLC0414
+from alkstore_core.spi._claims import FollowUp as FollowUp  # noqa: PLC0414
+from alkstore_core.spi._claims import Settlement as Settlement  # noqa: PLC0414
+from alkstore_core.spi._claims import Share as Share  # noqa: PLC0414
+from alkstore_core.spi._previews import PreviewSession
+from alkstore_core.spi._previews import RecordPreview as RecordPreview  # noqa: PLC0414
+from alkstore_core.spi._records import Claim as Claim  # noqa: PLC0414, TC001
+from alkstore_core.spi._records import RecordSession as RecordSession  # noqa: PLC0414
+from alkstore_core.spi._records import RecordWrite as RecordWrite  # noqa: PLC0414
+from alkstore_core.spi._records import StoredRecord as StoredRecord  # noqa: PLC0414
+from alkstore_core.spi._records import Topic as Topic  # noqa: PLC0414, TC001
+from alkstore_core.spi._records import TopicKind as TopicKind  # noqa: PLC0414
+from alkstore_core.spi._search import SearchSession
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence

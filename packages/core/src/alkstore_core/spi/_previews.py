@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core._spi_records import RecordSession, StoredRecord
+from alkstore_core.spi._records import RecordSession, StoredRecord
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

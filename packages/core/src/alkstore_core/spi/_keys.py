@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._spi_records import RecordSession
+from alkstore_core.spi._records import RecordSession
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._spi_records import RecordWrite, StoredRecord
+    from alkstore_core.spi._records import RecordWrite, StoredRecord
     from alkstore_core.values import Job
 
 
