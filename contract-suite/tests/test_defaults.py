@@ -9,14 +9,16 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core.spi import BatchSession, PreviewSession
-from alkstore_core.spi._keys import KeySession
+from alkstore_core.spi._claims import ClaimSession
 
+SINCE_0_2 = {
+    *("get_records", "scan_records", "put_records", "add_records", "swap_record", "delete_record"),
+    *("prune_records", "find_jobs", "snooze", "promote", "delete_unclaimed"),
+}
 DEFAULTS = {
     name: method
-    for base in (BatchSession, KeySession, PreviewSession)
-    for name, method in vars(base).items()
-    if inspect.isfunction(method)
+    for name, method in inspect.getmembers(ClaimSession, inspect.isfunction)
+    if name not in ClaimSession.__abstractmethods__ | SINCE_0_2
 }
 
 

@@ -17,8 +17,8 @@ from sabotage import SabotagedHarness, Saboteur
 
 from alkstore_contract import manifest
 from alkstore_contract._runner.execute import run
-from alkstore_core.spi import BatchSession, PreviewSession, RecordSession, Session
-from alkstore_core.spi._keys import KeySession
+from alkstore_core.spi import Session
+from alkstore_core.spi._claims import ClaimSession
 
 pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -60,7 +60,7 @@ UNDETECTABLE = (
     r"dump\.result: 999 items",
 )
 
-ADDITIONS = (RecordSession, BatchSession, KeySession, PreviewSession)
+ADDITIONS = ClaimSession.__mro__
 METHODS = {
     name: inspect.signature(method)
     for name, method in inspect.getmembers(Session, inspect.iscoroutinefunction)

@@ -14,19 +14,12 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
 
 
-@final
-class Lock:
-    """A named lock whose lease expires silently unless it is renewed.
+class LockHandle:
+    """The identity of an acquired lock, which `Lock`, `SyncLock` and `AppLock` share."""
 
-    After the lease expires, `renew` and `release` return `False` and change nothing. Fencing tokens
-    only increase, so pass `token` to the protected resource to let it reject a former holder.
-    `async with` releases the lock at the end of the block.
-    """
+    __slots__ = ("_name", "_owner", "_token")
 
-    __slots__ = ("_name", "_owner", "_runtime", "_token")
-
-    def __init__(self, runtime: Runtime, name: str, owner: str, token: int) -> None:
-        self._runtime = runtime
+    def __init__(self, name: str, owner: str, token: int) -> None:
         self._name = name
         self._owner = owner
         self._token = token
@@ -45,6 +38,22 @@ class Lock:
     def token(self) -> int:
         """The fencing token. Tokens increase strictly across all locks in the database."""
         return self._token
+
+
+@final
+class Lock(LockHandle):
+    """A named lock whose lease expires silently unless it is renewed.
+
+    After the lease expires, `renew` and `release` return `False` and change nothing. Fencing tokens
+    only increase, so pass `token` to the protected resource to let it reject a former holder.
+    `async with` releases the lock at the end of the block.
+    """
+
+    __slots__ = ("_runtime",)
+
+    def __init__(self, runtime: Runtime, name: str, owner: str, token: int) -> None:
+        super().__init__(name, owner, token)
+        self._runtime = runtime
 
     async def renew(self, ttl: int | timedelta) -> bool:
         """Set the lease to expire `ttl` seconds from now. Return `False` if it is no longer held.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Self, TypeVar, final
 
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core.locks import LockHandle
 from alkstore_core.tasks._stores import destination
 from alkstore_core.tasks._stores.stores import call
 
@@ -80,27 +81,13 @@ class AsyncAppStore:
 
 
 @final
-class AppLock:
+class AppLock(LockHandle):
     """A `Lock` that any event loop can use. `async with` releases it at the end of the block."""
 
     def __init__(self, store: Store, lock: Lock) -> None:
+        super().__init__(lock.name, lock.owner, lock.token)
         self._store: Store = store
         self._lock: Lock = lock
-
-    @property
-    def name(self) -> str:
-        """The lock's name."""
-        return self._lock.name
-
-    @property
-    def owner(self) -> str:
-        """The name of the lock's holder."""
-        return self._lock.owner
-
-    @property
-    def token(self) -> int:
-        """The fencing token."""
-        return self._lock.token
 
     async def renew(self, ttl: int | timedelta) -> bool:
         """Set the lock to expire in `ttl` seconds. Return `False` if it is no longer held."""

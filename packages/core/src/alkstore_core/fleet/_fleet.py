@@ -10,7 +10,8 @@ from alkstore_core._records import Records, ref_of
 from alkstore_core._selection import Selection, select
 from alkstore_core._state import keys, status
 from alkstore_core._state.pauses import read_paused, set_paused
-from alkstore_core._state.statistics.history import MINUTE, read_minutes
+from alkstore_core._state.statistics.history import read_minutes
+from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading

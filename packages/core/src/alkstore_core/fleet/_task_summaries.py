@@ -10,7 +10,8 @@ from attrs import frozen
 
 from alkstore_core._selection import pauses_of, total
 from alkstore_core._state.pauses import read_paused
-from alkstore_core._state.statistics.history import HOUR, MINUTE, Totals, read_outcomes
+from alkstore_core._state.statistics.history import Totals, read_outcomes
+from alkstore_core._state.statistics.minutes import HOUR, MINUTE
 from alkstore_core._state.statistics.run_times import RunTimes, read_run_times
 from alkstore_core._state.task_names import DAY, TaskNames
 from alkstore_core.errors import InvalidArgument

@@ -1,28 +1,26 @@
-"""Engine methods added by contract 0.3: claim jobs and save outcomes for many queues at once.
-
-Every method has a default that calls the methods of contracts 0.1 and 0.2.
-"""
+"""The engine interface that claims jobs and saves their outcomes."""
 
 from __future__ import annotations
 
+from abc import abstractmethod
 from collections import Counter, defaultdict
 from contextvars import ContextVar
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
-from alkstore_core.spi._keys import KeySession
-from alkstore_core.spi._records import Claim, Topic
-from alkstore_core.values import JobState
+from alkstore_core.spi._job_control import Claim
+from alkstore_core.spi._jobs import FollowUp, JobSession
+from alkstore_core.spi._records import RecordSession, RecordWrite
+from alkstore_core.spi._signals import SignalSession, Topic
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-    from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi._records import RecordWrite, StoredRecord
-    from alkstore_core.values import Job, QueueStats
+    from alkstore_core.values import (
+        Job,
+    )
 
 Action = Literal["ack", "retry", "dead", "release", "refund"]
-
 
 CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", default=None)
 """The total payload bytes (> 0) that a worker wants from one `Session.claim` call.
@@ -55,14 +53,6 @@ class Claimed(NamedTuple):
     """Queues that have no more claimable jobs. A worker skips each until it is notified again."""
 
 
-class FollowUp(NamedTuple):
-    """A job to enqueue, either while another job's outcome is saved or with `insert_many`."""
-
-    queue: str
-    payload: bytes
-    spec: JobSpec
-
-
 class Settlement(NamedTuple):
     """The outcome to save for one claimed job, and the writes that must commit with it."""
 
@@ -90,64 +80,80 @@ class Settlement(NamedTuple):
     jobs: Sequence[FollowUp] = ()
 
 
-class BatchSession(KeySession):
-    """The `Session` methods that let one worker serve many queues."""
+class ClaimSession(JobSession, RecordSession, SignalSession):
+    """The `Session` methods that take, extend and end claims.
+
+    Those that serve many queues at once have defaults, which call the others.
+    """
 
     settles_atomically: bool = False
     """Set to true if `settle` runs as one transaction. Otherwise core opens one when needed."""
 
-    if TYPE_CHECKING:
-        # `Session` defines and documents these.
-        async def insert_jobs(
-            self,
-            queue: str,
-            payloads: Sequence[bytes],
-            spec: JobSpec,
-            *,
-            wake: Sequence[Topic] = (),
-        ) -> list[int]: ...
-        async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]: ...
-        async def ack(self, queue: str, claims: Sequence[Claim]) -> int: ...
-        async def requeue(
-            self,
-            queue: str,
-            claim: Claim,
-            delay: int,
-            error: str | None,
-            *,
-            wake: Sequence[Topic] = (),
-        ) -> bool: ...
-        async def bury(self, queue: str, claim: Claim, error: str) -> bool: ...
-        async def extend(self, queue: str, claims: Sequence[Claim], seconds: int) -> list[int]: ...
-        async def release(
-            self,
-            queue: str,
-            claims: Sequence[Claim],
-            *,
-            unseen: bool = False,
-            wake: Sequence[Topic] = (),
-        ) -> int: ...
-        async def sweep(self, queue: str, limit: int) -> int: ...
-        async def list_jobs(
-            self, queue: str, state: JobState | None, limit: int, after_id: int
-        ) -> list[Job]: ...
-        async def stats(self, queue: str) -> QueueStats: ...
-        async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]: ...
-        async def signal(self, topics: Sequence[Topic]) -> None: ...
+    @abstractmethod
+    async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
+        """Claim up to `limit` jobs exclusively, ordered by priority (descending), `run_at`, id.
 
-    async def insert_many(
-        self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
-    ) -> list[int]:
-        """Like `insert_jobs`, for jobs that each have their own queue and spec.
+        A job is claimable if it has not expired, and is pending and due or its claim has lapsed. If
+        it has no attempts left, dead-letter it with `"max attempts exceeded"` and do not count it.
+        A claim adds one to `attempts` and lasts `visibility_timeout_s` (saturating). It is live
+        while now <= `claim_expires_at`.
 
-        Return their ids in input order, which is also their order in a queue. Core calls this
-        only in a transaction, so it need not be atomic. The default inserts one job at a time.
+        The cost must not grow with the backlog. See also `CLAIM_BYTES`.
         """
-        ids: list[int] = []
-        for position, (queue, payload, spec) in enumerate(jobs, 1):
-            topics = wake if position == len(jobs) else ()
-            ids += await self.insert_jobs(queue, (payload,), spec, wake=topics)
-        return ids
+
+    @abstractmethod
+    async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
+        """Delete the jobs of those `claims` that are still live, and return how many."""
+
+    @abstractmethod
+    async def ack_ids(self, queue: str, ids: Sequence[int], worker_id: str) -> int:
+        """Delete the jobs of `ids` that `worker_id` holds a live claim on; return how many."""
+
+    @abstractmethod
+    async def requeue(
+        self,
+        queue: str,
+        claim: Claim,
+        delay: int,
+        error: str | None,
+        *,
+        wake: Sequence[Topic] = (),
+    ) -> bool:
+        """Requeue a failed job, due in `delay` seconds, and store `error` as `last_error`.
+
+        Its priority, expiry and attempts do not change. If the claim is no longer live, change
+        nothing and return false.
+        """
+
+    @abstractmethod
+    async def bury(self, queue: str, claim: Claim, error: str) -> bool:
+        """Dead-letter a job, setting `last_error` and `died_at`.
+
+        If the claim is no longer live, change nothing and return false.
+        """
+
+    @abstractmethod
+    async def extend(self, queue: str, claims: Sequence[Claim], seconds: int) -> list[int]:
+        """Set each live claim's deadline to `seconds` from now; return the extended job ids.
+
+        Like `release` and `renew`, this should not queue behind other writes.
+        """
+
+    @abstractmethod
+    async def release(
+        self,
+        queue: str,
+        claims: Sequence[Claim],
+        *,
+        unseen: bool = False,
+        wake: Sequence[Topic] = (),
+    ) -> int:
+        """Make the jobs of live claims pending, without counting the attempt. Return how many.
+
+        `unseen` means that the claiming call was cancelled, so its caller never received the jobs.
+        In that case, also release expired claims, unless a later `claim` has requeued or claimed
+        the job.
+        """
 
     async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
         """Claim up to `limit` jobs for each `Share`, in claim order across that share's queues.
@@ -221,74 +227,6 @@ class BatchSession(KeySession):
         if rest and settled.total():
             await self.signal(rest)
         return settled.total()
-
-    async def promote_to(
-        self,
-        queue: str,
-        job_id: int,
-        run_at: int,  # noqa: ARG002
-        *,
-        wake: Sequence[Topic] = (),
-    ) -> bool:
-        """Like `promote`, but backdate the job to `run_at`, so that it is claimed sooner.
-
-        A `run_at` in the future counts as now. The default always uses now.
-        """
-        return await self.promote(queue, job_id, wake=wake)
-
-    async def promote_many(
-        self,
-        jobs: Sequence[tuple[str, int]],
-        *,
-        wake: Sequence[Topic] = (),  # noqa: ARG002
-    ) -> int:
-        """Call `promote` for each (queue, job id) pair, and return how many jobs were promoted.
-
-        No job appears twice. The call need not be atomic. `wake` lists the jobs' queues.
-        """
-        return sum([await self.promote(queue, id_, wake=_waking(queue)) for queue, id_ in jobs])
-
-    async def swap_records(self, swaps: Sequence[tuple[RecordWrite, str]]) -> set[str]:
-        """Call `swap_record` for each write and version, and return the keys that were replaced.
-
-        No key repeats. It need not be atomic, but concurrent calls must not deadlock.
-        """
-        return {new.key for new, version in sorted(swaps) if await self.swap_record(new, version)}
-
-    async def scan_prefixes(self, prefixes: Sequence[str], limit: int) -> list[list[StoredRecord]]:
-        """Return one list per prefix, with the first `limit` records whose keys start with it."""
-        return [await self.scan_records(prefix, "", limit) for prefix in prefixes]
-
-    async def sweep_unclaimed(self, queue: str, limit: int) -> int:
-        """Dead-letter expired jobs as `sweep` does, but skip those that are still running.
-
-        The default sweeps nothing while any running job in the queue has an expiry time.
-        """
-        after = 0
-        deadlines: list[int] = []
-        last_claim = 0
-        while page := await self.list_jobs(queue, JobState.PROCESSING, 100, after):
-            deadlines += [job.claim_expires_at or 0 for job in page if job.expires_at is not None]
-            last_claim = max(last_claim, *[job.claimed_at or 0 for job in page])
-            after = page[-1].id
-        # The list includes expired claims, and we cannot read the engine's clock to tell them
-        # apart. A claim must have expired if another claim was made after its deadline, or if the
-        # queue's statistics show no live claim.
-        if deadlines and max(deadlines) >= last_claim and (await self.stats(queue)).processing:
-            return 0
-        return await self.sweep(queue, limit)
-
-    async def locate_jobs(self, refs: Sequence[str]) -> list[Job]:
-        """Like `find_jobs`, but an engine may skip reading the payloads and leave them empty."""
-        return await self.find_jobs(refs)
-
-    async def list_deaths(self, queue: str, since: int, limit: int, after_id: int) -> list[Job]:
-        """Like `list_dead`, for jobs that died at `since` or later. The payloads may be empty."""
-        found: list[Job] = []
-        while len(found) < limit and (page := await self.list_dead(queue, limit, after_id)):
-            found += [job for job in page if (job.died_at or 0) >= since]
-            after_id = page[-1].id
-        return found[:limit]
 
     async def _settle_one(self, settlement: Settlement) -> int:
         queue, claim, action, delay, error, records, deletions, jobs = settlement

@@ -1,35 +1,14 @@
-"""The engine interface added by contract 0.2: records, job refs and rescheduling."""
+"""The engine interface for records: the key-value rows that hold the state of tasks."""
 
-# ruff: noqa: ARG002 - the defaults only report that the engine lacks the method.
+# ruff: noqa: ARG002 - the defaults ignore some arguments.
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core.errors import NotSupported
+from alkstore_core.spi._job_control import JobControlSession
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
-
-    from alkstore_core.values import Job
-
-TopicKind = Literal["channel", "queue", "stream", "schedules"]
-
-
-class Topic(NamedTuple):
-    """What a notification is about: a channel, a queue, a stream or the schedules.
-
-    A channel, a queue and a stream with the same name are different topics.
-    """
-
-    kind: TopicKind
-    name: str
-
-
-class Claim(NamedTuple):
-    """One claim of a job. A later claim of the same job has another attempt number."""
-
-    id: int
-    attempt: int
 
 
 class RecordWrite(NamedTuple):
@@ -63,14 +42,28 @@ class StoredRecord(NamedTuple):
     """The engine's time at the read."""
 
 
-class RecordSession:
-    """The `Session` methods that tasks and the remote control of workers need.
+class RecordPreview(NamedTuple):
+    """A record whose value may be truncated."""
+
+    record: StoredRecord
+
+    full_size: int | None = None
+    """The size of the whole value in UTF-8 bytes, or `None` if `record` has all of it."""
+
+
+class RecordSession(JobControlSession):
+    """The `Session` methods that read and write records.
 
     They are not abstract. On an engine written for contract 0.1, each raises `NotSupported`.
 
     A record without an owner counts as absent once `expires_at` is reached. A record with an owner
-    stays present until `prune_records` deletes it. A job's *ref* is its `alkstore-ref` header. It
-    has 32 hexadecimal digits and comes first in the encoded headers, so an engine can index it.
+    stays present until `prune_records` deletes it.
+
+    A key is *busy* while another open transaction has created, changed, deleted or locked its
+    record. A method that does not wait may also report a key that changes during the call. With one
+    writer at a time no key is ever busy, and each write waits for the write lock as usual. The
+    defaults assume that. An engine whose transactions lock single records or read from an old
+    snapshot must override the methods from `lock_record` on, and `locate_latest` and `has_job`.
     """
 
     async def get_records(self, keys: Sequence[str]) -> list[StoredRecord]:
@@ -80,6 +73,24 @@ class RecordSession:
     async def scan_records(self, prefix: str, after: str, limit: int) -> list[StoredRecord]:
         """Return up to `limit` records with the prefix and a key above `after`, in ASCII order."""
         raise self._lacks("scan_records")
+
+    async def scan_prefixes(self, prefixes: Sequence[str], limit: int) -> list[list[StoredRecord]]:
+        """Return one list per prefix, with the first `limit` records whose keys start with it."""
+        return [await self.scan_records(prefix, "", limit) for prefix in prefixes]
+
+    async def get_previews(self, keys: Sequence[str], length: int) -> list[RecordPreview]:
+        """Like `get_records`, but long values may be truncated.
+
+        A value of more than `length` (> 0) bytes may be cut to its first `length` characters, which
+        lets core load records in batches of bounded size. The default never truncates.
+        """
+        return [RecordPreview(record) for record in await self.get_records(keys)]
+
+    async def scan_previews(
+        self, prefix: str, after: str, limit: int, length: int
+    ) -> list[RecordPreview]:
+        """Like `scan_records`, but long values may be truncated as in `get_previews`."""
+        return [RecordPreview(record) for record in await self.scan_records(prefix, after, limit)]
 
     async def put_records(self, writes: Sequence[RecordWrite]) -> None:
         """Create or replace records. The keys in `writes` are distinct."""
@@ -97,6 +108,13 @@ class RecordSession:
         """Replace a record if it exists with this version. Return whether it was replaced."""
         raise self._lacks("swap_record")
 
+    async def swap_records(self, swaps: Sequence[tuple[RecordWrite, str]]) -> set[str]:
+        """Call `swap_record` for each write and version, and return the keys that were replaced.
+
+        No key repeats. It need not be atomic, but concurrent calls must not deadlock.
+        """
+        return {new.key for new, version in sorted(swaps) if await self.swap_record(new, version)}
+
     async def delete_record(self, key: str, version: str | None) -> bool:
         """Delete a record if it has `version` (any, if `None`). Return whether it was deleted."""
         raise self._lacks("delete_record")
@@ -109,32 +127,45 @@ class RecordSession:
         """
         raise self._lacks("prune_records")
 
-    async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
-        """Return the live and dead jobs with these refs from one snapshot, in any order.
+    async def lock_record(self, write: RecordWrite) -> bool:
+        """Lock a record until the transaction ends, if it is present with `write.version`.
 
-        The cost must not grow with the number of stored jobs.
+        Wait if the key is busy. `write` has the stored value and owner, so an engine may store it
+        again, as the default does. Repeated calls in one transaction must not become slower.
         """
-        raise self._lacks("find_jobs")
+        return await self.swap_record(write, write.version)
 
-    async def snooze(
-        self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
-    ) -> int:
-        """Like `release`, but the jobs are due in `delay` (> 0) seconds. Clamp an overflow."""
-        raise self._lacks("snooze")
+    async def reserve_record(self, write: RecordWrite) -> bool:
+        """Create a record if it is absent, and lock it either way until the transaction ends.
 
-    async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
-        """Make a pending job due now.
-
-        Return true if it changed, or false if it is missing, not pending or already due.
+        A present record is not changed. Do not wait: if the key is busy, write nothing, return
+        false and leave the transaction usable.
         """
-        raise self._lacks("promote")
+        await self.add_records((write,))
+        return True
 
-    async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
-        """Delete a job unless it is dead or has an unexpired claim. Return true if deleted."""
-        raise self._lacks("delete_unclaimed")
+    async def peek_records(self, keys: Sequence[str]) -> tuple[list[StoredRecord], set[str]]:
+        """Return the present records whose keys are not busy, in key order, and the busy keys.
 
-    def _lacks(self, method: str) -> NotSupported:
-        return NotSupported(
-            f"this feature needs Session.{method}() from contract 0.2, which "
-            f"{type(self).__name__} does not implement; upgrade the engine"
-        )
+        Do not wait. No key repeats.
+        """
+        return await self.get_records(keys), set()
+
+    async def discard_records(self, versions: Sequence[tuple[str, str]]) -> set[tuple[str, str]]:
+        """Delete the records with these keys and versions, without waiting for locks.
+
+        Skip a record that another open transaction has changed or locked. Return the (key, version)
+        pairs that matched a committed record but were skipped.
+        """
+        for key, version in versions:
+            await self.delete_record(key, version)
+        return set()
+
+    async def discard_in_turn(self, key: str, version: str) -> bool:
+        """Like `discard_records` for one record, but wait up to half a second for its lock.
+
+        Return false if another transaction still holds the lock. Without waiting, a caller might
+        never succeed while one transaction after another locks the record. The default does not
+        wait.
+        """
+        return not await self.discard_records(((key, version),))

@@ -5,10 +5,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core.spi import TxSession
-from alkstore_core.sql.claim_session import SqlClaimSession
+from alkstore_core.spi import CLAIM_BYTES, Session, TxSession
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import (
+    bulk,
+    claim_shares,
     dead_letters,
     inspection,
     job_control,
@@ -17,11 +18,14 @@ from alkstore_core.sql.ops import (
     record_previews,
     record_pruning,
     schedules,
+    settling,
     signals,
     streams,
     transfer,
 )
-from alkstore_core.sql.settle_session import SqlSettleSession, respect_overrides
+from alkstore_core.sql.ops import claims as claiming
+from alkstore_core.sql.ops import records as record_ops
+from alkstore_core.sql.overrides import respect_overrides
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
@@ -30,18 +34,25 @@ if TYPE_CHECKING:
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.spi import (
         Claim,
+        Claimed,
         Entry,
+        FollowUp,
         NameKind,
         Record,
         RecordKind,
         RecordPreview,
+        RecordWrite,
         Scalar,
         ScheduleEntry,
+        Settlement,
+        Share,
+        StoredRecord,
         Topic,
         TopicKind,
     )
     from alkstore_core.sql.op import Driver, Op
     from alkstore_core.sql.ops.signals import Marks
+    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_core.values import (
         ConsumerPosition,
         Job,
@@ -56,13 +67,18 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class SqlSession(SqlClaimSession, SqlSettleSession):
+class SqlSession(Session):
     """Implements each `Session` method by running SQL on `driver`.
 
     After a commit it calls `fire` to wake this process's subscribers. Pass a separate driver as
     `reads` if writes would otherwise block reads. To notify other processes by other means than the
     `channels` table, override `announced_kinds` and `announce`.
     """
+
+    settles_atomically = True
+
+    records_gate: RecordsGate | None = None
+    """If set, makes record calls raise `NotSupported` until the records table exists."""
 
     announced_kinds: frozenset[TopicKind] = frozenset({"channel"})
     """The kinds of topic for which `announce` writes a notification.
@@ -126,6 +142,60 @@ class SqlSession(SqlClaimSession, SqlSettleSession):
         self, queue: str, payloads: Sequence[bytes], spec: JobSpec, *, wake: Sequence[Topic] = ()
     ) -> list[int]:
         return await self._change(wake, queues.insert_jobs, queue, payloads, spec)
+
+    async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
+        max_bytes = CLAIM_BYTES.get()
+        return await self._driver.run(
+            Mode.WRITE, claiming.claim, queue, worker_id, limit, max_bytes
+        )
+
+    async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
+        if type(self).claim is not SqlSession.claim:
+            # A subclass overrides `claim`, and the SQL below would bypass that override. Use the
+            # default implementation, which calls `claim`.
+            return await super().claim_many(shares, worker_id)
+        arguments = (shares, worker_id, CLAIM_BYTES.get())
+        return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
+
+    async def insert_many(
+        self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
+    ) -> list[int]:
+        return await self._change(wake, bulk.insert_many, jobs)
+
+    async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
+        if not settlements:
+            return 0
+        await self._check_records(settlements)
+        return await self._change(wake, settling.settle, settlements)
+
+    async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
+        if not claims:
+            return []
+        return await self._driver.run(Mode.URGENT, settling.extend_many, claims, seconds)
+
+    async def promote_to(
+        self, queue: str, job_id: int, run_at: int, *, wake: Sequence[Topic] = ()
+    ) -> bool:
+        return await self._change(wake, job_control.promote_to, queue, job_id, run_at)
+
+    async def promote_many(
+        self, jobs: Sequence[tuple[str, int]], *, wake: Sequence[Topic] = ()
+    ) -> int:
+        return await self._change(wake, job_control.promote_many, jobs)
+
+    async def sweep_unclaimed(self, queue: str, limit: int) -> int:
+        return await self._driver.run(Mode.WRITE, dead_letters.sweep_unclaimed, queue, limit)
+
+    async def locate_jobs(self, refs: Sequence[str]) -> list[Job]:
+        return await self._reads.run(Mode.READ, job_control.locate_jobs, refs)
+
+    async def list_deaths(self, queue: str, since: int, limit: int, after_id: int) -> list[Job]:
+        arguments = (queue, since, limit, after_id)
+        return await self._reads.run(Mode.READ, dead_letters.list_deaths, *arguments)
+
+    async def _check_records(self, settlements: Sequence[Settlement]) -> None:
+        if self.records_gate is not None and settling.uses_records(settlements):
+            await self.records_gate.check(self._reads)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, queues.ack, queue, claims)
@@ -232,6 +302,38 @@ class SqlSession(SqlClaimSession, SqlSettleSession):
 
     async def _prune(self, keys: Sequence[str]) -> int:
         return await self._driver.run(Mode.WRITE, record_pruning.prune_records, keys)
+
+    async def _on_records(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:
+        if self.records_gate is not None:
+            await self.records_gate.check(self._reads)
+        return await (self._reads if mode is Mode.READ else self._driver).run(mode, op, *args)
+
+    async def get_records(self, keys: Sequence[str]) -> list[StoredRecord]:
+        return await self._on_records(Mode.READ, record_ops.get_records, keys)
+
+    async def scan_records(self, prefix: str, after: str, limit: int) -> list[StoredRecord]:
+        return await self._on_records(Mode.READ, record_ops.scan_records, prefix, after, limit)
+
+    async def scan_prefixes(self, prefixes: Sequence[str], limit: int) -> list[list[StoredRecord]]:
+        return await self._on_records(Mode.READ, record_ops.scan_prefixes, prefixes, limit)
+
+    async def put_records(self, writes: Sequence[RecordWrite]) -> None:
+        await self._on_records(Mode.WRITE, record_ops.put_records, writes)
+
+    async def add_records(self, writes: Sequence[RecordWrite]) -> int:
+        return await self._on_records(Mode.WRITE, record_ops.add_records, writes)
+
+    async def swap_record(self, write: RecordWrite, version: str) -> bool:
+        return await self._on_records(Mode.WRITE, record_ops.swap_record, write, version)
+
+    async def swap_records(self, swaps: Sequence[tuple[RecordWrite, str]]) -> set[str]:
+        return await self._on_records(Mode.WRITE, record_ops.swap_records, swaps)
+
+    async def delete_record(self, key: str, version: str | None) -> bool:
+        return await self._on_records(Mode.WRITE, record_ops.delete_record, key, version)
+
+    async def discard_records(self, versions: Sequence[tuple[str, str]]) -> set[tuple[str, str]]:
+        return await self._on_records(Mode.WRITE, record_ops.discard_records, versions)
 
     async def get_previews(self, keys: Sequence[str], length: int) -> list[RecordPreview]:
         return await self._on_records(Mode.READ, record_previews.get_previews, keys, length)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import functools
 from typing import TYPE_CHECKING, Self, final
 
+from alkstore_core.locks import LockHandle
+
 if TYPE_CHECKING:
     from datetime import timedelta
     from types import TracebackType
@@ -14,7 +16,7 @@ if TYPE_CHECKING:
 
 
 @final
-class SyncLock:
+class SyncLock(LockHandle):
     """The synchronous version of `Lock`. It expires silently unless it is renewed.
 
     A `with` block releases it on exit.
@@ -23,23 +25,9 @@ class SyncLock:
     __slots__ = ("_bridge", "_lock")
 
     def __init__(self, bridge: Bridge, lock: Lock) -> None:
+        super().__init__(lock.name, lock.owner, lock.token)
         self._bridge = bridge.pinned()
         self._lock = lock
-
-    @property
-    def name(self) -> str:
-        """The lock's name."""
-        return self._lock.name
-
-    @property
-    def owner(self) -> str:
-        """The owner that holds the lock."""
-        return self._lock.owner
-
-    @property
-    def token(self) -> int:
-        """The fencing token, which is higher than that of any earlier lock in the database."""
-        return self._lock.token
 
     def renew(self, ttl: int | timedelta) -> bool:
         """Set the lease to expire in `ttl` seconds. Return false if it is no longer held."""

@@ -13,6 +13,7 @@ from alkstore_core import InvalidArgument, ManualClock, StopToken, open_store
 from alkstore_core._records import Records, record
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
+from alkstore_core._state.statistics.minutes import OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import declare_tasks
 from alkstore_core.fleet import Fleet
@@ -136,7 +137,7 @@ async def test_periods_and_compaction(store, clock):
     for _ in range(2):
         for compact in (history.compact, run_times.compact):
             assert await read(3600) == await read(86_400) == [(25, 2, 2, 11)]
-            await clock.advance(history.OPEN_S)
+            await clock.advance(OPEN_S)
             await compact(records)
         repeats = [record(stored.key, json.loads(stored.value), 600) for stored in late]
         await (await records.writer()).put_records(repeats)

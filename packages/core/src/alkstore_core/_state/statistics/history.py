@@ -1,15 +1,13 @@
 """Store and read the job counts of each minute, for all queues and for each queue.
 
-Each process overwrites its own `history/new/MINUTE/PROCESS`, so writers never contend and a write
-can be repeated. Once a minute, one process compacts finished minutes into `history/all/HOUR` and
-`history/queue/QUEUE/HOUR`. To read one day, a query needs only 25 hourly records and the minutes
-that are not compacted yet.
+Once a minute, one process compacts the finished minutes of `history/new/` into `history/all/HOUR`
+and `history/queue/QUEUE/HOUR`. To read one day, a query needs only 25 hourly records and the
+minutes that are not compacted yet.
 """
 
 from __future__ import annotations
 
 import json
-import time
 from collections import defaultdict
 from itertools import islice
 from typing import TYPE_CHECKING, Final
@@ -17,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from alkstore_core._records import PAGE, record, segment
+from alkstore_core._state.statistics.minutes import HOUR, KEEP_S, Minutes, minute_of
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
@@ -24,15 +23,8 @@ if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
-MINUTE: Final = 60
-HOUR: Final = 3600
-KEEP_S: Final = 25 * HOUR
-OPEN_S: Final = 2 * MINUTE
-"""Seconds from the start of a minute until its counts are final and may be compacted."""
-COMPACT_S: Final = 40
-"""Seconds for which the process that starts a compaction keeps others from starting one."""
 
-_NEW: Final = "history/new/"
+_MINUTES: Final = Minutes("history")
 
 
 @attrs.define(on_setattr=attrs.setters.NO_OP)
@@ -62,16 +54,14 @@ class Totals:
 def contribution(minute: int, writer: str, queues: Mapping[str, Totals]) -> RecordWrite:
     """Build the record of one process's job counts, by queue, for one minute."""
     rows = {name: attrs.astuple(totals, recurse=False) for name, totals in queues.items()}
-    return record(f"{_NEW}{minute}/{writer}", rows, KEEP_S)
+    return _MINUTES.write(minute, writer, rows)
 
 
 async def read_minutes(
     records: Records, queues: Collection[str] | None, start: int, end: int
 ) -> dict[int, Totals]:
     """Return the totals of each minute from `start` to `end`, summed over `queues` or all."""
-    # Read the per-minute records before the hourly ones. A minute that is being compacted is then
-    # seen twice, which is harmless, rather than missed.
-    recent = _merge([stored async for stored in records.scan(_NEW)])
+    recent = _merge(await _MINUTES.read(records))
     hours = range(start - start % HOUR, end + 1, HOUR)
     series = {name: recent[name] for name in (*(queues or ()), None)}
     names = {_hour_key(name, hour): name for name in series for hour in hours}
@@ -94,7 +84,7 @@ async def read_outcomes(
     records: Records, queues: Collection[str], start: int, end: int
 ) -> dict[str, Totals]:
     """Count each queue's succeeded, failed and dead attempts in the minutes since `start`."""
-    recent = _merge([stored async for stored in records.scan(_NEW)])
+    recent = _merge(await _MINUTES.read(records))
     hours = range(start - start % HOUR, end + 1, HOUR)
     names = {_hour_key(name, hour): name for name in queues for hour in hours}
     summed = {name: Totals() for name in queues}
@@ -123,13 +113,11 @@ async def sample_depth(records: Records, minute: int) -> None:
 
 
 async def compact(records: Records) -> None:
-    """Move finished minutes into the hourly records, unless another process is doing so."""
-    deadline = time.monotonic() + COMPACT_S / 2
-    if not await records.is_my_turn("history/compact", COMPACT_S):
-        return
-    finished = [s async for s in records.scan(_NEW) if _minute_of(s) + OPEN_S <= s.read_at]
-    if not finished:
-        return
+    """Move finished minutes into the hourly records."""
+    await _MINUTES.compact(records, _compacted)
+
+
+async def _compacted(records: Records, finished: list[StoredRecord]) -> list[RecordWrite]:
     hours: dict[str, dict[str, object]] = defaultdict(dict)
     for queue, minutes in _merge(finished).items():
         for minute, totals in minutes.items():
@@ -138,30 +126,20 @@ async def compact(records: Records) -> None:
         # If a minute is already in the hourly record, keep the stored totals. A per-minute record
         # that was written late may repeat counts that were already compacted.
         hours[stored.key].update(json.loads(stored.value))
-    writes = [record(key, rows, KEEP_S) for key, rows in hours.items()]
-    # Empty the per-minute records in the same `put_records` call. That makes the move atomic
-    # without holding a transaction open.
-    writes += [record(stored.key, {}, 1) for stored in finished]
-    session = await records.writer()
-    if time.monotonic() < deadline:
-        await session.put_records(writes)
+    return [record(key, rows, KEEP_S) for key, rows in hours.items()]
 
 
 def _merge(contributions: Iterable[StoredRecord]) -> dict[str | None, dict[int, Totals]]:
     """Sum the processes' records by queue and minute. The key `None` sums all queues."""
     series: dict[str | None, dict[int, Totals]] = defaultdict(lambda: defaultdict(Totals))
     for stored in contributions:
-        minute = _minute_of(stored)
+        minute = minute_of(stored)
         for queue, row in json.loads(stored.value).items():
             totals = Totals(*row)
             series[None][minute].add(totals)
             if queue:
                 series[queue][minute].add(totals)
     return series
-
-
-def _minute_of(stored: StoredRecord) -> int:
-    return int(stored.key.split("/")[2])
 
 
 def _hour_key(queue: str | None, moment: int) -> str:

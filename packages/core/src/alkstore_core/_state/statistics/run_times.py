@@ -1,15 +1,14 @@
 """Histograms of how long attempts take.
 
 They are stored apart from the job counts in `history/`, because workers of release 0.2 cannot read
-those rows if they have extra fields. Each process overwrites its own `runtimes/new/MINUTE/PROCESS`.
-Once a minute, one process adds finished minutes to `runtimes/WIDTH/START`, which holds the run
-times of all queues over five minutes or an hour.
+those rows if they have extra fields. Once a minute, one process adds the finished minutes of
+`runtimes/new/` to `runtimes/WIDTH/START`, which holds the run times of all queues over five minutes
+or an hour.
 """
 
 from __future__ import annotations
 
 import json
-import time
 from bisect import bisect_left
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any, Final
@@ -17,7 +16,13 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import Factory, define, setters
 
 from alkstore_core._records import record
-from alkstore_core._state.statistics.history import COMPACT_S, HOUR, KEEP_S, MINUTE, OPEN_S
+from alkstore_core._state.statistics.minutes import (
+    HOUR,
+    KEEP_S,
+    MINUTE,
+    Minutes,
+    minute_of,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -29,7 +34,7 @@ _BOUNDS: Final = tuple(0.0001 * 1.1**bucket for bucket in range(240))
 """The upper bound of each bucket in seconds, up to nine days. This is a stored format."""
 _SLICE_S: Final = 5 * MINUTE
 _KEEP_S: Final = {_SLICE_S: 2 * HOUR, HOUR: KEEP_S}
-_NEW: Final = "runtimes/new/"
+_MINUTES: Final = Minutes("runtimes")
 
 
 @define(on_setattr=setters.NO_OP)
@@ -75,7 +80,7 @@ class RunTimes:
 def contribution(minute: int, writer: str, queues: Mapping[str, RunTimes]) -> RecordWrite:
     """Build the record of one process's run times, by queue, for one minute."""
     rows = {name: times.row() for name, times in queues.items()}
-    return record(f"{_NEW}{minute}/{writer}", rows, KEEP_S)
+    return _MINUTES.write(minute, writer, rows)
 
 
 async def read_run_times(records: Records, start: int, end: int) -> dict[str, RunTimes]:
@@ -85,9 +90,7 @@ async def read_run_times(records: Records, start: int, end: int) -> dict[str, Ru
     minutes or an hour and cannot be split.
     """
     width = _SLICE_S if end - start <= HOUR else HOUR
-    # Read the per-minute records before the compacted ones, so that a minute that is being
-    # compacted is not missed.
-    recent = [stored async for stored in records.scan(_NEW)]
+    recent = await _MINUTES.read(records)
     keys = [_key(width, at) for at in range(start - start % width, end + 1, width)]
     queues: dict[str, RunTimes] = defaultdict(RunTimes)
     compacted: set[int] = set()
@@ -96,23 +99,19 @@ async def read_run_times(records: Records, start: int, end: int) -> dict[str, Ru
         compacted.update(value["minutes"])
         _add(queues, value["queues"])
     for stored in recent:
-        if (minute := _minute_of(stored)) >= start and minute not in compacted:
+        if (minute := minute_of(stored)) >= start and minute not in compacted:
             _add(queues, json.loads(stored.value))
     return queues
 
 
 async def compact(records: Records) -> None:
-    """Merge finished minutes into the 5-minute and hourly records, one process at a time."""
-    deadline = time.monotonic() + COMPACT_S / 2
-    if not await records.is_my_turn("runtimes/compact", COMPACT_S):
-        return
-    finished = [s async for s in records.scan(_NEW) if _minute_of(s) + OPEN_S <= s.read_at]
-    if not finished:
-        return
-    sources = [(_minute_of(stored), json.loads(stored.value)) for stored in finished]
-    # Empty the per-minute records in the same `put_records` call. That makes the move atomic
-    # without holding a transaction open.
-    writes = [record(stored.key, {}, 1) for stored in finished]
+    """Merge finished minutes into the 5-minute and hourly records."""
+    await _MINUTES.compact(records, _compacted)
+
+
+async def _compacted(records: Records, finished: list[StoredRecord]) -> list[RecordWrite]:
+    sources = [(minute_of(stored), json.loads(stored.value)) for stored in finished]
+    writes = []
     for key, width in {_key(w, minute): w for minute, _ in sources for w in _KEEP_S}.items():
         stored = await records.get(key)
         before = json.loads(stored.value) if stored else {"minutes": [], "queues": {}}
@@ -127,18 +126,12 @@ async def compact(records: Records) -> None:
                 _add(queues, rows)
         merged = {name: times.row() for name, times in queues.items()}
         writes.append(record(key, {"minutes": sorted(minutes), "queues": merged}, _KEEP_S[width]))
-    session = await records.writer()
-    if time.monotonic() < deadline:
-        await session.put_records(writes)
+    return writes
 
 
 def _add(queues: dict[str, RunTimes], rows: Mapping[str, list[Any]]) -> None:
     for name, row in rows.items():
         queues[name].add(row)
-
-
-def _minute_of(stored: StoredRecord) -> int:
-    return int(stored.key.split("/")[2])
 
 
 def _key(width: int, moment: int) -> str:

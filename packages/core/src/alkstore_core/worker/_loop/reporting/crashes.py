@@ -9,7 +9,8 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from alkstore_core._records import Records, new_id
-from alkstore_core._state.statistics.history import MINUTE, Totals, contribution
+from alkstore_core._state.statistics.history import Totals, contribution
+from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import NotSupported
 

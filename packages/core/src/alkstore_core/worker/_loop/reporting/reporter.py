@@ -19,7 +19,8 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core._records import PAGE, Records, new_id, record
 from alkstore_core._state.pauses import PAUSE_CHANNEL, read_paused
 from alkstore_core._state.statistics import history, run_times
-from alkstore_core._state.statistics.history import MINUTE, Totals
+from alkstore_core._state.statistics.history import Totals
+from alkstore_core._state.statistics.minutes import MINUTE, OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import Closed, NotSupported
@@ -245,7 +246,7 @@ class Reporter:
         records, mark, now = self._records, self._store.mark(), await self._store.now()
         minute = now - now % MINUTE
         self._maintain_mark = mark + minute + MINUTE - now
-        if await records.is_my_turn(f"history/{minute}", history.OPEN_S):
+        if await records.is_my_turn(f"history/{minute}", OPEN_S):
             await history.compact(records)
             await records.prune()
             await history.sample_depth(records, minute)

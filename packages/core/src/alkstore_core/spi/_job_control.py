@@ -1,0 +1,111 @@
+"""The engine interface that finds jobs by their refs, and reschedules them."""
+
+# ruff: noqa: ARG002 - the defaults ignore some arguments.
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from alkstore_core.errors import NotSupported
+from alkstore_core.spi._signals import Topic
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.values import (
+        Job,
+    )
+
+
+class Claim(NamedTuple):
+    """One claim of a job. A later claim of the same job has another attempt number."""
+
+    id: int
+    attempt: int
+
+
+class JobControlSession:
+    """The `Session` methods with which tasks and operators find, delay and delete single jobs.
+
+    They are not abstract. On an engine written for contract 0.1, each raises `NotSupported`.
+
+    A job's *ref* is its `alkstore-ref` header. It has 32 hexadecimal digits and comes first in the
+    encoded headers, so an engine can index it.
+    """
+
+    async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
+        """Return the live and dead jobs with these refs from one snapshot, in any order.
+
+        The cost must not grow with the number of stored jobs.
+        """
+        raise self._lacks("find_jobs")
+
+    async def locate_jobs(self, refs: Sequence[str]) -> list[Job]:
+        """Like `find_jobs`, but an engine may skip reading the payloads and leave them empty."""
+        return await self.find_jobs(refs)
+
+    async def locate_latest(self, ref: str) -> Job | None:
+        """Like `locate_jobs` for one job, but never return a state that is out of date.
+
+        If the transaction's snapshot shows a job that a later commit has changed or deleted, raise
+        `DatabaseError` (a serialization failure) or return the latest state. Leave no lock on it.
+        """
+        return next(iter(await self.locate_jobs((ref,))), None)
+
+    async def has_job(self, ref: str) -> bool | None:
+        """Return whether a live or dead job has this ref.
+
+        In a transaction that reads from one snapshot, return `None` if the answer could be out of
+        date, or if the read could make unrelated transactions conflict.
+        """
+        return bool(await self.locate_jobs((ref,)))
+
+    async def snooze(
+        self, queue: str, claims: Sequence[Claim], delay: int, *, wake: Sequence[Topic] = ()
+    ) -> int:
+        """Like `release`, but the jobs are due in `delay` (> 0) seconds. Clamp an overflow."""
+        raise self._lacks("snooze")
+
+    async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
+        """Make a pending job due now.
+
+        Return true if it changed, or false if it is missing, not pending or already due.
+        """
+        raise self._lacks("promote")
+
+    async def promote_to(
+        self,
+        queue: str,
+        job_id: int,
+        run_at: int,
+        *,
+        wake: Sequence[Topic] = (),
+    ) -> bool:
+        """Like `promote`, but backdate the job to `run_at`, so that it is claimed sooner.
+
+        A `run_at` in the future counts as now. The default always uses now.
+        """
+        return await self.promote(queue, job_id, wake=wake)
+
+    async def promote_many(
+        self,
+        jobs: Sequence[tuple[str, int]],
+        *,
+        wake: Sequence[Topic] = (),
+    ) -> int:
+        """Call `promote` for each (queue, job id) pair, and return how many jobs were promoted.
+
+        No job appears twice. The call need not be atomic. `wake` lists the jobs' queues.
+        """
+        return sum(
+            [await self.promote(queue, id_, wake=(Topic("queue", queue),)) for queue, id_ in jobs]
+        )
+
+    async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
+        """Delete a job unless it is dead or has an unexpired claim. Return true if deleted."""
+        raise self._lacks("delete_unclaimed")
+
+    def _lacks(self, method: str) -> NotSupported:
+        return NotSupported(
+            f"this feature needs Session.{method}() from contract 0.2, which "
+            f"{type(self).__name__} does not implement; upgrade the engine"
+        )

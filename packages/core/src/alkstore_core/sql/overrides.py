@@ -1,0 +1,39 @@
+"""Keep an engine's overrides in effect when `Session` gains a method that is built on them."""
+
+from typing import Final
+
+from alkstore_core.spi import Session
+
+_BUILT_ON: Final = {
+    "settle": (
+        *("ack", "requeue", "bury", "release", "snooze"),
+        *("insert_jobs", "put_records", "delete_record"),
+    ),
+    "insert_many": ("insert_jobs",),
+    "extend_many": ("extend",),
+    "promote_to": ("promote",),
+    "promote_many": ("promote",),
+    "swap_records": ("swap_record",),
+    "scan_prefixes": ("scan_records",),
+    "sweep_unclaimed": ("sweep",),
+    "locate_jobs": ("find_jobs",),
+    "list_deaths": ("list_dead",),
+    "get_previews": ("get_records",),
+    "scan_previews": ("scan_records",),
+}
+"""Maps each newer `Session` method to the older ones that its default implementation calls."""
+
+
+def respect_overrides(cls: type[Session]) -> None:
+    """Make newer methods use their `Session` defaults if `cls` overrides the older methods.
+
+    The shared SQL of a newer method, such as `settle`, would bypass an override of an older one,
+    such as `ack`. An engine that predates the newer method would then lose its own locking and
+    wakes.
+    """
+    own = vars(cls)
+    for name, older in _BUILT_ON.items():
+        if name not in own and not own.keys().isdisjoint(older):
+            setattr(cls, name, getattr(Session, name))
+            if name == "settle":
+                cls.settles_atomically = False
