@@ -12,14 +12,14 @@ import time
 from datetime import timedelta
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from alkstore_core.errors import DatabaseError
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    from alkstore_core.errors import DatabaseError
     from alkstore_core.store import Store
 
 T = TypeVar("T")
@@ -59,16 +59,16 @@ def _seconds(name: str, value: str | float) -> float:
 
 async def when_available(open_: Callable[[], Awaitable[T]], seconds: float) -> T:
     """Retry `open_` while the database is unavailable. After `seconds`, raise its last error."""
-    deadline, backoff = time.monotonic() + seconds, Backoff()
-    while True:
-        try:
-            return await open_()
-        except DatabaseError as error:
-            if (left := deadline - time.monotonic()) <= 0 or not is_unavailable(error):
-                raise
-            text = "waiting up to %d s for the database: %s"
-            _log.warning(text, math.ceil(left), error, extra=event("database.waiting"))
-        await asyncio.sleep(min(backoff.take(), left))
+    deadline = time.monotonic() + seconds
+
+    def report(error: DatabaseError) -> None:
+        if (left := deadline - time.monotonic()) <= 0 or not is_unavailable(error):
+            raise error
+        text = "waiting up to %d s for the database: %s"
+        _log.warning(text, math.ceil(left), error, extra=event("database.waiting"))
+
+    retrier = Retrier(report, sleep=lambda s: asyncio.sleep(min(s, deadline - time.monotonic())))
+    return await retrier.call(open_)
 
 
 def is_unavailable(error: BaseException) -> bool:

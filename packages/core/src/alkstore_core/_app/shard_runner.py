@@ -3,7 +3,6 @@
 # ruff: noqa: SLF001 - this is the part of `App.run` that serves shards.
 from __future__ import annotations
 
-import asyncio
 import logging
 import time
 from typing import TYPE_CHECKING, Any
@@ -16,7 +15,7 @@ from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import MAIN, in_shard
 from alkstore_core.support.shutdown import cancelled_at
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._stores.stores import is_local
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.jobs.pool import Pool
@@ -86,19 +85,20 @@ class ShardRunner(Runner):
 
     async def open(self) -> Store:
         """Open the store, retrying while its database is unavailable, and return it."""
-        began, backoff, failed = time.monotonic(), Backoff(), False
+        began, failed = time.monotonic(), False
+
+        def report(error: DatabaseError) -> None:
+            nonlocal failed
+            is_down, failed = is_unavailable(error), True
+            if self._wait is not None and (not is_down or time.monotonic() - began >= self._wait):
+                raise error
+            level, extra = logging.WARNING if is_down else logging.ERROR, event("shard.waiting")
+            _log.log(level, "cannot open %s, retrying: %s", self, error, extra=extra)
+
+        retrier = Retrier(report)
         while not self._store.is_open:
-            try:
+            async with retrier:
                 await (self._source.open() if self._is_given else self._store.open())
-            except DatabaseError as error:
-                is_down, failed = is_unavailable(error), True
-                if self._wait is not None and (
-                    not is_down or time.monotonic() - began >= self._wait
-                ):
-                    raise
-                level, extra = logging.WARNING if is_down else logging.ERROR, event("shard.waiting")
-                _log.log(level, "cannot open %s, retrying: %s", self, error, extra=extra)
-                await asyncio.sleep(backoff.take())
         if failed:
             _log.info("%s is open", self, extra=event("shard.opened"))
         if not is_local(self._store):

@@ -21,9 +21,8 @@ import sys
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._records import new_id, record, ref_of
-from alkstore_core.errors import DatabaseError
-from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Alarm
+from alkstore_core.support.logs import event, warner
+from alkstore_core.support.timers import Alarm, Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
@@ -170,24 +169,21 @@ class Limiter:
 
     async def run(self) -> None:
         """Until cancelled, save how many jobs really started, and poll while a limit is reached."""
+        name, text = self._limits.name, "task %r: cannot update its limits now: %s"
+        report = warner(_log, event("tasks.refused", queue=name), text, name)
+        retrier = Retrier(report, sleep=lambda _: asyncio.sleep(RECHECK_S))
         while True:
             await self._changed.wait()
             while self._used or not self._free():
                 if self._spare:
                     await asyncio.sleep(SPARE_S)
-                try:
+                async with retrier:
                     until, timeout = await self._refresh()
-                except DatabaseError as error:
-                    extra = event("tasks.refused", queue=self._limits.name)
-                    text = "task %r: cannot update its limits now: %s"
-                    _log.warning(text, self._limits.name, error, extra=extra)
-                    await asyncio.sleep(RECHECK_S)
-                    continue
-                self._allow(self._free())
-                if not self._free():
-                    with contextlib.suppress(TimeoutError):
-                        async with asyncio.timeout(timeout):
-                            await self._changed.wait(until)
+                    self._allow(self._free())
+                    if not self._free():
+                        with contextlib.suppress(TimeoutError):
+                            async with asyncio.timeout(timeout):
+                                await self._changed.wait(until)
 
     async def free_starts(self) -> tuple[int, float | None]:
         """Return how many jobs may start now, and when to ask again.

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import functools
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
+    import logging
+    from collections.abc import Callable
+
     from alkstore_core.values import Job
 
 LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
@@ -49,3 +53,10 @@ def source(queue: str) -> dict[str, str]:
     """Return the log field that names a queue, or the outbox that the queue backs."""
     outbox = outbox_behind(queue)
     return {"queue": queue} if outbox is None else {"outbox": outbox}
+
+
+def warner(
+    log: logging.Logger, extra: dict[str, Any], text: str, *args: object
+) -> Callable[[object], None]:
+    """Return a function that logs a warning, with its argument as the last of `args`."""
+    return functools.partial(log.warning, text, *args, extra=extra)

@@ -1,15 +1,19 @@
-"""Interruptible waits, and the backoff for database outages."""
+"""Interruptible waits, and retries during database outages."""
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from alkstore_core.errors import DatabaseError
 
 if TYPE_CHECKING:
-    from collections.abc import Coroutine
+    from collections.abc import Awaitable, Callable, Coroutine
 
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
+
+T = TypeVar("T")
 
 
 class Alarm:
@@ -76,13 +80,60 @@ class Backoff:
     LONGEST = 5.0
 
     def __init__(self) -> None:
-        self._next = self.FIRST
+        self.delay = self.FIRST
 
     def take(self) -> float:
         """Return the current delay and double the next one."""
-        pause, self._next = self._next, min(self._next * 2, self.LONGEST)
+        pause, self.delay = self.delay, min(self.delay * 2, self.LONGEST)
         return pause
 
     def reset(self) -> None:
         """Return to the shortest delay, after a success."""
-        self._next = self.FIRST
+        self.delay = self.FIRST
+
+
+class Retrier(Backoff):
+    """Makes a loop survive database errors: `while True: async with retrier: ...`.
+
+    If the block raises, this reports the error, suppresses it and waits for the backoff. A block
+    that ends normally resets the backoff.
+
+    Args:
+        report: Called with each error, before the wait. It can raise to give up.
+        errors: The errors to retry.
+        fatal: Subclasses of `errors` that are not retried.
+        sleep: Waits for a number of seconds. Replace it to end the wait early.
+
+    """
+
+    def __init__(
+        self,
+        report: Callable[[Any], object] = lambda _: None,
+        *,
+        errors: type[Exception] = DatabaseError,
+        fatal: tuple[type[Exception], ...] = (),
+        sleep: Callable[[float], Awaitable[object]] = asyncio.sleep,
+    ) -> None:
+        super().__init__()
+        self._report = report
+        self._errors = errors
+        self._fatal = fatal
+        self._sleep = sleep
+
+    async def __aenter__(self) -> None:
+        pass
+
+    async def __aexit__(self, _: object, error: BaseException | None, __: object) -> bool:
+        if error is None:
+            self.reset()
+        if not isinstance(error, self._errors) or isinstance(error, self._fatal):
+            return False
+        self._report(error)
+        await self._sleep(self.take())
+        return True
+
+    async def call(self, work: Callable[[], Awaitable[T]]) -> T:
+        """Await `work()` until it succeeds, and return its result."""
+        while True:
+            async with self:
+                return await work()

@@ -15,10 +15,9 @@ from attrs import Factory, define
 from alkstore_core._records import PAGE
 from alkstore_core._state import keys
 from alkstore_core._state.status import iter_outcomes
-from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.logs import event, warner
+from alkstore_core.support.timers import Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -90,19 +89,17 @@ class _Watcher:
                         waiter.end(error)
 
     async def _listen(self) -> None:
-        backoff = Backoff()
-        while True:
-            try:
-                async with self._records.listen(keys.finished(self._task)) as wakes:
+        retrier = Retrier(
+            warner(_log, event("tasks.refused"), "cannot check for results, retrying: %s")
+        )
+        try:
+            while True:
+                async with retrier, self._records.listen(keys.finished(self._task)) as wakes:
                     await self._follow(wakes)
-            except DatabaseError as error:
-                extra = event("tasks.refused")
-                _log.warning("cannot check for results, retrying: %s", error, extra=extra)
-            except Exception as error:  # noqa: BLE001 - the waiters raise it.
-                for waiter in self.waiting:
-                    waiter.end(error)
-                return
-            await asyncio.sleep(backoff.take())
+                await asyncio.sleep(Retrier.FIRST)
+        except Exception as error:  # noqa: BLE001 - the waiters raise it.
+            for waiter in self.waiting:
+                waiter.end(error)
 
     async def _follow(self, wakes: Subscription) -> None:
         while True:

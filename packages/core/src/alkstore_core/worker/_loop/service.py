@@ -7,11 +7,11 @@ import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core.completion import to_the_end
-from alkstore_core.errors import Closed, DatabaseError, LeadershipLost
+from alkstore_core.errors import Closed, LeadershipLost
 from alkstore_core.stop import StopToken
-from alkstore_core.support.logs import event
+from alkstore_core.support.logs import event, warner
 from alkstore_core.support.shutdown import Shutdown
-from alkstore_core.support.timers import Backoff, until_stopped_or
+from alkstore_core.support.timers import Retrier, until_stopped_or
 from alkstore_core.worker._loop.runner import ANSWER_S, CLEANUP_S, Runner
 
 if TYPE_CHECKING:
@@ -165,19 +165,18 @@ async def pass_on(stop: StopToken, ending: StopToken) -> None:
 
 async def _run_schedules(store: Store, stop: StopToken) -> None:
     store.check()
-    backoff = Backoff()
     loop = asyncio.get_running_loop()
+    retrier = Retrier(
+        warner(_log, event("schedules.refused"), "schedules: trying again: %s"),
+        sleep=lambda seconds: until_stopped_or(stop, asyncio.sleep(seconds)),
+    )
     while not stop.stopped:
         began = loop.time()
-        try:
-            await store.run_schedules(stop)
-        except LeadershipLost as error:
-            _log.warning("schedules: %s; standing by", error, extra=event("schedules.lost"))
-            backoff.reset()
-        except DatabaseError as error:
-            if loop.time() - began > Backoff.LONGEST:
-                # The scheduler ran for a while, so this is a new outage.
-                backoff.reset()
-            told = event("schedules.refused")
-            _log.warning("schedules: trying again: %s", error, extra=told)
-            await until_stopped_or(stop, asyncio.sleep(backoff.take()))
+        async with retrier:
+            try:
+                await store.run_schedules(stop)
+            except LeadershipLost as error:
+                _log.warning("schedules: %s; standing by", error, extra=event("schedules.lost"))
+            finally:
+                if loop.time() - began > Retrier.LONGEST:
+                    retrier.reset()  # The scheduler ran for a while, so an error is a new outage.

@@ -13,12 +13,12 @@ from alkstore_core._state import keys
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
 from alkstore_core._state.status import cancel, cancelled_refs
 from alkstore_core._state.task_names import declare_tasks
-from alkstore_core.errors import DatabaseError, NotSupported
+from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event
+from alkstore_core.support.logs import event, warner
 from alkstore_core.support.shards import labelled
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
@@ -84,16 +84,11 @@ class Coordinator(Runner):
         """Do nothing: the coordinator runs no job handlers, so there are none to cancel."""
 
     async def _repeat(self, chore: Callable[[], Awaitable[None]]) -> None:
-        backoff = Backoff()
+        report = warner(_log, event("tasks.refused"), "%s failed, retrying: %s", self)
+        retrier = Retrier(report, fatal=(NotSupported,))
         while not self._stopping:
-            try:
+            async with retrier:
                 await chore()
-                backoff.reset()
-            except NotSupported:
-                raise
-            except DatabaseError as error:
-                _log.warning("%s failed, retrying: %s", self, error, extra=event("tasks.refused"))
-                await asyncio.sleep(backoff.take())
 
     @contextlib.contextmanager
     def _leasing(self) -> Generator[None]:

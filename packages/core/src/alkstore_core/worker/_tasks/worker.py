@@ -8,8 +8,9 @@ import logging
 from typing import TYPE_CHECKING, Final, cast
 
 from alkstore_core._state.status import cancelled_refs
-from alkstore_core.errors import DatabaseError, NotSupported
-from alkstore_core.support.timers import Backoff
+from alkstore_core.errors import NotSupported
+from alkstore_core.support.logs import warner
+from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
@@ -127,27 +128,22 @@ class TaskWorker(Loop):
 
     async def _read_store(self) -> None:
         """Read cancellations before the first claim, then poll for jobs in undeclared queues."""
-        intake, backoff = self._intake, Backoff()
-        while True:
-            try:
-                if "cancellations" in intake.unread:
-                    self.cancel(await cancelled_refs(self._records))
-                for route in await self._routing.former_routes(
-                    self._store, lambda task: self._executors[task.name], intake.routes
-                ):
-                    self._add(route)
-            except NotSupported:
-                # The engine lacks a feature that tasks need. Return without letting the worker
-                # claim jobs. `Coordinator` gets the same error and raises it.
-                return
-            except DatabaseError as error:
-                text = "%s: cannot read cancellations and queues now: %s"
-                _log.warning(text, self._label, error, extra=self._event("tasks.refused"))
-                await asyncio.sleep(backoff.take())
-            else:
-                intake.has_read("cancellations")
-                backoff.reset()
-                await asyncio.sleep(FORMER_QUEUES_S)
+        intake, text = self._intake, "%s: cannot read cancellations and queues now: %s"
+        report = warner(_log, self._event("tasks.refused"), text, self._label)
+        retrier = Retrier(report, fatal=(NotSupported,))
+        # If the engine lacks a feature that tasks need, return without letting the worker claim
+        # jobs. `Coordinator` gets the same error and raises it.
+        with contextlib.suppress(NotSupported):
+            while True:
+                async with retrier:
+                    if "cancellations" in intake.unread:
+                        self.cancel(await cancelled_refs(self._records))
+                    for route in await self._routing.former_routes(
+                        self._store, lambda task: self._executors[task.name], intake.routes
+                    ):
+                        self._add(route)
+                    intake.has_read("cancellations")
+                    await asyncio.sleep(FORMER_QUEUES_S)
 
     def _from_any_thread(self, callback: Callable[[], None]) -> None:
         # Ignore a closed event loop: a handler's thread may outlive it.

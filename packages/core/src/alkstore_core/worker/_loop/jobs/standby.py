@@ -14,9 +14,9 @@ import math
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state.keys import digest
-from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.errors import Closed
 from alkstore_core.support.peers import PeerSignals
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._loop.jobs.rotation import HELLO_S, Kind, Message, Rotation
 
 if TYPE_CHECKING:
@@ -99,16 +99,12 @@ class Standby:
 
     async def run(self) -> None:
         """Take turns with these queues' other workers to respond to new jobs, until cancelled."""
-        signals, backoff = self._runtime.engine.signals, Backoff()
-        while isinstance(signals, PeerSignals) and len(self._intake.routes) <= MAX_QUEUES:
-            try:
-                await self._take_part(signals)
-            except DatabaseError:
-                # Do not log this outage. It also breaks the subscriptions to new jobs, and `Wakes`
-                # logs that.
-                await asyncio.sleep(backoff.take())
-            except Closed:
-                return
+        # Do not log an outage. It also breaks the subscriptions to new jobs, and `Wakes` logs that.
+        signals, retrier = self._runtime.engine.signals, Retrier()
+        with contextlib.suppress(Closed):
+            while isinstance(signals, PeerSignals) and len(self._intake.routes) <= MAX_QUEUES:
+                async with retrier:
+                    await self._take_part(signals)
 
     def routes_changed(self) -> None:
         """Leave the current group of workers after a queue was added, so as to join another.

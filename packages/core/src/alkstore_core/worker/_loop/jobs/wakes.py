@@ -7,12 +7,12 @@ import logging
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import LOOP_LOGGER
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Backoff, Retrier
 from alkstore_core.worker._loop.runner import wakes_ended
 
 if TYPE_CHECKING:
+    from alkstore_core.errors import DatabaseError
     from alkstore_core.support.logs import Events
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.standby import Standby
@@ -55,13 +55,10 @@ class Wakes:
             Closed: The store was closed, or its database was replaced.
 
         """
-        backoff = Backoff()
+        retrier: Retrier = Retrier(lambda error: self._failed(error, retrier.delay))
         while True:
-            try:
-                await self._until_backlog(route, backoff)
-            except DatabaseError as error:
-                await asyncio.sleep(self._failed(error, backoff.take()))
-            else:
+            async with retrier:
+                await self._until_backlog(route, retrier)
                 await self._intake.until_empty(route)
 
     async def _until_backlog(self, route: Route, backoff: Backoff) -> None:
@@ -75,11 +72,10 @@ class Wakes:
                 repeats = repeats + 1 if route in route.group.ready else 0
                 self._standby.wake(route)
 
-    def _failed(self, error: DatabaseError, pause: float) -> float:
+    def _failed(self, error: DatabaseError, pause: float) -> None:
         # In an outage the subscriptions to all queues fail together. Log once per round of retries,
         # not once per queue.
         if (now := asyncio.get_running_loop().time()) >= self._logged_at + pause / 2:
             self._logged_at, extra = now, self._event("wakes.refused")
             text = "%s: cannot listen for new jobs, retrying: %s"
             _log.warning(text, self._label, error, extra=extra)
-        return pause

@@ -25,8 +25,8 @@ from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.logs import event, warner
+from alkstore_core.support.timers import Retrier
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -124,17 +124,13 @@ class Reporter:
 
     def _start(self, step: Callable[[], Awaitable[None]], action: str) -> None:
         async def repeat() -> None:
-            backoff = Backoff()
-            while self.workers:
-                try:
-                    await step()
-                    backoff.reset()
-                except Closed:
-                    return
-                except Exception as error:  # noqa: BLE001 - reporting must not stop a worker.
-                    extra = event("fleet.refused")
-                    _log.warning("cannot %s, retrying: %s", action, error, extra=extra)
-                    await asyncio.sleep(backoff.take())
+            # Retry any error, because reporting must not stop a worker.
+            report = warner(_log, event("fleet.refused"), "cannot %s, retrying: %s", action)
+            retrier = Retrier(report, errors=Exception, fatal=(Closed,))
+            with contextlib.suppress(Closed):
+                while self.workers:
+                    async with retrier:
+                        await step()
 
         self._tasks.append(asyncio.create_task(repeat(), context=contextvars.Context()))
 

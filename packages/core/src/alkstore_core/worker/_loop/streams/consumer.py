@@ -8,12 +8,12 @@ import functools
 import logging
 from typing import TYPE_CHECKING, Final, Literal
 
-from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
+from alkstore_core.errors import Closed, CodecError, NotSupported
 from alkstore_core.stop import StopToken
 from alkstore_core.support.current_lease import CURRENT_LEASE
 from alkstore_core.support.durations import whole_seconds
 from alkstore_core.support.exceptions import ClaimLost, Fail, PoisonedEvent, Retry
-from alkstore_core.support.logs import Events
+from alkstore_core.support.logs import Events, warner
 from alkstore_core.support.names import check_label
 from alkstore_core.support.outcomes import (
     ACKED,
@@ -26,7 +26,7 @@ from alkstore_core.support.outcomes import (
     ends_the_loop,
 )
 from alkstore_core.support.shards import labelled
-from alkstore_core.support.timers import Backoff, until_stopped_or
+from alkstore_core.support.timers import Backoff, Retrier, until_stopped_or
 from alkstore_core.support.validation import check_options, check_stream
 from alkstore_core.worker._loop.handlers import is_cancelled
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._runtime.checkpoint import Checkpoint
     from alkstore_core.store import Store
-    from alkstore_core.streams import EventReceiver, StreamHandle
+    from alkstore_core.streams import StreamHandle
     from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.values import StreamEvent
 
@@ -139,10 +139,10 @@ class Consumer(Runner):
 
     async def _work(self) -> None:
         self._help(self._listen())
-        backoff = Backoff()
+        retrier = self._retrier("consumer.refused", "database error")
         try:
             while not self._stopping:
-                try:
+                async with retrier:
                     # Do not take the lease while the thread of a cancelled handler is still
                     # processing an event.
                     if not self._threads.busy and await self._lease.take():
@@ -152,15 +152,6 @@ class Consumer(Runner):
                         # poll, in case the holder dies and its lease expires.
                         pause = self._lease.seconds / 3
                         await self._alarm.wait(self._store.mark() + pause)
-                    backoff.reset()
-                except DatabaseError as error:
-                    extra = self._event("consumer.refused")
-                    _log.warning(
-                        "%s: database error, retrying: %s", self._label, error, extra=extra
-                    )
-                    # Sleep instead of waiting on `_alarm`. Releasing our own lease sends a
-                    # notification that rings the alarm, which would cut the backoff short.
-                    await until_stopped_or(self._ended, asyncio.sleep(backoff.take()))
         except (Closed, PoisonedEvent) as error:
             self._break(error)
         finally:
@@ -222,34 +213,35 @@ class Consumer(Runner):
 
     async def _listen(self) -> None:
         """Wake this consumer when another one releases the lock."""
-        backoff = Backoff()
-        while True:
-            try:
-                async with self._store.listen(self._lease.name) as wakes:
-                    backoff.reset()
+        text = "%s: cannot listen for new events, retrying: %s"
+        report = warner(_log, self._event("wakes.refused"), text, self._label)
+        retrier = Retrier(report, fatal=(NotSupported,))
+        # If the engine has no notifications, `_work` still polls the lock.
+        with contextlib.suppress(NotSupported):
+            while True:
+                async with retrier, self._store.listen(self._lease.name) as wakes:
+                    retrier.reset()
                     while await wakes.recv() is not None:
                         self._alarm.ring()
-            except NotSupported:
-                return  # The engine has no notifications, but `_work` still polls the lock.
-            except DatabaseError as error:
-                extra = self._event("wakes.refused")
-                _log.warning(
-                    "%s: cannot listen for new events, retrying: %s",
-                    self._label,
-                    error,
-                    extra=extra,
-                )
-                await asyncio.sleep(backoff.take())
-            else:
-                raise wakes_ended(self._label)
+                    raise wakes_ended(self._label)
+
+    def _retrier(self, event: str, problem: str) -> Retrier:
+        text = f"%s: {problem}, retrying: %s"
+        return Retrier(warner(_log, self._event(event), text, self._label), sleep=self._pause)
+
+    async def _pause(self, seconds: float) -> None:
+        # Sleep instead of waiting on `_alarm`. Releasing our own lease sends a notification that
+        # rings the alarm, which would cut the backoff short.
+        await until_stopped_or(self._ended, asyncio.sleep(seconds))
 
     # -- events ---------------------------------------------------------------------------
 
     async def _follow(self, ended: StopToken) -> None:
         CURRENT_LEASE.set(self._lease.id)
         self._offsets.reset()
+        retrier = self._retrier("stream.refused", "cannot read events")
         async with self._stream.subscribe(self._name, ended) as events:
-            while (event := await self._next(events)) is not None:
+            while (event := await retrier.call(events.recv)) is not None:
                 checkpoint = events._checkpoint  # noqa: SLF001 - both are part of core
                 # Check the lease before each event. If the process was suspended, the lease may
                 # have expired without the renewal task having noticed yet.
@@ -260,18 +252,6 @@ class Consumer(Runner):
 
     def _is_over(self) -> bool:
         return self._cut or self._stopping or not self._lease.live
-
-    async def _next(self, events: EventReceiver) -> StreamEvent | None:
-        backoff = Backoff()
-        while True:
-            try:
-                return await events.recv()
-            except DatabaseError as error:
-                extra = self._event("stream.refused")
-                _log.warning(
-                    "%s: cannot read events, retrying: %s", self._label, error, extra=extra
-                )
-                await until_stopped_or(self._ended, asyncio.sleep(backoff.take()))
 
     async def _handle(self, checkpoint: Checkpoint, event: StreamEvent) -> bool:
         """Retry an event until it is handled or skipped, and return `True`.
@@ -308,7 +288,7 @@ class Consumer(Runner):
                     extra = self._event("event.refused", offset=event.offset)
                     arguments = (self._label, event.offset, error)
                     _log.warning("%s: offset %d: %s", *arguments, exc_info=error, extra=extra)
-                    await until_stopped_or(self._ended, asyncio.sleep(outage.take()))
+                    await self._pause(outage.take())
             else:
                 if self._call.in_tx:
                     self._offsets.reset()

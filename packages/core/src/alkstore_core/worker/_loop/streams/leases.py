@@ -9,10 +9,9 @@ import math
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core.errors import DatabaseError
 from alkstore_core.support.current_lease import LeaseId
-from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.logs import event, warner
+from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._loop.runner import own_id
 from alkstore_core.worker._loop.state import MARGIN_S
 
@@ -98,17 +97,9 @@ class Lease:
             await self._store.notify(self.name)
 
     async def _renew_in_time(self, lock: Lock) -> bool:
-        backoff = Backoff()
-        while True:
-            try:
-                return await self._renew(lock)
-            except DatabaseError as error:
-                _log.warning(
-                    "lock %r could not be renewed, trying again: %s",
-                    *(self.name, error),
-                    extra=event("lock.refused", lock=self.name),
-                )
-                await asyncio.sleep(backoff.take())
+        text = "lock %r could not be renewed, trying again: %s"
+        report = warner(_log, event("lock.refused", lock=self.name), text, self.name)
+        return await Retrier(report).call(lambda: self._renew(lock))
 
     async def _renew(self, lock: Lock) -> bool:
         mark = self._store.mark()

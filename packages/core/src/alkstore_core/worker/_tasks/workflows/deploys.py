@@ -22,6 +22,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.releasing import locate, promote
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.timers import Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -32,7 +33,6 @@ if TYPE_CHECKING:
 AGAIN_S: Final = (60, 540, 3000)
 """Seconds between repeated checks after a deploy. Old workers may still be suspending jobs."""
 REMEMBER_S: Final = 86_400
-RETRY_S: Final = 5
 MAX_FUNCTIONS: Final = 100
 """The most functions in a task's fingerprint. Those that it calls directly are taken first."""
 
@@ -144,12 +144,8 @@ async def after_deploy(records: Records, tasks: Mapping[str, Definition]) -> Non
 
     Repeat the check a few times, because a rolling deploy may still be under way.
     """
-    changed = None
-    while changed is None:
-        try:
-            changed = await check_code(records, tasks)
-        except DatabaseError:
-            await asyncio.sleep(RETRY_S)  # The worker's other background tasks log the outage.
+    # The worker's other background tasks log an outage.
+    changed = await Retrier().call(lambda: check_code(records, tasks))
     for pause in AGAIN_S if changed else ():
         await records.store.sleep_until(records.store.mark() + pause)
         with contextlib.suppress(DatabaseError):

@@ -20,8 +20,8 @@ from alkstore_core._state.flows.releasing import Turns, release
 from alkstore_core._state.flows.resuming import resume
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Alarm, Backoff
+from alkstore_core.support.logs import event, warner
+from alkstore_core.support.timers import Alarm, Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -127,26 +127,22 @@ class Watcher:
 
     async def listen(self) -> None:
         """Wake the loop in `run` whenever a job or group may need a check, until cancelled."""
-        backoff = Backoff()
-        while True:
-            try:
-                async with self._records.listen(layout.WATCH_CHANNEL) as wakes:
-                    fired = Fired.SIGNALLED
-                    while fired is not Fired.CLOSED:
-                        self._notified = True
-                        self._alarm.ring()
-                        fired = await wakes.wait()
-                        await self._hold_back()
-                    return
-            except DatabaseError:
-                await asyncio.sleep(backoff.take())
+        retrier, fired = Retrier(), Fired.SIGNALLED
+        while fired is not Fired.CLOSED:
+            async with retrier, self._records.listen(layout.WATCH_CHANNEL) as wakes:
+                while fired is not Fired.CLOSED:
+                    self._notified = True
+                    self._alarm.ring()
+                    fired = await wakes.wait()
+                    await self._hold_back()
 
     async def run(self, before: Callable[[], Awaitable[None]]) -> None:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
-        store, backoff = self._records.store, Backoff()
+        store, text = self._records.store, "cannot resume workflows and groups now, retrying: %s"
+        retrier = Retrier(warner(_log, event("tasks.refused"), text))
         sweep_at = store.mark()
         while True:
-            try:
+            async with retrier:
                 await self._linger()
                 await before()
                 mark = store.mark()
@@ -155,11 +151,6 @@ class Watcher:
                     sweep_at = mark + CHECK_S
                 self.check([each for each, until in self._timers.items() if until <= mark])
                 await self._round()
-                backoff.reset()
-            except DatabaseError as error:
-                text = "cannot resume workflows and groups now, retrying: %s"
-                _log.warning(text, error, extra=event("tasks.refused"))
-                await asyncio.sleep(backoff.take())
             if not self._has_work():
                 await self._alarm.wait(min([sweep_at, *self._timers.values()]))
 
