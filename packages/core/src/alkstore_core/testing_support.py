@@ -4,13 +4,13 @@ from alkstore_core._codec.structuring import has_fields, unstructure
 from alkstore_core._joined_store import JoinedStore, is_joined, loop_is_running
 from alkstore_core._records import Records, ref_of
 from alkstore_core._runtime.lifecycle import Runtime
-from alkstore_core._state.flows.layout import is_parked
 from alkstore_core.support.shards import in_shard
+from alkstore_core.tasks._refs.waiters import fail_waiters
 from alkstore_core.tasks._stores.stores import call, call_sync
 from alkstore_core.worker._loop.handlers import Callee
 from alkstore_core.worker._loop.state import Route, Run
 from alkstore_core.worker._loop.threads import Threads
-from alkstore_core.worker._tasks.drain import Drain, error_of, fail_waiters, handler_route
+from alkstore_core.worker._tasks.drain import Drain, error_of, handler_route
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
 from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
@@ -37,7 +37,6 @@ __all__ = [
     "has_fields",
     "in_shard",
     "is_joined",
-    "is_parked",
     "loop_is_running",
     "ref_of",
     "unstructure",

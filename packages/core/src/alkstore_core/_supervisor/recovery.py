@@ -3,26 +3,30 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._records import Records
 from alkstore_core._state.statistics.failures import failure_record
-from alkstore_core.errors import DatabaseError, NotSupported
 from alkstore_core.jobs import JobHandle
-from alkstore_core.support.decision import Failure
-from alkstore_core.support.logs import event, source
+from alkstore_core.queues import JobSource
+from alkstore_core.support.decision import Decision, Failure, decide
+from alkstore_core.support.exceptions import Retry
+from alkstore_core.support.logs import event, source, warner
+from alkstore_core.support.outcomes import Outcome
 from alkstore_core.support.shards import active_shard
-from alkstore_core.support.timers import Backoff
+from alkstore_core.support.timers import Retrier
 from alkstore_core.values import JobState
+from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.reporting.crashes import report_crash
+from alkstore_core.worker._loop.state import Executor, Group, Route, Run
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
     from alkstore_core._supervisor.process import Report
+    from alkstore_core.spi import Settlement
     from alkstore_core.store import Store
     from alkstore_core.values import Job
 
@@ -49,36 +53,46 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
     means that the supervisor stopped the process, which did not crash. In that case the attempt
     counts only for jobs that timed out.
     """
-    records, backoff = Records(store), Backoff()
+    records, executor = Records(store), _DeadProcess("supervisor", lambda _: asyncio.sleep(0))
     timeouts = {(queue, job_id): (timeout, cap) for queue, job_id, timeout, cap in report.stuck}
     refunded = {(queue, job_id) for queue, job_id in report.refunded}
-    failed: list[tuple[Job, str]] = []
-    while True:
-        try:
-            async for job in _claimed(records, report):
-                handle = JobHandle(records.runtime, job)
-                key = (reported_queue(active_shard.get(), job.queue), job.id)
-                timeout, cap = timeouts.get(key, (None, 0))
-                delay = backoff_delay(job.backoff_base_s, job.attempts, cap=cap)
-                text = cause if timeout is None else f"timed out after {timeout:g} s"
-                if key in refunded or not job.attempts:
-                    await handle.retry(job.last_error, 0)
-                elif was_stopped and timeout is None:
-                    await handle.release()
-                elif await handle.retry(text, delay):
-                    _log_failure(job, text)
-                    failed.append((job, text))
-            with contextlib.suppress(NotSupported):
-                if failed:
-                    writes = [failure_record(j, Failure(text, "", False)) for j, text in failed]
-                    await (await records.writer()).put_records(writes)
-            await report_crash(store, report.pid, [job for job, _ in failed])
-        except DatabaseError as error:
-            extra = event("recovery.failed")
-            _log.warning("cannot return a dead process's jobs, retrying: %s", error, extra=extra)
-            await asyncio.sleep(backoff.take())
-        else:
-            return
+    failed: list[Job] = []
+
+    def decision_for(job: Job) -> Decision:
+        key = (reported_queue(active_shard.get(), job.queue), job.id)
+        timeout, cap = timeouts.get(key, (None, 0))
+        if key in refunded or not job.attempts:
+            return decide(job, Retry(job.last_error, 0))._replace(failure=None)
+        if was_stopped and timeout is None:
+            return Decision(Outcome.RELEASED)
+        text = cause if timeout is None else f"timed out after {timeout:g} s"
+        retry = Retry(text, backoff_delay(job.backoff_base_s, job.attempts, cap=cap))
+        return decide(job, retry)._replace(failure=Failure(text, "", False))
+
+    async def requeue_all() -> None:
+        completer = ImmediateCompleter(records, executor.label)
+        async for job in _claimed(records, report):
+            route = Route(JobSource(records.runtime, job.queue), executor, Group())
+            run, decision = Run(JobHandle(records.runtime, job), route, 0), decision_for(job)
+            if await completer.save(run, decision) and decision.failure:
+                _log_failure(job, decision)
+                failed.append(job)
+        await report_crash(store, report.pid, failed)
+
+    text = "cannot return a dead process's jobs, retrying: %s"
+    await Retrier(warner(_log, event("recovery.failed"), text)).call(requeue_all)
+
+
+class _DeadProcess(Executor):
+    """Stands in for the handlers and tasks of a dead process. It is never called."""
+
+    # Leave that to the workers. After a reload, only they know the current `on_dead` tasks.
+    reports_deaths = False
+
+    def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
+        if decision.failure is None:
+            return settlement
+        return settlement._replace(records=(failure_record(run.job, decision.failure),))
 
 
 async def _claimed(records: Records, report: Report) -> AsyncIterator[Job]:
@@ -94,9 +108,9 @@ async def _claimed(records: Records, report: Report) -> AsyncIterator[Job]:
             after = page[-1].id
 
 
-def _log_failure(job: Job, error: str) -> None:
+def _log_failure(job: Job, decision: Decision) -> None:
     ((kind, name),) = source(job.queue).items()
-    outcome = "retried" if job.attempts < job.max_attempts else "dead"
+    outcome, error = str(decision.outcome), decision.message
     _log.warning(
         "%s %r: job %d failed (attempt %d of %d, %s): %s",
         *(kind, name, job.id, job.attempts, job.max_attempts, outcome, error),

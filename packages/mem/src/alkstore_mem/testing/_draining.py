@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
-from alkstore_core.testing_support import error_of, is_parked
+from alkstore_core.testing_support import error_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
     from alkstore_core.testing_support import Drain, Run
     from alkstore_core.worker import Outcome
-
-PAGE: Final = 1000
 
 
 @frozen(kw_only=True)
@@ -139,20 +137,11 @@ class Draining:
             if clock is None:
                 return None
             now = clock.now()
-            due = await self._delayed(now)
+            due = await self.jobs.due_times(now)
             end = max(due, default=now) if until is None else until
             if end <= now:
                 return None
             await self.on_clock(clock.advance(max(min([end, *due, *occurrences]) - now, 1)))
-
-    async def _delayed(self, now: int) -> list[int]:
-        due: list[int] = []
-        for route in self.jobs.routes.values():
-            after = 0
-            while page := await route.source.jobs("pending", PAGE, after):
-                due += [job.run_at for job in page if job.run_at > now and not is_parked(job, now)]
-                after = page[-1].id
-        return due
 
 
 async def _ended(run: Run) -> tuple[object, BaseException | None]:

@@ -17,7 +17,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.status import iter_outcomes
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event, warner
-from alkstore_core.support.timers import Retrier
+from alkstore_core.support.timers import Backoff, Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -92,11 +92,12 @@ class _Watcher:
         retrier = Retrier(
             warner(_log, event("tasks.refused"), "cannot check for results, retrying: %s")
         )
+        after_close = Backoff()
         try:
             while True:
                 async with retrier, self._records.listen(keys.finished(self._task)) as wakes:
                     await self._follow(wakes)
-                await asyncio.sleep(Retrier.FIRST)
+                await asyncio.sleep(after_close.take())
         except Exception as error:  # noqa: BLE001 - the waiters raise it.
             for waiter in self.waiting:
                 waiter.end(error)
@@ -162,3 +163,13 @@ async def wait_for_outcome(
     # be freed.
     outcome, waiter.outcome = waiter.outcome, {}
     return outcome
+
+
+def fail_waiters(store: Store, error: Exception) -> None:
+    """Make every caller that awaits a task result from `store` raise `error`.
+
+    Call this on the store's event loop.
+    """
+    for (watched, *_), watcher in list(_watchers.items()):
+        for waiter in watcher.waiting if watched is store else ():
+            waiter.end(error)

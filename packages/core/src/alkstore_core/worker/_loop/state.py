@@ -54,6 +54,9 @@ class Executor:
     policy: RetryPolicy = RETRY_ALL
     has_alerts: bool = False
     """Whether an `on_dead` job is enqueued when one of its jobs dies."""
+    reports_deaths: bool = True
+    """Whether a death is reported as it is saved. Otherwise a later check of a worker does that."""
+
     interrupts: bool = False
     """Whether `interrupt` can stop a synchronous function that is running in a thread."""
 
@@ -62,10 +65,10 @@ class Executor:
         label: str,
         call: Callable[[Run], Awaitable[object]],
         *,
-        is_async: bool,
-        timeout: float | None,
-        concurrency: int,
-        has_middlewares: bool,
+        is_async: bool = True,
+        timeout: float | None = None,
+        concurrency: int = 1,
+        has_middlewares: bool = False,
     ) -> None:
         self.label: str = labelled(label)
         self.call = call

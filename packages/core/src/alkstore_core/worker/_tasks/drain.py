@@ -1,6 +1,6 @@
 """Claim and complete jobs one at a time, for the test helper `drain`.
 
-Nothing here needs an event loop of its own, so it also works on a blocking joined connection.
+The jobs of handlers need no event loop here, so they also run on a blocking joined connection.
 """
 
 from __future__ import annotations
@@ -8,23 +8,22 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._joined_store import JoinedStore
-from alkstore_core._records import Records
+from alkstore_core._records import PAGE, Records, ref_of
 from alkstore_core._runtime.claim import claim_many
-from alkstore_core._state.unique import free_keys
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import promote_waiter
+from alkstore_core._state.flows.layout import is_parked
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
 from alkstore_core.support.exceptions import Fail, Parked, Retry, Snooze, Unhandled
+from alkstore_core.support.logs import Events
 from alkstore_core.support.outcomes import Outcome
-from alkstore_core.tasks._refs import waiters
-from alkstore_core.worker._loop.jobs.completer import commit, log_deaths
-from alkstore_core.worker._loop.jobs.deaths import report_deaths, with_report
-from alkstore_core.worker._loop.jobs.settlements import settlement_of
+from alkstore_core.worker._loop.jobs.deaths import report_deaths
+from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.state import Executor, Group, Route, Run
-from alkstore_core.worker._tasks.admission.checks import adopted, lacks_options
-from alkstore_core.worker._tasks.admission.group_gate import out_of_turn
+from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.workflows.deploys import resume_removed
-from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -32,6 +31,7 @@ if TYPE_CHECKING:
     from alkstore_core.queues import JobSource
     from alkstore_core.store import Store
     from alkstore_core.values import Job
+    from alkstore_core.worker._loop.jobs.completer import Committed
 
 WORKER: Final = "drain"
 
@@ -48,85 +48,80 @@ def error_of(error: BaseException | None) -> BaseException | None:
 
 def handler_route(source: JobSource, label: str, call: Callable[[Run], Awaitable[object]]) -> Route:
     """Build the `Route` that pairs a queue or outbox with the handler that runs its jobs."""
-    executor = Executor(
-        label, call, is_async=True, timeout=None, concurrency=1, has_middlewares=False
-    )
-    return Route(source, executor, Group())
-
-
-def fail_waiters(store: Store, error: Exception) -> None:
-    """Make every caller that awaits a task result from `store` raise `error`.
-
-    Call this on the store's event loop.
-    """
-    for (watched, *_), watcher in list(waiters._watchers.items()):  # noqa: SLF001
-        for waiter in watcher.waiting if watched is store else ():
-            waiter.end(error)
+    return Route(source, Executor(label, call), Group())
 
 
 class Drain:
     """Runs jobs for the test helper `drain`: empties one queue, then moves on to the next.
 
-    Rate and concurrency limits are ignored.
+    It uses a worker's admission and completer, but ignores rate and concurrency limits.
     """
 
     def __init__(self, store: Store, routes: Iterable[Route]) -> None:
         self._records = Records(store)
-        self.routes: dict[str, Route] = {route.queue: route for route in routes}
+        self._routes: dict[str, Route] = {route.queue: route for route in routes}
         groups: dict[Group, dict[str, int]] = {}
-        for route in self.routes.values():
+        for route in self._routes.values():
             groups.setdefault(route.group, {})[route.queue] = 1
         self._shares = [Share(queues, 1) for queues in groups.values()]
         self._unchecked = {
             queue: route.executor.task
-            for queue, route in self.routes.items()
+            for queue, route in self._routes.items()
             if isinstance(route.executor, TaskExecutor)
         }
-        self._watcher = Watcher(self._records, rates=False) if self._unchecked else None
+        self._has_tasks = bool(self._unchecked)
+        self._completer = ImmediateCompleter(self._records, WORKER, self._committed)
+        self._admission = TaskAdmission(
+            self._records, self._completer, Events(), lambda: None, bool, group_rates=False
+        )
 
     async def claim(self) -> Run | None:
-        """Claim the next job that is ready to run."""
-        records = self._records
+        """Claim the next job that may run."""
+        records, admission = self._records, self._admission
         while (job := await self._next_resumed() or await self._next_alert()) is not None:
-            route = self.routes[job.queue]
+            route = self._routes[job.queue]
             run = Run(JobHandle(records.runtime, job), route, records.store.mark())
-            if not isinstance(route.executor, TaskExecutor):
+            is_checked = route.executor.task_name is not None and admission.to_check([run])
+            if not is_checked or await admission.admit([run]):
                 return run
-            if lacks_options(run):
-                await commit(records, {run: adopted(run)})
-            elif waiting := await out_of_turn(records, [run]):
-                await commit(records, waiting)
-            else:
-                await free_keys(records, [(route.executor.task.name, job)])
-                return run
+            await self._completer.flush()
         return None
 
     async def complete(self, run: Run, error: BaseException | None) -> Outcome:
-        """Commit the outcome of an attempt as a worker would, and return it."""
+        """Commit the outcome of an attempt, and return it."""
         run.finished = True
         decision = run.decide(error)
-        if decision.outcome is Outcome.SETTLED:
-            return decision.outcome
-        settlement = settlement_of(run, decision)
-        if settlement.action == "dead" and run.route.executor.task_name:
-            settlement = with_report(run, settlement)
-        live = await commit(self._records, {run: settlement})
-        await log_deaths(self._records, {run: settlement}, live)
-        run.handle.mark_settled()
-        if self._watcher is not None:
-            self._watcher.settled(run)
-        return decision.outcome if live else Outcome.LOST
+        return decision.outcome if await self._completer.save(run, decision) else Outcome.LOST
+
+    async def due_times(self, now: int) -> list[int]:
+        """Return the run times of the delayed jobs that wait only for the clock."""
+        waiters = self._records.scan(keys.WAITERS)
+        blocked = {waiter.owner async for waiter in waiters} if self._has_tasks else set()
+        due: list[int] = []
+        for route in self._routes.values():
+            after = 0
+            while page := await route.source.jobs("pending", PAGE, after):
+                delayed = (job for job in page if job.run_at > now and not is_parked(job, now))
+                due += [job.run_at for job in delayed if ref_of(job) not in blocked]
+                after = page[-1].id
+        return due
+
+    def _committed(self, batch: Committed) -> None:
+        self._admission.committed(batch)
 
     async def _next_resumed(self) -> Job | None:
-        """Resume any workflows and groups that can continue, then claim the next job."""
-        if self._watcher is None:
+        """Resume any waiting jobs that can continue, then claim the next job."""
+        if not self._has_tasks:
             return await self._next()
         if self._unchecked:
             await resume_removed(self._records, self._unchecked)
             self._unchecked = {}
-        await self._watcher.catch_up()
+        await self._admission.watcher.catch_up()
         if (job := await self._next()) is None:
-            await self._watcher.catch_up(sweep=True)
+            await self._admission.watcher.catch_up(sweep=True)
+            # Check one waiting job at a time, because a joined connection runs only one statement.
+            async for waiter in self._records.scan(keys.WAITERS):
+                await promote_waiter(self._records, waiter)
         return job or await self._next()
 
     async def _next_alert(self) -> Job | None:
@@ -134,7 +129,9 @@ class Drain:
 
         Return `None` without claiming if there was nothing to report.
         """
-        routes = {queue: route for queue, route in self.routes.items() if route.executor.has_alerts}
+        routes = {
+            queue: route for queue, route in self._routes.items() if route.executor.has_alerts
+        }
         return await self._next() if routes and await report_deaths(self._records, routes) else None
 
     async def _next(self) -> Job | None:

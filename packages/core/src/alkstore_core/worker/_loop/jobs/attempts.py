@@ -12,7 +12,6 @@ from alkstore_core.support.exceptions import ClaimLost, Retry
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.support.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
 from alkstore_core.worker._loop.jobs.completer import log_failure
-from alkstore_core.worker._loop.jobs.settlements import settlement_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -126,10 +125,8 @@ class Attempts:
         decision = SUCCESS if succeeded else run.decide(error)
         if is_plain := succeeded and run.route.executor.only_acks(run):
             self._completer.ack(run)
-        elif decision.outcome is Outcome.LOST or decision.outcome is Outcome.SETTLED:
-            self._completer.forget(run)
         else:
-            self._completer.add(run, settlement_of(run, decision))
+            self._completer.end(run, decision)
         # `run.context` and `run.task` refer back to `run`. Break that cycle, or the payload would
         # stay in memory until the next garbage collection.
         run.context = run.task = None

@@ -22,7 +22,7 @@ from alkstore_core.worker._loop.jobs.deaths import (
     was_committed,
     with_report,
 )
-from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks
+from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks, settlement_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -45,6 +45,9 @@ class Committed(NamedTuple):
     """The members of `runs` whose jobs were certainly deleted from the database."""
     written: Sequence[RecordWrite] = ()
     """The records that were written with the batch."""
+
+    late: int = 0
+    """How many of the claims were no longer valid, so that their outcomes were not saved."""
 
 
 async def commit(records: Records, batch: Batch) -> int:
@@ -72,7 +75,7 @@ async def log_deaths(records: Records, batch: Batch, live: int) -> None:
     `live` is the number of claims that `commit` found valid. An invalid claim has either expired or
     been ended by an earlier try at this same commit. To tell which, query each dead job.
     """
-    dead = [(run, each) for run, each in batch.items() if each.action == "dead"]
+    dead = [(run, each) for run, each in batch.items() if _reports_death(run, each)]
     if live < len(batch):
         dead = [(run, each) for run, each in dead if await was_committed(records, run, each)]
     for run, each in dead:
@@ -118,6 +121,9 @@ class Completer:
         ready: Called when there is progress to write or a backoff ends, to request a `flush`.
 
     """
+
+    retries: bool = True
+    """Whether a database error is logged and retried, instead of raised."""
 
     def __init__(
         self,
@@ -179,7 +185,7 @@ class Completer:
             self._releases[run] = settlement
         elif settlement.action == "ack" and not has_writes(settlement):
             self._plain.append(run)
-        elif settlement.action == "dead":
+        elif _reports_death(run, settlement):
             self._others[run] = with_report(run, settlement)
         else:
             self._others[run] = settlement
@@ -188,9 +194,13 @@ class Completer:
         """Queue the release of an unstarted job. It keeps its attempt and queue position."""
         self.add(run, Settlement(run.route.queue, run.handle.claim, "release"))
 
-    def forget(self, run: Run) -> None:
-        """Stop tracking a job whose claim was lost, or whose handler saved the outcome itself."""
-        self._committed(Committed([run], []))
+    def end(self, run: Run, decision: Decision) -> None:
+        """Queue the outcome of an attempt, with everything that must commit with it."""
+        if decision.outcome is Outcome.LOST or decision.outcome is Outcome.SETTLED:
+            # The claim was lost, or the handler has saved the outcome itself.
+            self._committed(Committed([run], []))
+        else:
+            self.add(run, settlement_of(run, decision))
 
     def update(self, run: Run) -> None:
         """Queue a write of a running job's interim records, such as its progress."""
@@ -241,7 +251,7 @@ class Completer:
             steps.append(self._update(updates))
         errors = await _errors_of(steps)
         for error in errors:
-            if isinstance(error, Closed) or not isinstance(error, Exception):
+            if isinstance(error, Closed) or not (self.retries and isinstance(error, Exception)):
                 raise error
         if errors:
             self._rest(errors[0])
@@ -261,15 +271,16 @@ class Completer:
             raise
         for run in runs:
             run.handle.mark_settled()
-        self._committed(Committed(runs, runs if live == len(runs) else []))
-        self._log_late(len(runs) - live)
+        late = len(runs) - live
+        self._committed(Committed(runs, [] if late else runs, (), late))
+        self._log_late(late)
 
     async def _settle(self, waiting: Batch) -> None:
         """Commit outcomes one batch at a time, to limit how much result data is sent at once."""
         try:
             for batch in in_batches(waiting):
                 unsettled = {run: each for run, each in batch.items() if not run.handle.settled}
-                await self._drop_unsupported_markers(unsettled)
+                await self._drop_unsupported_records(unsettled)
                 live = await commit(self._records, unsettled) if unsettled else 0
                 await log_deaths(self._records, unsettled, live)
                 for run in batch:
@@ -277,8 +288,9 @@ class Completer:
                     del waiting[run]
                 acked = [run for run, each in unsettled.items() if each.action == "ack"]
                 deleted = acked if live == len(unsettled) else []
-                self._committed(Committed(list(batch), deleted, _records_of(unsettled)))
-                self._log_late(len(batch) - live)
+                late = len(batch) - live
+                self._committed(Committed(list(batch), deleted, _records_of(unsettled), late))
+                self._log_late(late)
         finally:
             # Keep the uncommitted outcomes for the next `flush`. Reverse their order, so that a
             # batch that keeps failing goes last and does not block the others.
@@ -288,13 +300,13 @@ class Completer:
                 else:
                     self.add(run, waiting[run])
 
-    async def _drop_unsupported_markers(self, batch: Batch) -> None:
-        """Remove the "death reported" records from a batch if the engine cannot store records.
+    async def _drop_unsupported_records(self, batch: Batch) -> None:
+        """Remove the records of jobs that are not tasks, if the engine cannot store records.
 
-        Dead-lettering would otherwise fail on such an engine.
+        Saving their failures and deaths would otherwise fail on such an engine.
         """
         for run, each in batch.items():
-            if each.action == "dead" and run.route.executor.task_name is None:
+            if each.records and run.route.executor.task_name is None:
                 if self._has_records is None:
                     self._has_records = await has_records(self._records)
                 if not self._has_records:
@@ -305,9 +317,12 @@ class Completer:
         batch = {run: each for run, each in batch.items() if not run.handle.settled}
         for run in batch:
             run.handle.mark_settled()
+        late = 0
         try:
             released = await commit(self._records, batch) if batch else 0
         except DatabaseError as error:
+            if not self.retries:
+                raise
             if timed_out_on_lock(error):
                 for run, each in batch.items():
                     run.handle._settled = False  # noqa: SLF001 - nothing was written.
@@ -322,6 +337,7 @@ class Completer:
                 extra=self._event("jobs.release_refused", count=len(runs), job_ids=ids),
             )
         else:
+            late = len(batch) - released
             # Limits, locks and snoozes release jobs all the time, so log those at DEBUG. Use INFO
             # only if the worker interrupted a running job.
             _log.log(
@@ -330,7 +346,7 @@ class Completer:
                 *(self.label, released),
                 extra=self._event("jobs.released", count=released, job_ids=ids),
             )
-        self._committed(Committed(runs, [], _records_of(batch)))
+        self._committed(Committed(runs, [], _records_of(batch), late))
 
     async def _update(self, runs: set[Run]) -> None:
         # Skip finished jobs: their final progress is written together with their outcome.
@@ -368,6 +384,10 @@ class Completer:
                 *(self.label, count),
                 extra=self._event("settling.late", count=count),
             )
+
+
+def _reports_death(run: Run, settlement: Settlement) -> bool:
+    return settlement.action == "dead" and run.route.executor.reports_deaths
 
 
 def _records_of(batch: Batch) -> list[RecordWrite]:

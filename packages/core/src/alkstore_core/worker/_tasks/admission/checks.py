@@ -68,6 +68,8 @@ class TaskAdmission(Admission):
         events: Events,
         wake: Callable[[], None],
         has_backlog: Callable[[], bool],
+        *,
+        group_rates: bool = True,
     ) -> None:
         self._records = records
         self._completer = completer
@@ -75,7 +77,8 @@ class TaskAdmission(Admission):
         self._wake = wake
         self.limiters: dict[Executor, Limiter] = {}
         self.key_turns = KeyTurns(records)
-        self.watcher = Watcher(records, has_backlog=has_backlog)
+        self.watcher = Watcher(records, rates=group_rates, has_backlog=has_backlog)
+        self._limits_groups = group_rates
         self._group_rates = GroupRates(records)
         self._consulted: list[Executor] = []
         self._gates: set[str] = set()
@@ -115,9 +118,9 @@ class TaskAdmission(Admission):
     async def admit(self, runs: list[Run]) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered."""
         for run in runs:
-            if lacks_options(run):
-                self._completer.add(run, adopted(run))
-        runs = [run for run in runs if not lacks_options(run)]
+            if _lacks_options(run):
+                self._completer.add(run, _adopted(run))
+        runs = [run for run in runs if not _lacks_options(run)]
         try:
             for step in (
                 self._in_turn,
@@ -128,9 +131,9 @@ class TaskAdmission(Admission):
                 self._free_keys,
             ):
                 runs = await step(runs) if runs else runs
-        except NotSupported:
-            raise
         except DatabaseError as error:
+            if isinstance(error, NotSupported) or not self._completer.retries:
+                raise
             extra = self._event("claim.refused")
             _log.warning("%s: cannot check limits: %s", self._completer.label, error, extra=extra)
             for run in runs:
@@ -236,7 +239,8 @@ class TaskAdmission(Admission):
         return self._without(runs, await out_of_turn(self._records, runs, self.watcher.turns))
 
     async def _limit_groups(self, runs: list[Run]) -> list[Run]:
-        return self._without(runs, await self._group_rates.over_limit(runs))
+        waiting = await self._group_rates.over_limit(runs) if self._limits_groups else {}
+        return self._without(runs, waiting)
 
     def _without(self, runs: list[Run], waiting: Mapping[Run, Settlement]) -> list[Run]:
         for run, settlement in waiting.items():
@@ -303,17 +307,17 @@ class TaskAdmission(Admission):
         return [run for run in runs if run not in self._parking]
 
 
-def task_of(run: Run) -> Definition:
+def _task_of(run: Run) -> Definition:
     """Return the task that a job belongs to."""
     return cast("TaskExecutor", run.route.executor).task
 
 
-def lacks_options(run: Run) -> bool:
+def _lacks_options(run: Run) -> bool:
     """Return whether a job was enqueued without its task's options, such as `max_attempts`."""
     return not run.ref or is_sent(run.job)
 
 
-def adopted(run: Run) -> Settlement:
+def _adopted(run: Run) -> Settlement:
     """Return the settlement that replaces a job with a copy that has its task's options.
 
     This applies to jobs that were enqueued without the task API, or sent by name.
@@ -326,14 +330,14 @@ def adopted(run: Run) -> Settlement:
         headers.pop(layout.PARENT_HEADER, None)
     given = headers.pop(keys.SENT_HEADER, "priority").split(",")
     options = EnqueueOpts(
-        priority=job.priority if "priority" in given else task_of(run).priority,
+        priority=job.priority if "priority" in given else _task_of(run).priority,
         max_attempts=job.max_attempts if "max_attempts" in given else None,
         run_at=job.run_at,
         expires=job.expires_at and job.expires_at - (job.claimed_at or job.run_at),
         headers=headers,
     )
     try:
-        spec = task_of(run).resolver.resolve(options)
+        spec = _task_of(run).resolver.resolve(options)
     except CodecError as error:  # The headers would be too large with the added ref header.
         return Settlement(job.queue, claim, "dead", error=storable_error(error))
     return Settlement(job.queue, claim, "ack", jobs=(FollowUp(job.queue, job.payload, spec),))
@@ -341,4 +345,4 @@ def adopted(run: Run) -> Settlement:
 
 def _having(runs: list[Run], header: str) -> list[tuple[str, Job]]:
     keyed = (run for run in runs if header in (run.job.headers or ()))
-    return [(enqueued_as(task_of(run).name, run.job.queue), run.job) for run in keyed]
+    return [(enqueued_as(_task_of(run).name, run.job.queue), run.job) for run in keyed]
