@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 _WITNESS = "the suite's observer"
 
 
-async def turns() -> None:
+async def let_tasks_run() -> None:
     """Yield to the event loop a few times, so that tasks that need no I/O can finish."""
     for _ in range(10):
         await asyncio.sleep(0)
@@ -22,7 +22,7 @@ async def turns() -> None:
 
 async def expect_waiting(task: asyncio.Future[Any], what: str) -> None:
     """Fail with the message `what` if `task` finishes without further I/O."""
-    await turns()
+    await let_tasks_run()
     expect(not task.done(), what)
 
 
@@ -43,7 +43,7 @@ async def expect_no_wake(
     """
     waiting = asyncio.ensure_future(receiver.recv())
     async with store.listen(_WITNESS) as witness:
-        await turns()
+        await let_tasks_run()
         await writer.notify(_WITNESS)
         await witness.recv()
     await expect_waiting(waiting, what)

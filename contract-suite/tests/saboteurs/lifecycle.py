@@ -111,7 +111,7 @@ SABOTEURS = {
         stateful=True,
     ),
     "lifecycle.close.under_way": Saboteur(
-        core("_runtime.lifecycle:Runtime.turn", _closed_by_another_name)
+        core("_runtime.lifecycle:Runtime.wait_to_write", _closed_by_another_name)
     ),
     "lifecycle.handles_after_close": Saboteur(
         core("streams:EventReceiver.save_offset", _saves_nowhere)

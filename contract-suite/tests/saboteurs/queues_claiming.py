@@ -114,7 +114,7 @@ SABOTEURS = {
     ),
     "queues.claim.order_lapsed": Saboteur(
         # To the back of the queue.
-        statement("ops.claims:TURN_BACK", lambda turn_back: turn_back.values(run_at=NOW)),
+        statement("ops.claims:REQUEUE_EXPIRED", lambda requeue: requeue.values(run_at=NOW)),
         also={
             "queues.claim.lapsed": "a reclaimed job keeps its ready time",
             "queues.heartbeat_batch.fenced": "it reclaims the first of several",
@@ -178,8 +178,8 @@ SABOTEURS = {
     ),
     "queues.claim.lapsed": Saboteur(
         statement(
-            "ops.claims:TURN_BACK",
-            lambda turn_back: turn_back.values(last_error=literal_column("'lapsed'")),
+            "ops.claims:REQUEUE_EXPIRED",
+            lambda requeue: requeue.values(last_error=literal_column("'lapsed'")),
         ),
         stateful=True,
     ),

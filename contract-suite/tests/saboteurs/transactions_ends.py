@@ -205,7 +205,7 @@ def waits_for_itself(name):
         if call != name:
             await real(self, call, *args, **urgent)
 
-    return core("_runtime.lifecycle:Runtime.turn", turn)
+    return core("_runtime.lifecycle:Runtime.wait_to_write", turn)
 
 
 def _last_first(real, self, lease):

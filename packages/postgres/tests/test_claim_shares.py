@@ -253,7 +253,7 @@ async def test_on_a_joined_connection(store, postgres_url, clock, monkeypatch, k
     await clock.advance(1)
 
     async def both(tx):
-        async with tx._turn() as session:
+        async with tx._use_session() as session:
             return [await session.claim_many(SHAPES[n], "w") for n in ("one share", "a share each")]
 
     async with connect(kind, postgres_url) as client:

@@ -154,7 +154,7 @@ async def test_autocommit_calls_are_atomic(app):
         tx = app.store.join(client.subject)
         assert not tx.in_transaction
         with contextlib.suppress(AbortError):
-            async with (tx._tx if isinstance(tx, JoinedSyncTx) else tx)._turn() as session:
+            async with (tx._tx if isinstance(tx, JoinedSyncTx) else tx)._use_session() as session:
                 await session.save_offset(app.name, "reader", 1)
                 assert not tx.in_transaction
                 raise AbortError

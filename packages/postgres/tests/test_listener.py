@@ -12,7 +12,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import Closed, DatabaseError
 from alkstore_core.spi import Fired, Topic
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres._connection.dedicated import make_lasting
+from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._notify.channels import channel_of
 
 X = Topic("channel", "x")
@@ -276,7 +276,7 @@ async def test_an_applications_engine_is_listened_like(postgres_url, sql):
 async def test_a_silent_network_is_probed_by_the_server(postgres_url):
     """The server sends keepalives on the listener's connection."""
     connection = await asyncpg.connect(postgres_url)
-    await make_lasting(connection, "kept alive")
+    await configure_long_lived(connection, "kept alive")
     assert "15" == await connection.fetchval("SHOW tcp_keepalives_idle")
     assert "kept alive" == await connection.fetchval("SHOW application_name")
     await connection.close()

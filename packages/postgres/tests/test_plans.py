@@ -47,7 +47,7 @@ PLANS = {
     "set ready aside": (claims.SET_READY_ASIDE, {EXPIRY, BY_ID}),
     "set delayed aside": (claims.SET_DELAYED_ASIDE, {EXPIRY, BY_ID}),
     "bury lapsed": (claims.BURY_LAPSED, {PROCESSING, BY_ID}),
-    "turn back": (claims.TURN_BACK, {PROCESSING, BY_ID}),
+    "requeue expired": (claims.REQUEUE_EXPIRED, {PROCESSING, BY_ID}),
     "promote": (promotion.PROMOTE, {DELAYED, BY_ID}),
     "promote tied": (promotion.PROMOTE_TIED, {BY_ID}),
     "check frontier": (promotion.CHECK_FRONTIER, {READY, DELAYED}),

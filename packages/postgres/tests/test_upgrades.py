@@ -36,7 +36,7 @@ ensure_schema(sys.argv[1], lambda: db, 5, migrate=True)
 
 async def use_records(tx):
     """Make every record call in a transaction."""
-    async with tx._turn() as session:
+    async with tx._use_session() as session:
         assert [1, 0] == [await session.add_records([WRITE]) for _ in range(2)]
         assert [WRITE[:3]] == [found[:3] for found in await session.get_records([WRITE.key, "x"])]
         assert await session.swap_record(WRITE._replace(ttl=None, owner=None), "v")

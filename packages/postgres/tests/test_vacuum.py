@@ -300,7 +300,7 @@ async def test_a_role_that_may_not_vacuum(store, sql, postgres_url, caplog):
 async def test_a_failure_is_logged_and_not_repeated_at_once(store, sql, monkeypatch, caplog):
     """Jobs continue."""
     refuse = Mock(side_effect=asyncpg.TooManyConnectionsError("too many clients"))
-    monkeypatch.setattr(_vacuum, "make_lasting", refuse)
+    monkeypatch.setattr(_vacuum, "configure_long_lived", refuse)
     await leave_dead_rows(sql)
     for _ in range(2):
         await run_job(store)

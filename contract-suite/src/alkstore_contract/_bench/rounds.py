@@ -133,15 +133,15 @@ def _versus(work: Work) -> Workload:
             driver = await _Side.of_driver(stack, harness, work)
             engine = await _Side.of_engine(stack, harness, work)
             if driver is None:
-                [rate] = await _take_turns([engine], pace)
+                [rate] = await _alternate([engine], pace)
                 return Sample(engine=rate)
-            raw, rate = await _take_turns([driver, engine], pace)
+            raw, rate = await _alternate([driver, engine], pace)
             return Sample(engine=rate, raw=raw)
 
     return Workload(name=work.name, what=work.what, unit=work.unit, round=measured)
 
 
-async def _take_turns(sides: list[_Side], pace: Pace) -> list[float]:
+async def _alternate(sides: list[_Side], pace: Pace) -> list[float]:
     """Return the operations per second of each side (the driver or the engine).
 
     The sides alternate in short slices, so that changes in disk speed affect both equally.

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
-from alkstore_contract._pending import turns
+from alkstore_contract._pending import let_tasks_run
 from alkstore_contract.case import START
 from alkstore_contract.expect import UnmetError
 from alkstore_contract.machine.actors import Actor, Answer, attempt, settled
@@ -206,7 +206,7 @@ class Machine(RuleBasedStateMachine):
 
     async def _started(self, call: Call) -> asyncio.Future[Answer]:
         answer = self.actors[call.actor].start(call.work)
-        await turns()
+        await let_tasks_run()
         return answer
 
     # -- logging --------------------------------------------------------------------------

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from attrs import define, field
 from hypothesis import strategies as st
 
-from alkstore_contract._pending import turns
+from alkstore_contract._pending import let_tasks_run
 from alkstore_contract.expect import UnmetError
 from alkstore_contract.machine import sources
 from alkstore_contract.machine.actors import Answer, attempt, settled
@@ -250,7 +250,7 @@ class Waking(Streaming):
         task = asyncio.ensure_future(attempt(receiver.recv))
         if wait:
             return await settled(task, "recv()")
-        await turns()
+        await let_tasks_run()
         if task.done():
             return task.result()
         task.cancel()

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract._pending import turns
+from alkstore_contract._pending import let_tasks_run
 from alkstore_contract._tx_effects import expect_nothing, write_everything
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
@@ -252,7 +252,7 @@ async def close_receivers(case: Case, how: str) -> None:
         asyncio.ensure_future(receiver.recv() if how == "waiting" else iterate(receiver))
         for receiver in receivers
     ]
-    await turns()
+    await let_tasks_run()
     await store.close()
     for task in tasks:
         expect_equal(await task, None, f"a receiver that was {how}")
@@ -287,7 +287,7 @@ async def close_under_way(case: Case) -> None:
     await tx.enqueue_tx("q", "open")
     calls = [asyncio.ensure_future(store.queue("q").enqueue(number)) for number in range(5)]
     calls += [asyncio.ensure_future(_enqueue_in_tx(store)) for _ in range(5)]
-    await turns()
+    await let_tasks_run()
     await store.close()
     ended = await asyncio.gather(*calls, return_exceptions=True)
     strange = [end for end in ended if not isinstance(end, int | Closed)]
@@ -309,7 +309,7 @@ async def close_others(case: Case) -> None:
     handle: Any = await other.queue("q").claim_one("worker")
     async with other.stream("s").subscribe("reader") as events:
         waiting = asyncio.ensure_future(events.recv())
-        await turns()
+        await let_tasks_run()
         tx = await other.begin_tx()
         await tx.publish_tx("s", 1)
         await store.close()

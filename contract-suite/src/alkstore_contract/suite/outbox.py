@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract._pending import expect_waiting, turns
+from alkstore_contract._pending import expect_waiting, let_tasks_run
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
 from alkstore_core import EnqueueOpts, InvalidName, ReservedName
@@ -168,7 +168,7 @@ async def backing_wakes(case: Case) -> None:
         await expect_waiting(waiting, "an unrelated commit woke the outbox")
         async with store.transaction() as tx:
             await tx.outbox_enqueue_tx("letters", 1)
-            await turns()
+            await let_tasks_run()
         expect(await waiting is not None, "the receiver ended")
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_contract._pending import end, expect_waiting, turns
+from alkstore_contract._pending import end, expect_waiting, let_tasks_run
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_core import DatabaseError, StopToken, Wake
@@ -115,7 +115,7 @@ async def stop(case: Case, kind: str) -> None:
     await cause(store, kind)
     expect(await receiver.recv() is not None, "the receiver ended before the stop")
     waiting = asyncio.ensure_future(receiver.recv())
-    await turns()
+    await let_tasks_run()
     token.stop()
     if await waiting is not None:
         # A duplicate of the earlier notification arrived just before the stop, so call `recv`
@@ -144,7 +144,7 @@ async def stop_thread(case: Case, kind: str) -> None:
     receivers = [await attach(client, kind, token) for client in (store, other)]
     unrelated = await attach(store, kind)
     waiting = [asyncio.ensure_future(receiver.recv()) for receiver in receivers]
-    await turns()
+    await let_tasks_run()
     await asyncio.to_thread(token.stop)
     for task in waiting:
         expect_equal(await task, None, "a recv that was pending")
@@ -167,7 +167,7 @@ async def iteration(case: Case, kind: str) -> None:
             await cause(store, kind)
         else:
             token.stop()
-            await turns()
+            await let_tasks_run()
             await receiver.close()
     expect_equal(count, wanted, "iterations of the loop")
 
@@ -201,7 +201,7 @@ async def level(case: Case, kind: str) -> None:
     count = 0
     while True:
         waiting = asyncio.ensure_future(receiver.recv())
-        await turns()
+        await let_tasks_run()
         if not waiting.done():
             await end(waiting)
             break
@@ -240,7 +240,7 @@ async def sever(case: Case, kind: str) -> None:
     store = await case.store()
     receiver = await attach(store, kind)
     waiting = asyncio.ensure_future(receiver.recv())
-    await turns()
+    await let_tasks_run()
     await case.harness.sever(case.address)
     if case.facts.receiver_closes_on == "loss":
         await _expect_end(waiting, receiver)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract._pending import end, expect_waiting, turns
+from alkstore_contract._pending import end, expect_waiting, let_tasks_run
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._running import Runner, fired, jobs
@@ -73,9 +73,9 @@ async def takeover(case: Case) -> None:
 async def _stands_by(store: Store) -> None:
     # Give a newly started scheduler time to request the leader's lock and find it taken. The
     # `locks` call only serves as a database round trip that is queued after that request.
-    await turns()
+    await let_tasks_run()
     await store.locks()
-    await turns()
+    await let_tasks_run()
 
 
 @prop("scheduler.lost", decided="Scheduler/Running")

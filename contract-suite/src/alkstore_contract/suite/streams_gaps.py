@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING
 
-from alkstore_contract._pending import expect_waiting, turns
+from alkstore_contract._pending import expect_waiting, let_tasks_run
 from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.properties import prop
 
@@ -58,7 +58,7 @@ async def no_skip_open(case: Case, how: str) -> None:
     tx = await store.begin_tx()
     low = await tx.publish_tx("log", "low")
     publishing = asyncio.ensure_future(other.stream("log").publish("high"))
-    await turns()
+    await let_tasks_run()
     if not case.facts.single_writer:
         await publishing
     for client in (reader, other, store):

@@ -6,7 +6,7 @@ import asyncio
 import gc
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract._pending import end, expect_no_wake, turns
+from alkstore_contract._pending import end, expect_no_wake, let_tasks_run
 from alkstore_contract._tx_effects import (
     CHANNEL,
     expect_everything,
@@ -334,5 +334,5 @@ async def ends_turns(case: Case) -> None:
         tx = await client.begin_tx()
         await tx.enqueue_tx("work", 1)
         await tx.rollback()
-        await turns()
+        await let_tasks_run()
     expect_equal(len(await store.queue("work").jobs()), 6, "committed jobs")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any
 
-from alkstore_contract._pending import expect_waiting, turns
+from alkstore_contract._pending import expect_waiting, let_tasks_run
 from alkstore_contract._tx_effects import NOTHING, expect_nothing, traces
 from alkstore_contract.expect import expect, expect_equal, expect_raises
 from alkstore_contract.properties import prop
@@ -198,7 +198,7 @@ async def writers_turns(case: Case) -> None:
     others = []
     for number in range(5):
         others.append(asyncio.ensure_future(_enqueue_in_tx(store, number)))
-        await turns()
+        await let_tasks_run()
     if case.facts.single_writer:
         for other in others:
             await expect_waiting(other, "two transactions were open on an engine with one writer")
@@ -243,7 +243,7 @@ async def given_up(case: Case) -> None:
     first = await store.begin_tx()
     await first.enqueue_tx("work", 1)
     waiting = [asyncio.ensure_future(_enqueue_in_tx(store, number)) for number in range(3)]
-    await turns()
+    await let_tasks_run()
     for task in waiting:
         task.cancel()
     await asyncio.gather(*waiting, return_exceptions=True)

@@ -91,7 +91,7 @@ class Signal:
         self._is_set = False
 
 
-async def persist(action: str, work: Callable[[], Awaitable[T]]) -> T:
+async def retry_until_done(action: str, work: Callable[[], Awaitable[T]]) -> T:
     """Retry `work` after each database error until it succeeds. Log only the first failure."""
     failures = 0
     while True:

@@ -12,7 +12,7 @@ import time
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_celery._background import RETRY_S, persist
+from alkstore_celery._background import RETRY_S, retry_until_done
 from alkstore_celery._messages import Message, from_payload
 from alkstore_core import Store
 from alkstore_core.extensions import stream_wakes
@@ -95,10 +95,10 @@ class Subscription:
     async def follow(self, background: Background) -> None:
         """Read new messages into `ready` as they are published, until the store closes."""
         store, is_reply = background.store, "kombu:reply." in self._stream
-        attach = persist("watch an exchange", lambda: stream_wakes(store, self._stream))
+        attach = retry_until_done("watch an exchange", lambda: stream_wakes(store, self._stream))
         async with await attach as wakes:
             while True:
-                more = await persist("read an exchange", lambda: self.read(store))
+                more = await retry_until_done("read an exchange", lambda: self.read(store))
                 if self.ready:
                     background.wake()
                 while len(self.ready) > BUFFERED:  # noqa: ASYNC110 - another thread empties it.

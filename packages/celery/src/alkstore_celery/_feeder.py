@@ -11,7 +11,7 @@ import time
 from collections import deque
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_celery._background import Signal, persist
+from alkstore_celery._background import Signal, retry_until_done
 from alkstore_celery._broadcasts import trim_all
 from alkstore_celery._leases import Lease, Leases, Outcome
 from alkstore_celery._messages import Message, from_payload
@@ -113,7 +113,7 @@ class Feeder:
 
     async def _watch(self, queue: str) -> None:
         source = self._store.queue(self._stored(queue))
-        async with await persist("watch a queue", source.wakes) as wakes:
+        async with await retry_until_done("watch a queue", source.wakes) as wakes:
             while True:
                 self._due.add(queue)
                 self.changed.set()
@@ -124,7 +124,7 @@ class Feeder:
         while True:
             if 0 < self._room() < self.prefetch / 2:
                 await asyncio.sleep(LINGER_S)
-            if not await persist("claim messages", self._claim_next):
+            if not await retry_until_done("claim messages", self._claim_next):
                 await self.changed.wait(PAUSE_CHECK_S if self._due else None)
 
     def _room(self) -> int:
@@ -154,8 +154,8 @@ class Feeder:
         if handles:
             self._due.add(queue)
         await self._offer(queue, handles)
-        keeps_turn = self._is_draining or self._options.queue_order_strategy == "priority"
-        if not keeps_turn and queue in self._queues:
+        stays_first = self._is_draining or self._options.queue_order_strategy == "priority"
+        if not stays_first and queue in self._queues:
             self._queues.remove(queue)
             self._queues.append(queue)
         return True
@@ -200,7 +200,7 @@ class Feeder:
 
         while True:
             await asyncio.sleep(min(CLEANUP_S, self._options.broadcast_retention / 2))
-            await persist("delete expired data", once)
+            await retry_until_done("delete expired data", once)
 
     def _stored(self, queue: str) -> str:
         return self._options.global_keyprefix + queue

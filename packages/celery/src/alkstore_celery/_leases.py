@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from alkstore_celery._background import Signal, log, persist
+from alkstore_celery._background import Signal, log, retry_until_done
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -101,13 +101,13 @@ class Leases:
         """Return the unacknowledged messages to their queues, and save every pending outcome."""
         for lease in list(self.unsettled):
             self.settle(lease, Outcome.RELEASE)
-        await persist("acknowledge messages", self._save)
+        await retry_until_done("acknowledge messages", self._save)
 
     async def _run(self) -> None:
         while True:
             wait = self._renew_at - time.monotonic() if self._held else None
             await self._changed.wait(wait, linger=LINGER_S)
-            await persist("renew or acknowledge messages", self._update)
+            await retry_until_done("renew or acknowledge messages", self._update)
 
     async def _update(self) -> None:
         if (now := time.monotonic()) >= self._renew_at:

@@ -80,7 +80,7 @@ class Transport(virtual.Transport):
         self.temporary_queues: set[str] = set()
         self._waker: Waker | None = None
         self._hub: Any = None
-        self._turn = 0
+        self._next_channel = 0
 
     def establish_connection(self) -> Any:
         """Check that the database answers. All connections of a process share one store."""
@@ -143,7 +143,7 @@ class Transport(virtual.Transport):
     def _deliver_one(self) -> bool:
         channels = self.channels
         for _ in range(len(channels)):
-            self._turn = (self._turn + 1) % len(channels)
-            if channels[self._turn].deliver_one():
+            self._next_channel = (self._next_channel + 1) % len(channels)
+            if channels[self._next_channel].deliver_one():
                 return True
         return False

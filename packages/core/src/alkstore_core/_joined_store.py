@@ -130,7 +130,7 @@ class _JoinedSession:
         async def forward(*args: Any, **kwargs: Any) -> Any:
             if not view.in_reach:
                 return await view.hop(lambda: view.run_blocking(forward(*args, **kwargs)))
-            async with view._tx._turn() as session:
+            async with view._tx._use_session() as session:
                 return await getattr(session, name)(*args, **kwargs)
 
         return forward
@@ -140,7 +140,7 @@ class _HoppingTx(TxOps):
     def __init__(self, runtime: Runtime) -> None:
         self._shared = runtime
 
-    def _turn(self) -> Any:
+    def _use_session(self) -> Any:
         return contextlib.nullcontext(self._shared.session())
 
     @property

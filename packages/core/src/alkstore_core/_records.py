@@ -112,13 +112,13 @@ class Records:
     async def writer(self) -> Session:
         """Return the auto-commit session for one write, after waiting for the write lock."""
         if self.runtime.slot.taken:
-            await self.runtime.turn("this call")
+            await self.runtime.wait_to_write("this call")
         return self.runtime.session()
 
     @contextlib.asynccontextmanager
     async def transaction(self) -> AsyncGenerator[Session]:
         """Provide a session whose writes commit together at the end of the block."""
-        async with self.store.transaction() as tx, tx._turn() as session:  # noqa: SLF001
+        async with self.store.transaction() as tx, tx._use_session() as session:  # noqa: SLF001
             yield session
 
     async def get(self, key: str) -> StoredRecord | None:
@@ -173,7 +173,7 @@ class Records:
             if not self.runtime.queue_wakes.is_on_standby():
                 return None
 
-    async def is_my_turn(self, chore: str, interval: int) -> bool:
+    async def claim_chore(self, chore: str, interval: int) -> bool:
         """Return whether the caller should run the periodic maintenance named `chore` now.
 
         Across all processes, only one caller gets true in each `interval` seconds.

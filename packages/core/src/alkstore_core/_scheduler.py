@@ -154,7 +154,7 @@ class _Runner:
 
     async def _take_or_renew(self) -> None:
         if self._runtime.slot.taken:
-            await self._runtime.turn("run_schedules", urgent=True)
+            await self._runtime.wait_to_write("run_schedules", urgent=True)
         # Finish this call even if cancelled. Otherwise it could acquire a lease that is never
         # released, and other schedulers would wait until it expires.
         await self._runtime.finish(self._take(self._runtime.session()))
@@ -281,8 +281,8 @@ class _Runner:
         ) from error
 
     async def _release(self, token: int) -> None:
-        # Use the write lock and the engine directly. `Runtime.turn` and `Runtime.session` raise
-        # once the store is closing, but the lease must be released then too.
+        # Use the write lock and the engine directly. The runtime's methods raise once the store is
+        # closing, but the lease must be released then too.
         if self._runtime.slot.taken:
             await self._runtime.slot.turn("releasing the lease", "wait", urgent=True)
         auto = self._runtime.engine.auto

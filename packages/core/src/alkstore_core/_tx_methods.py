@@ -33,7 +33,7 @@ class TxOps(ABC):
     __slots__ = ()
 
     @abstractmethod
-    def _turn(self) -> AbstractAsyncContextManager[Session]:
+    def _use_session(self) -> AbstractAsyncContextManager[Session]:
         """Return a context manager that provides the session for one call."""
 
     @property
@@ -55,7 +55,7 @@ class TxOps(ABC):
 
         """
         name, payloads, spec, wake = requests.enqueue(queue, payload, opts, self._runtime)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return (await session.insert_jobs(name, payloads, spec, wake=wake))[0]
 
     async def enqueue_many_tx(
@@ -69,7 +69,7 @@ class TxOps(ABC):
         """
         runtime = self._runtime
         name, data, spec, wake = requests.enqueue_many(queue, payloads, opts, runtime)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.insert_jobs(name, data, spec, wake=wake) if data else []
 
     async def outbox_enqueue_tx(
@@ -82,7 +82,7 @@ class TxOps(ABC):
 
         """
         name, payloads, spec, wake = requests.outbox_enqueue(outbox, payload, opts)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return (await session.insert_jobs(name, payloads, spec, wake=wake))[0]
 
     async def publish_tx(
@@ -95,7 +95,7 @@ class TxOps(ABC):
 
         """
         name, entries, wake = requests.publish(stream, payload, headers)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return (await session.append(name, entries, wake=wake))[0]
 
     async def publish_with_key_tx(
@@ -108,7 +108,7 @@ class TxOps(ABC):
 
         """
         name, entries, wake = requests.publish_with_key(stream, key, payload, headers)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return (await session.append(name, entries, wake=wake))[0]
 
     async def publish_many_tx(self, stream: str, payloads: Iterable[Any]) -> list[int]:
@@ -119,7 +119,7 @@ class TxOps(ABC):
 
         """
         name, entries, wake = requests.publish_many(stream, payloads)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.append(name, entries, wake=wake) if entries else []
 
     async def notify_tx(self, channel: str, payload: Any = None) -> None:
@@ -131,19 +131,19 @@ class TxOps(ABC):
 
         """
         topics = requests.notify(channel, payload, self._runtime.engine.notify_limit)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             await session.signal(topics)
 
     async def save_offset_tx(self, stream: str, consumer: str, offset: int) -> None:
         """Save a consumer's offset in this transaction. A saved offset never decreases."""
         request = requests.save_offset(stream, consumer, offset)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             await session.save_offset(*request)
 
     async def get_job_tx(self, queue: str | Queue, job_id: int) -> Job | None:
         """Return a live or dead job of this queue, or `None` if there is no such job."""
         request = requests.get_job(queue, job_id, self._runtime)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.get_job(*request)
 
     async def get_offset_tx(self, stream: str, consumer: str) -> int:
@@ -152,13 +152,13 @@ class TxOps(ABC):
         Other transactions that read this consumer's offset wait until this one ends.
         """
         request = requests.get_offset(stream, consumer)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.get_offset(*request)
 
     async def read_since_tx(self, stream: str, offset: int, limit: int) -> list[StreamEvent]:
         """Return up to `limit` events after `offset`, in order; none if `limit` is 0 or less."""
         request = requests.read_since(stream, offset, limit)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.read(*request) if request.limit > 0 else []
 
     async def read_from_consumer_tx(
@@ -169,5 +169,5 @@ class TxOps(ABC):
         Other transactions that read this consumer's offset wait until this one ends.
         """
         request = requests.read_from_consumer(stream, consumer, limit)
-        async with self._turn() as session:
+        async with self._use_session() as session:
             return await session.read_from(*request) if request.limit > 0 else []

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from datetime import timedelta
 
 _SLICE = 1.0
-_SETTLE_TURNS = 5
+_SETTLE_ITERATIONS = 5
 _SETTLE_TIMEOUT = 10.0
 _POLL = 0.05
 
@@ -141,7 +141,7 @@ class _Sleeper:
     def resumed(self) -> None:
         """Report to `advance` once the calling task has had time to reach its next `await`."""
         if self.report is not None:
-            self._count_down(_SETTLE_TURNS)
+            self._count_down(_SETTLE_ITERATIONS)
 
     def _count_down(self, turns: int) -> None:
         # Wait several loop iterations: the woken task resumes in the first, but tasks that await it

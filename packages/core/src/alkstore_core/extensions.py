@@ -132,7 +132,7 @@ class KeyValues:
             records = Records(self._target)
             yield await records.writer() if writes else records.reader()
         else:
-            async with self._target._turn() as session:
+            async with self._target._use_session() as session:
                 yield session
 
 

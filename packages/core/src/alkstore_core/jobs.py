@@ -73,7 +73,7 @@ class JobHandle:
         if self._settled:
             return False
         if self._runtime.slot.taken:
-            await self._runtime.turn("ack")
+            await self._runtime.wait_to_write("ack")
         acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
         self._settled = True
         return acked > 0
@@ -103,7 +103,7 @@ class JobHandle:
         if self._settled:
             return False
         if self._runtime.slot.taken:
-            await self._runtime.turn("retry")
+            await self._runtime.wait_to_write("retry")
         session = self._runtime.session()
         if job.attempts < job.max_attempts:
             wake = (Topic("queue", job.queue),)
@@ -127,7 +127,7 @@ class JobHandle:
         if self._settled:
             return False
         if self._runtime.slot.taken:
-            await self._runtime.turn("fail")
+            await self._runtime.wait_to_write("fail")
         moved = await self._runtime.session().bury(self._job.queue, self._claim, error)
         self._settled_as = "dead"
         self._settled = True
@@ -146,7 +146,7 @@ class JobHandle:
         if self._settled:
             return False
         if self._runtime.slot.taken:
-            await self._runtime.turn("heartbeat", urgent=True)
+            await self._runtime.wait_to_write("heartbeat", urgent=True)
         session = self._runtime.session()
         mark = self._runtime.mark()
         kept = bool(await session.extend(self._job.queue, (self._claim,), seconds))
@@ -173,7 +173,7 @@ class JobHandle:
         if self._settled:
             return False
         if self._runtime.slot.taken:
-            await self._runtime.turn("release")
+            await self._runtime.wait_to_write("release")
         queue = self._job.queue
         wake = (Topic("queue", queue),)
         session = self._runtime.session()

@@ -66,7 +66,7 @@ class Lock(LockHandle):
         """
         seconds = check_duration("ttl", ttl)
         if self._runtime.slot.taken:
-            await self._runtime.turn("renew", urgent=True)
+            await self._runtime.wait_to_write("renew", urgent=True)
         return await self._runtime.session().renew_as(self._name, self._owner, self._token, seconds)
 
     async def release(self) -> bool:
@@ -78,7 +78,7 @@ class Lock(LockHandle):
 
         """
         if self._runtime.slot.taken:
-            await self._runtime.turn("release")
+            await self._runtime.wait_to_write("release")
         return await self._runtime.session().release_lock_as(self._name, self._owner, self._token)
 
     async def __aenter__(self) -> Self:

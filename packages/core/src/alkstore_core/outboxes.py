@@ -63,7 +63,7 @@ class Outbox:
         """
         name, payloads, spec, wake = requests.outbox_enqueue(self._name, payload, opts)
         if self._runtime.slot.taken:
-            await self._runtime.turn("outbox enqueue", "outbox_enqueue_tx")
+            await self._runtime.wait_to_write("outbox enqueue", "outbox_enqueue_tx")
         session = self._runtime.session()
         return (await session.insert_jobs(name, payloads, spec, wake=wake))[0]
 

@@ -81,7 +81,7 @@ class JobSource:
         worker = check_label("worker id", worker_id)
         limit = min(check_i64("n", n), MAX_CLAIM)
         if limit > 0 and runtime.slot.taken:
-            await runtime.turn("claim")
+            await runtime.wait_to_write("claim")
         session = runtime.session()
         if limit <= 0:
             return []
@@ -111,14 +111,14 @@ class JobSource:
         acked = 0
         for chunk in _chunks(handles):
             if self._runtime.slot.taken:
-                await self._runtime.turn("ack_batch")
+                await self._runtime.wait_to_write("ack_batch")
             acked += await self._runtime.session().ack(self._name, list(map(_claim_of, chunk)))
             for settled in chunk:
                 settled.mark_settled()
         numbers = sorted(ids)
         for start in range(0, len(numbers), CHUNK):
             if self._runtime.slot.taken:
-                await self._runtime.turn("ack_batch")
+                await self._runtime.wait_to_write("ack_batch")
             acked += await self._runtime.session().ack_ids(
                 self._name, numbers[start : start + CHUNK], worker
             )
@@ -139,7 +139,7 @@ class JobSource:
         released = 0
         for chunk in _chunks(wanted):
             if self._runtime.slot.taken:
-                await self._runtime.turn("release_batch")
+                await self._runtime.wait_to_write("release_batch")
             session = self._runtime.session()
             for settled in chunk:
                 settled.mark_settled()
@@ -166,7 +166,7 @@ class JobSource:
             # The engine returns only job ids, so send at most one claim of each job per call.
             for chunk in _chunks({handle.job.id: handle for handle in wanted}.values()):
                 if self._runtime.slot.taken:
-                    await self._runtime.turn("heartbeat_batch", urgent=True)
+                    await self._runtime.wait_to_write("heartbeat_batch", urgent=True)
                 claims = list(map(_claim_of, chunk))
                 extended = set(await self._runtime.session().extend(self._name, claims, seconds))
                 for handle in chunk:
@@ -182,7 +182,7 @@ class JobSource:
         """
         number = check_i64("job_id", job_id)
         if self._runtime.slot.taken:
-            await self._runtime.turn("cancel")
+            await self._runtime.wait_to_write("cancel")
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:
@@ -249,7 +249,7 @@ class JobSource:
         """
         number = check_i64("job_id", job_id)
         if self._runtime.slot.taken:
-            await self._runtime.turn("redrive")
+            await self._runtime.wait_to_write("redrive")
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
     async def purge_dead(self, before: int | datetime | None = None) -> int:
@@ -263,7 +263,7 @@ class JobSource:
         purged = 0
         while True:
             if self._runtime.slot.taken:
-                await self._runtime.turn("purge_dead")
+                await self._runtime.wait_to_write("purge_dead")
             count = await self._runtime.session().purge_dead(self._name, horizon, CHUNK)
             purged += count
             if count < CHUNK:
@@ -273,7 +273,7 @@ class JobSource:
         moved = 0
         while True:
             if self._runtime.slot.taken:
-                await self._runtime.turn("sweep_expired")
+                await self._runtime.wait_to_write("sweep_expired")
             count = await self._runtime.session().sweep(self._name, CHUNK)
             moved += count
             if count < CHUNK:
@@ -281,7 +281,7 @@ class JobSource:
 
     async def _purge_retired(self) -> int:
         if self._runtime.slot.taken:
-            await self._runtime.turn("sweep_expired")
+            await self._runtime.wait_to_write("sweep_expired")
         return await self._runtime.session().purge_retired(self._name, CHUNK)
 
 
@@ -310,7 +310,7 @@ class Queue(JobSource):
         runtime = self._runtime
         spec = self.spec(opts, runtime)
         if runtime.slot.taken:
-            await runtime.turn("enqueue", "enqueue_tx")
+            await runtime.wait_to_write("enqueue", "enqueue_tx")
         session = runtime.session()
         return (await session.insert_jobs(self._name, (data,), spec, wake=self._wake))[0]
 
@@ -327,7 +327,7 @@ class Queue(JobSource):
         runtime = self._runtime
         spec = self.spec(opts, runtime)
         if runtime.slot.taken:
-            await runtime.turn("enqueue_many", "enqueue_many_tx")
+            await runtime.wait_to_write("enqueue_many", "enqueue_many_tx")
         session = runtime.session()
         if not data:
             return []

@@ -108,7 +108,7 @@ class Store:
         """
         topics = requests.notify(channel, payload, self._runtime.engine.notify_limit)
         if self._runtime.slot.taken:
-            await self._runtime.turn("notify", "notify_tx")
+            await self._runtime.wait_to_write("notify", "notify_tx")
         await self._runtime.session().signal(topics)
 
     def listen(self, channel: str, stop: StopToken | None = None) -> Attaching[WakeReceiver]:
@@ -135,7 +135,7 @@ class Store:
         holder = check_label("owner", owner)
         seconds = check_duration("ttl", ttl)
         if self._runtime.slot.taken:
-            await self._runtime.turn("try_lock")
+            await self._runtime.wait_to_write("try_lock")
         token = await self._runtime.session().acquire(label, holder, seconds)
         return None if token is None else Lock(self._runtime, label, holder, token)
 
@@ -176,7 +176,7 @@ class Store:
         """
         entry = requests.schedule(name, spec, queue, payload, opts)
         if self._runtime.slot.taken:
-            await self._runtime.turn("schedule")
+            await self._runtime.wait_to_write("schedule")
         session = self._runtime.session()
         return await session.put_schedule(entry, wake=(requests.SCHEDULES,))
 
@@ -184,7 +184,7 @@ class Store:
         """Delete a schedule and return whether it existed."""
         label = check_name("schedule", name)
         if self._runtime.slot.taken:
-            await self._runtime.turn("unschedule")
+            await self._runtime.wait_to_write("unschedule")
         session = self._runtime.session()
         return await session.delete_schedule(label, wake=(requests.SCHEDULES,))
 

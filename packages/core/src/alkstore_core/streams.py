@@ -60,7 +60,7 @@ class StreamHandle:
         """
         name, entries, wake = requests.publish(self._name, payload, headers)
         if self._runtime.slot.taken:
-            await self._runtime.turn("publish", "publish_tx")
+            await self._runtime.wait_to_write("publish", "publish_tx")
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
     async def publish_with_key(
@@ -74,7 +74,7 @@ class StreamHandle:
         """
         name, entries, wake = requests.publish_with_key(self._name, key, payload, headers)
         if self._runtime.slot.taken:
-            await self._runtime.turn("publish_with_key", "publish_with_key_tx")
+            await self._runtime.wait_to_write("publish_with_key", "publish_with_key_tx")
         return (await self._runtime.session().append(name, entries, wake=wake))[0]
 
     async def publish_many(self, payloads: Iterable[Any]) -> list[int]:
@@ -86,7 +86,7 @@ class StreamHandle:
         """
         name, entries, wake = requests.publish_many(self._name, payloads)
         if self._runtime.slot.taken:
-            await self._runtime.turn("publish_many", "publish_many_tx")
+            await self._runtime.wait_to_write("publish_many", "publish_many_tx")
         session = self._runtime.session()
         return await session.append(name, entries, wake=wake) if entries else []
 
@@ -106,7 +106,7 @@ class StreamHandle:
         """Save a consumer's offset. A saved offset never decreases."""
         request = requests.save_offset(self._name, consumer, offset)
         if self._runtime.slot.taken:
-            await self._runtime.turn("save_offset", "save_offset_tx")
+            await self._runtime.wait_to_write("save_offset", "save_offset_tx")
         await self._runtime.session().save_offset(*request)
 
     async def get_offset(self, consumer: str) -> int:
@@ -124,7 +124,7 @@ class StreamHandle:
         trimmed = 0
         while True:
             if self._runtime.slot.taken:
-                await self._runtime.turn("trim_to")
+                await self._runtime.wait_to_write("trim_to")
             count = await self._runtime.session().trim(self._name, until, CHUNK)
             trimmed += count
             if count < CHUNK:

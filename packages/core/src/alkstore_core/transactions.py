@@ -57,7 +57,7 @@ class TxHandle(TxOps):
         """
         await self._tx.rollback()
 
-    def _turn(self) -> contextlib.AbstractAsyncContextManager[Session]:
+    def _use_session(self) -> contextlib.AbstractAsyncContextManager[Session]:
         return self._tx
 
     @property

@@ -101,7 +101,7 @@ PLANS = {
     "promote": (claims.PROMOTE, {BY_ID, f"{DELAYED} (queue=? AND run_at<?)"}),
     "set aside": (claims.SET_ASIDE, {BY_ID, f"{EXPIRY} (queue=? AND state=? AND expires_at<?)"}),
     "lapsed": (claims.LAPSED, {f"{PROCESSING} (queue=? AND claim_expires_at<?)"}),
-    "turn back": (claims.TURN_BACK, {BY_ID}),
+    "requeue expired": (claims.REQUEUE_EXPIRED, {BY_ID}),
     "ack": (queues.ACK, {BY_ID}),
     "ack many": (queues.ACK_MANY, {BY_ID}),
     "ack ids": (queues.ACK_IDS, {BY_ID}),

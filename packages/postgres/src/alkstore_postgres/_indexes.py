@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final
 from sqlalchemy import Text, bindparam, column, func, select, table
 
 from alkstore_core import DatabaseError
-from alkstore_postgres._connection.dedicated import make_lasting
+from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._connection.poolers import PROBE_TIMEOUT, holds, shares_sessions
 from alkstore_postgres._schema import database_errors, lock_key, upgrade_command
 from alkstore_postgres.migrations import added_indexes, concurrent_build, qualified
@@ -93,7 +93,7 @@ async def build_indexes(
             holder = await connect()
             opened.callback(holder.terminate)
         else:
-            await make_lasting(connection, "alkstore index build")
+            await configure_long_lived(connection, "alkstore index build")
             await connection.execute(
                 f"SET statement_timeout = 0; SET lock_timeout = {int(lock_timeout * 1000)}"
             )

@@ -23,7 +23,7 @@ import asyncpg
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.sql.ops import records
-from alkstore_postgres._connection.dedicated import make_lasting
+from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._ops import dead_rows, hot_records
 from alkstore_postgres.migrations import qualified
 
@@ -103,7 +103,7 @@ class Vacuum:
         self._rows = 0
         self._next_check = time.monotonic() + PAUSE_S
         self._task: asyncio.Task[None] | None = None
-        self._turn: str | None = None
+        self._reservation: str | None = None
         """The version of the `KEY` record that this process wrote to reserve the current vacuum."""
         self._warned = False
         self._closed = False
@@ -128,14 +128,14 @@ class Vacuum:
             await asyncio.wait([self._task])
             with contextlib.suppress(Exception):  # The reservation expires anyway.
                 async with asyncio.timeout(STOP_S):
-                    await self._end_turn(0, None)
+                    await self._end_reservation(0, None)
 
     async def _check(self) -> None:
         # Randomize the pause, so that processes that started together do not check together.
         pause = PAUSE_S * random.uniform(0.5, 1.5)  # noqa: S311 - not a secret
         try:
             if due := await self._due():
-                await self._take_turn(due)
+                await self._reserve_and_run(due)
         except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
             pause = RETRY_S
             _log.warning("cannot vacuum schema %r: %s", self._schema, reason(error) or "timed out")
@@ -155,7 +155,7 @@ class Vacuum:
             )
         return [each for each in due if each.may_vacuum]
 
-    async def _take_turn(self, due: list[RowCounts]) -> None:
+    async def _reserve_and_run(self, due: list[RowCounts]) -> None:
         stored = next(iter(await self._run(hot_records.get_records, [KEY])), None)
         last = json.loads(stored.value) if stored else {}
         horizon, now = await self._run(dead_rows.read_horizon)
@@ -163,13 +163,13 @@ class Vacuum:
         if now < last.get("next", 0) or horizon == last.get("horizon"):
             return
         write = _state(now + RETRY_S, None)
-        self._turn = write.version
+        self._reservation = write.version
         if not await (
             self._run(hot_records.swap_record, write, stored.version)
             if stored
             else self._run(records.add_records, [write])
         ):
-            self._turn = None
+            self._reservation = None
             return
         start, rest = time.monotonic(), FUTILE_REST
         try:
@@ -185,13 +185,13 @@ class Vacuum:
                 rest = REST
         seconds = time.monotonic() - start
         _log.debug("vacuumed schema %r for %.2f s", self._schema, seconds)
-        await self._end_turn(now + seconds + max(PAUSE_S, rest * seconds), horizon)
+        await self._end_reservation(now + seconds + max(PAUSE_S, rest * seconds), horizon)
 
-    async def _end_turn(self, next_start: float, horizon: str | None) -> None:
-        if self._turn is not None:
+    async def _end_reservation(self, next_start: float, horizon: str | None) -> None:
+        if self._reservation is not None:
             write = _state(next_start, horizon)
-            await self._run(hot_records.swap_record, write, self._turn)
-            self._turn = None
+            await self._run(hot_records.swap_record, write, self._reservation)
+            self._reservation = None
 
     async def _watched(self, table: str, deadline: float) -> None:
         """Vacuum a table, but cancel the vacuum if it blocks other work.
@@ -222,7 +222,7 @@ class Vacuum:
         connection = await self._connect()
         try:
             if not self._pooled:
-                await make_lasting(connection, "alkstore vacuum")
+                await configure_long_lived(connection, "alkstore vacuum")
                 await connection.execute(f"SET statement_timeout = {int(LONGEST_S * 1000)}")
                 # Make the server stop the vacuum if this process dies. Some operating systems do
                 # not support the setting.

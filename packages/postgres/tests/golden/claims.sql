@@ -194,7 +194,7 @@ FROM locked))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.q
  INSERT INTO alkstore.__alkstore_dead_jobs (id, queue, payload, headers, state, priority, run_at, created_at, expires_at, attempts, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, worker_id, claimed_at, claim_expires_at, last_error, died_at, retained_until) SELECT gone.id, gone.queue, gone.payload, gone.headers, 'dead', gone.priority, gone.run_at, gone.created_at, gone.expires_at, gone.attempts, gone.max_attempts, gone.visibility_timeout_s, gone.backoff_base_s, gone.dead_letter_retention_s, gone.worker_id, gone.claimed_at, gone.claim_expires_at, $1::VARCHAR AS anon_1, (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_2, CASE WHEN (gone.dead_letter_retention_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN NULL ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + gone.dead_letter_retention_s END AS anon_3
 FROM gone;
 
--- TURN_BACK
+-- REQUEUE_EXPIRED
 WITH chosen AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
@@ -208,7 +208,7 @@ FROM chosen))) AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alk
  UPDATE alkstore.__alkstore_jobs SET state=CASE WHEN (alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 'expired' ELSE 'ready' END, worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked)));
 
--- TURN_BEST_BACK
+-- REQUEUE_BEST_EXPIRED
 WITH chosen AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs

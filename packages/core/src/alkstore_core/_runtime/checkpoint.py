@@ -36,7 +36,7 @@ class Checkpoint:
     async def save(self, event: StreamEvent) -> None:
         """Save and commit the offset of `event`, unless the checkpoint is stale."""
         if self._runtime.slot.taken:
-            await self._runtime.turn("save_offset", "save_offset_tx")
+            await self._runtime.wait_to_write("save_offset", "save_offset_tx")
         if await self.save_in(self._runtime.session(), event):
             self.committed(event)
 

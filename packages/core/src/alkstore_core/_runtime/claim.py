@@ -36,7 +36,7 @@ async def claim_many(
 ) -> Claimed:
     """Claim jobs of several queues. The engine may stop once their payloads reach `max_bytes`."""
     if runtime.slot.taken:
-        await runtime.turn("claim")
+        await runtime.wait_to_write("claim")
     session = runtime.session()
 
     def call() -> Awaitable[Claimed]:
@@ -98,7 +98,7 @@ async def _release_unseen(runtime: Runtime, jobs: list[Job]) -> None:
 
 
 async def _release(runtime: Runtime, queue: Topic, claims: list[Claim]) -> None:
-    # Use the write lock and the engine directly. `runtime.turn` and `runtime.session` raise once
+    # Use the write lock and the engine directly. The runtime's methods raise once
     # the store is closing, but the jobs must be released then too.
     if runtime.slot.taken:
         await runtime.slot.turn("releasing a job", "wait", urgent=True)

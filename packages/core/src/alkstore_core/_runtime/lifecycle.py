@@ -94,7 +94,9 @@ class Runtime:
         if self._state != "open":
             raise self._refusal()
 
-    async def turn(self, call: str, tx_method: str | None = None, *, urgent: bool = False) -> None:
+    async def wait_to_write(
+        self, call: str, tx_method: str | None = None, *, urgent: bool = False
+    ) -> None:
         """Wait for the write lock before an auto-commit write. Call only if `slot.taken`.
 
         If the caller's own transaction holds the lock, raise an error that names the method `call`
@@ -168,7 +170,7 @@ class Runtime:
         self.adopt(task)
         return task
 
-    def persist(self, work: Callable[[], Coroutine[Any, Any, object]]) -> None:
+    def spawn_cleanup(self, work: Callable[[], Coroutine[Any, Any, object]]) -> None:
         """Run cleanup in a new task, and start it again if the task is cancelled before it runs."""
         begun: list[bool] = []
 
@@ -178,7 +180,7 @@ class Runtime:
 
         def again(task: asyncio.Task[None]) -> None:
             if task.cancelled() and not begun:
-                self.persist(work)
+                self.spawn_cleanup(work)
 
         self.spawn(begin()).add_done_callback(again)
 

@@ -131,7 +131,7 @@ class OpenTx:
             self._roll_back_soon(ended_error("dropped"))
 
     def _roll_back_soon(self, reason: tuple[type[AlkstoreError], str]) -> None:
-        self.runtime.persist(lambda: quietly(self._rollback(reason)))
+        self.runtime.spawn_cleanup(lambda: quietly(self._rollback(reason)))
 
     def _check_open(self) -> None:
         if self._ended is not None:

@@ -83,6 +83,6 @@ def due_time(key: str) -> int:
     return int(key.split("/")[1])
 
 
-def finished(task: str) -> Topic:
+def result_channel(task: str) -> Topic:
     """Return the channel that wakes callers who wait for a task's results."""
     return channel(f"result:{digest(task)}")

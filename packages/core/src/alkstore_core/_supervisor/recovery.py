@@ -20,7 +20,7 @@ from alkstore_core.support.timers import Retrier
 from alkstore_core.values import JobState
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.reporting.crashes import report_crash
-from alkstore_core.worker._loop.state import Executor, Group, Route, Run
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -72,7 +72,7 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
     async def requeue_all() -> None:
         completer = ImmediateCompleter(records, executor.label)
         async for job in _claimed(records, report):
-            route = Route(JobSource(records.runtime, job.queue), executor, Group())
+            route = Route(JobSource(records.runtime, job.queue), executor, QueueGroup())
             run, decision = Run(JobHandle(records.runtime, job), route, 0), decision_for(job)
             if await completer.save(run, decision) and decision.failure:
                 _log_failure(job, decision)

@@ -49,7 +49,7 @@ async def check_distinct(source: Runtime, target: Runtime) -> None:
     """
     check_two_files(source.engine.path, target.engine.path)
     if target.slot.taken:
-        await target.turn("copy_store")
+        await target.wait_to_write("copy_store")
     name = f"{MARK}:{uuid.uuid4().hex}"
     token = await target.session().acquire(name, name, PROBE_S)
     if token is None:

@@ -42,7 +42,7 @@ class JoinedTx(TxOps):
         """Whether writes commit with the application's transaction. If not, each call commits."""
         return self._owner.in_transaction
 
-    def _turn(self) -> JoinedCall:
+    def _use_session(self) -> JoinedCall:
         if self._owner.is_per_thread:
             return JoinedCall(self._shared, self._engine, self._owner)
         return self._call

@@ -66,7 +66,7 @@ class _Pending(Generic[T]):
 class SyncReceiver(Generic[T]):
     """An iterator over notifications or stream events. A `with` block closes it on exit."""
 
-    __slots__ = ("__weakref__", "_bridge", "_pending", "_receiver", "_turn")
+    __slots__ = ("__weakref__", "_bridge", "_pending", "_receiver", "_receiving")
 
     def __init__(
         self,
@@ -77,7 +77,7 @@ class SyncReceiver(Generic[T]):
         self._bridge = bridge.pinned()
         self._receiver = receiver
         self._pending = _Pending(receive)
-        self._turn = threading.Lock()
+        self._receiving = threading.Lock()
         weakref.finalize(self, self._pending.forget).atexit = False
 
     def recv(self, timeout: float | timedelta | None = None) -> T | None:
@@ -92,14 +92,14 @@ class SyncReceiver(Generic[T]):
         """
         timeout = optional_seconds(timeout)
         # Without the lock, two threads could both take the result of one call.
-        if not self._turn.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
+        if not self._receiving.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
             raise TimeoutError(f"other threads were using the receiver for the whole {timeout} s")
         try:
             if not self._bridge.call(self._pending.wait, timeout):
                 raise TimeoutError(f"nothing arrived within {timeout} s")
             return self._pending.take()
         finally:
-            self._turn.release()
+            self._receiving.release()
 
     def close(self) -> None:
         """Close the receiver, so that `recv` returns `None`. Closing twice is safe."""

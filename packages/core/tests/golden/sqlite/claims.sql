@@ -21,11 +21,11 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.claim_expires_at < :now ORDER BY __alkstore_jobs.claim_expires_at
  LIMIT :chunk OFFSET 0;
 
--- TURN_BACK
+-- REQUEUE_EXPIRED
 UPDATE __alkstore_jobs SET state=CASE WHEN (__alkstore_jobs.expires_at <= :now) THEN 'expired' ELSE 'ready' END, worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids);
 
--- TURN_BEST_BACK
+-- REQUEUE_BEST_EXPIRED
 UPDATE __alkstore_jobs SET state='ready', worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE __alkstore_jobs.id IN (SELECT __alkstore_jobs.id
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.claim_expires_at < :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) AND __alkstore_jobs.attempts < __alkstore_jobs.max_attempts ORDER BY __alkstore_jobs.priority DESC, __alkstore_jobs.run_at, __alkstore_jobs.id

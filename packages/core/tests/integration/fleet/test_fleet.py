@@ -110,7 +110,7 @@ async def test_paused_queue_gives_up_its_isolation_turn(store):
     paused = Worker(store, "a", nothing)
     async with running(paused, Worker(store, "b", nothing)):
         await until(Fleet(store).workers)
-        paused._isolation.request_turn(paused._intake.routes["a"])
+        paused._isolation.request_isolation(paused._intake.routes["a"])
         await store.queue("b").enqueue(1)
         assert await eventually(store.queues, lambda names: not names) == []
 

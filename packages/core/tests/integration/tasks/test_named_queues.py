@@ -11,7 +11,7 @@ from alkstore_core import App, current_job, open_store
 from alkstore_core._records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._loop.jobs.fairness import divide
-from alkstore_core.worker._loop.state import Executor, Group, Route
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
 from alkstore_mem.testing import assert_enqueued, drain
 
 
@@ -262,7 +262,7 @@ def test_slots_go_to_the_queue_with_the_fewest(seed):
     draw, store = random.Random(seed), open_store("mem:")
     for _ in range(200):
         groups = [
-            Group(draw.choice([None, 3]), draw.randrange(2)) for _ in range(draw.randrange(6))
+            QueueGroup(draw.choice([None, 3]), draw.randrange(2)) for _ in range(draw.randrange(6))
         ]
         most, free = {}, draw.randrange(1, 12)
         for number, group in enumerate(groups):

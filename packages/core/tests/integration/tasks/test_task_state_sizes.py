@@ -163,7 +163,7 @@ async def test_refs_belong_to_the_task_in_any_queue(store, records, task, queue,
     assert (await read_status(records, ref, task))[0].state == "pending"
     assert await read_outcomes(records, task, [ref]) == {}
     waiting = asyncio.create_task(waiters.wait_for_outcome(records, task, ref, 20))
-    async with records.listen(keys.finished(task)) as wakes, asyncio.timeout(20):
+    async with records.listen(keys.result_channel(task)) as wakes, asyncio.timeout(20):
         assert await cancel(records, await records.locate_job(ref))
         await wakes.wait()
     assert (await waiting)["state"] == "cancelled"

@@ -302,7 +302,7 @@ async def test_joined_connections(kind, request, tmp_path, monkeypatch):
         batch = [await with_writes(session, *pair) for pair in zip(jobs, ACTIONS, strict=True)]
 
         async def settle(tx):
-            async with tx._turn() as joined:
+            async with tx._use_session() as joined:
                 assert await joined.extend_many([(TEXT, claim_of(plain))], 99) == [True]
                 assert await joined.settle([ending(plain)]) == 1
                 assert await joined.settle(batch, wake=[Topic("channel", "c")]) == len(batch)

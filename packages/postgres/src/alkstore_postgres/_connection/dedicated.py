@@ -40,7 +40,7 @@ async def connect_like(engine: AsyncEngine) -> asyncpg.Connection:
     return connection
 
 
-async def make_lasting(connection: asyncpg.Connection, name: str) -> None:
+async def configure_long_lived(connection: asyncpg.Connection, name: str) -> None:
     """Configure a connection that will stay open and mostly idle."""
     # The application's "connect" event handler may have begun a transaction. Our statements would
     # not commit inside it, and a LISTEN session that idles in a transaction eventually fills the

@@ -39,12 +39,12 @@ class OverflowGuard:
         """If a checkout would open an overflow connection, first wait briefly for a free one."""
         if not (self._in_use and _would_overflow(pool)):
             return
-        turn = asyncio.get_running_loop().create_future()
-        self._waiting[turn] = None
+        ticket = asyncio.get_running_loop().create_future()
+        self._waiting[ticket] = None
         try:
-            await asyncio.wait([turn], timeout=WAIT_SECONDS)
+            await asyncio.wait([ticket], timeout=WAIT_SECONDS)
         finally:
-            self._waiting.pop(turn, None)
+            self._waiting.pop(ticket, None)
 
     def opened(self, pool: Pool) -> None:
         """Count a newly opened connection, and warn if the pool opens too many per minute."""
@@ -69,9 +69,9 @@ class OverflowGuard:
         """Record that a connection is back in the pool or closed, and wake the oldest waiter."""
         self._in_use.discard(connection)
         if self._waiting:
-            turn = next(iter(self._waiting))
-            del self._waiting[turn]
-            turn.set_result(None)
+            ticket = next(iter(self._waiting))
+            del self._waiting[ticket]
+            ticket.set_result(None)
 
 
 def _would_overflow(pool: Pool) -> bool:

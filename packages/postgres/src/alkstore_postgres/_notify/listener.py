@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import Closed, DatabaseError
 from alkstore_core.sql.drivers.faults import reason
-from alkstore_postgres._connection.dedicated import make_lasting
+from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._connection.poolers import PoolerError
 
 if TYPE_CHECKING:
@@ -162,7 +162,7 @@ class Listener:
         async with asyncio.timeout(self._connect_timeout):
             connection = await self._connect()
         try:
-            await self._ask(make_lasting(connection, self._name))
+            await self._ask(configure_long_lived(connection, self._name))
             connection.add_termination_listener(self._on_end)
             await self._serve(connection)
         except BaseException:

@@ -50,7 +50,7 @@ from alkstore_postgres._ops.claim_cursor import (
     newcomer,
 )
 from alkstore_postgres._ops.expressions import among, in_index_order, locked, materialized
-from alkstore_postgres._ops.promotion import lock_in_turn, promote, unexpired
+from alkstore_postgres._ops.promotion import lock_after_promotions, promote, unexpired
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -194,7 +194,7 @@ def _locked(
     The conditions are checked again as each row is locked.
     """
     first = select(jobs.c.id).where(of_queue, jobs.c.state == state, *conditions).order_by(*by)
-    return lock_in_turn(materialized(up_to("chunk", first), "chosen"), state, *conditions)
+    return lock_after_promotions(materialized(up_to("chunk", first), "chosen"), state, *conditions)
 
 
 def _change(chosen: CTE, **changes: ColumnElement[Any]) -> Update:
@@ -221,10 +221,10 @@ _back: dict[str, ColumnElement[Any]] = {
     "state": case((expired, EXPIRED), else_=READY),
     **unclaimed,
 }
-TURN_BACK = _change(
+REQUEUE_EXPIRED = _change(
     _locked(PROCESSING, _late, or_(not_(_spent), expired), by=_by_deadline), **_back
 )
-TURN_BEST_BACK = _change(
+REQUEUE_BEST_EXPIRED = _change(
     _locked(PROCESSING, _late, not_(_spent), unexpired, by=claim_order), **_back
 )
 
@@ -340,8 +340,8 @@ def prepare(queue: str, chunk: int, lapses: bool, expiries: bool) -> Op[None]:
         yield SET_DELAYED_ASIDE, row
     if lapses:
         yield BURY_LAPSED, {**row, "last_error": EXHAUSTED}
-        if (yield TURN_BACK, row).count == chunk:
-            yield TURN_BEST_BACK, row
+        if (yield REQUEUE_EXPIRED, row).count == chunk:
+            yield REQUEUE_BEST_EXPIRED, row
 
 
 def slow_after(queues: int) -> float:

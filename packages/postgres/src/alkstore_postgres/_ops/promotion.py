@@ -49,7 +49,7 @@ LIFE_SECONDS: Final = 5.0
 unexpired = func.coalesce(jobs.c.expires_at, FOREVER) > NOW
 
 _seed = literal_column(str(int.from_bytes(b"alk-prep", "big")), BigInteger)
-_turn = func.pg_advisory_xact_lock(func.hashtextextended(argument("queue"), _seed))
+_queue_lock = func.pg_advisory_xact_lock(func.hashtextextended(argument("queue"), _seed))
 
 
 class Frontier(NamedTuple):
@@ -61,7 +61,7 @@ class Frontier(NamedTuple):
     found_at: float
 
 
-def lock_in_turn(
+def lock_after_promotions(
     chosen: Select[Any] | CTE, state: ColumnElement[str], *conditions: ColumnElement[bool]
 ) -> CTE:
     """Lock those of the `chosen` jobs that are still in `state` and meet the conditions.
@@ -73,7 +73,7 @@ def lock_in_turn(
     After such a wait, Postgres also locks the jobs that the other claim made ready, until this
     statement commits. A claim in that moment skips them, and a later one takes them.
     """
-    waited = select(_turn.is_not(None)).scalar_subquery()
+    waited = select(_queue_lock.is_not(None)).scalar_subquery()
     unchanged = (unindexed(jobs.c.state) == state, *conditions)
     return locked(jobs, waited, among(jobs.c.id, chosen), *unchanged, skip=True)
 
@@ -90,7 +90,7 @@ def _promote(by: Sequence[ColumnElement[Any]], *where: ColumnElement[bool]) -> S
     """
     first: Select[Any] = select(*_key).where(*where, *_due).order_by(*by)
     chosen = materialized(up_to("chunk", first), "chosen").c
-    held = lock_in_turn(select(chosen.id), DELAYED, *_due)
+    held = lock_after_promotions(select(chosen.id), DELAYED, *_due)
     promoted = update(jobs).where(among(jobs.c.id, held)).values(state=READY).cte("promoted")
     # The count includes jobs that a concurrent claim made ready while this statement waited for the
     # queue's advisory lock.

@@ -75,7 +75,7 @@ async def record_cancelled(session: Session, jobs: Sequence[Job], ttl: int) -> i
     # The queue `a@b` may belong to a task named `a@b`, or to task `a` in the named queue `b`, so
     # notify both.
     tasks = {name for job in jobs for name in (job.queue, split_task_queue(job.queue)[0])}
-    await session.signal([keys.finished(task) for task in sorted(tasks)])
+    await session.signal([keys.result_channel(task) for task in sorted(tasks)])
     return added
 
 

@@ -34,10 +34,10 @@ Released = dict[str, list[int]]
 
 
 REMEMBERED: Final = 10_000
-"""The most job ids that `Turns` remembers before it is cleared."""
+"""The most job ids that `ReleasedIds` remembers before it is cleared."""
 
 
-class Turns:
+class ReleasedIds:
     """The ids of the group jobs that this worker has allowed to start.
 
     When the worker claims such a job, it need not read the group's record again, because the job
@@ -149,7 +149,12 @@ class Progress:
 
 
 async def release(
-    records: Records, subjects: Collection[str], depth: int, turns: Turns, *, rates: bool
+    records: Records,
+    subjects: Collection[str],
+    depth: int,
+    released_ids: ReleasedIds,
+    *,
+    rates: bool,
 ) -> Progress:
     """Make the next jobs of some groups ready, as far as the groups' limits allow.
 
@@ -157,7 +162,7 @@ async def release(
         records: The store's records.
         subjects: The groups to check, each as `group/DIGEST`.
         depth: How many waiting jobs of each group to read.
-        turns: Remembers the jobs that are made ready.
+        released_ids: Remembers the jobs that are made ready.
         rates: Whether to observe rate limits.
 
     """
@@ -198,7 +203,7 @@ async def release(
             if until is not None:
                 progress.later[group.subject] = until
         due += waiting
-    turns.add(due)
+    released_ids.add(due)
     await promote(records, due)
     return progress
 

@@ -51,7 +51,7 @@ class Minutes:
     ) -> None:
         """Replace finished minutes with the writes of `merge`, unless another process does so."""
         deadline = time.monotonic() + COMPACT_S / 2
-        if not await records.is_my_turn(f"{self._series}/compact", COMPACT_S):
+        if not await records.claim_chore(f"{self._series}/compact", COMPACT_S):
             return
         finished = [s for s in await self.read(records) if minute_of(s) + OPEN_S <= s.read_at]
         if not finished:

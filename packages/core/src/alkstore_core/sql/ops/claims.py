@@ -81,12 +81,12 @@ LAPSED = up_to(
     .where(lapsed)
     .order_by(jobs.c.claim_expires_at),
 )
-TURN_BACK = (
+REQUEUE_EXPIRED = (
     update(jobs)
     .where(jobs.c.id.in_(select(Elements("ids").integer)))
     .values(state=case((expired, EXPIRED), else_=READY), **unclaimed)
 )
-TURN_BEST_BACK = _change(
+REQUEUE_BEST_EXPIRED = _change(
     up_to(
         "chunk",
         job_ids(lapsed, unexpired, jobs.c.attempts < jobs.c.max_attempts).order_by(*claim_order),
@@ -168,7 +168,7 @@ def prepare(queue: str, count: int, due: bool, lapses: bool, expiries: bool) -> 
     if expiries:
         yield SET_ASIDE, chunk
     if lapses:
-        yield from _turn_back(chunk)
+        yield from _requeue_expired(chunk)
     if due and (yield PROMOTE, chunk).count == chunk["chunk"]:
         yield PROMOTE_BEST, chunk
 
@@ -201,7 +201,7 @@ def _best(queue: str, limit: int, max_bytes: int | None) -> Op[list[tuple[Any, .
     return (yield BEST, best).rows
 
 
-def _turn_back(chunk: dict[str, Any]) -> Op[None]:
+def _requeue_expired(chunk: dict[str, Any]) -> Op[None]:
     """Requeue the jobs whose claims have expired.
 
     A job past its own expiry is marked as expired instead, and one that is out of attempts is
@@ -209,6 +209,6 @@ def _turn_back(chunk: dict[str, Any]) -> Op[None]:
     """
     rows = (yield LAPSED, chunk).rows
     yield from bury_ids([id_ for id_, exhausted in rows if exhausted], EXHAUSTED)
-    yield TURN_BACK, {"ids": as_json(id_ for id_, exhausted in rows if not exhausted)}
+    yield REQUEUE_EXPIRED, {"ids": as_json(id_ for id_, exhausted in rows if not exhausted)}
     if len(rows) == chunk["chunk"]:
-        yield TURN_BEST_BACK, chunk
+        yield REQUEUE_BEST_EXPIRED, chunk

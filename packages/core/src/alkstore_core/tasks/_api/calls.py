@@ -8,7 +8,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.store import Store
 from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.unawaited import log_if_dropped
-from alkstore_core.tasks._definition.definition import _timetable
+from alkstore_core.tasks._definition.definition import timetable_of
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.job_context import Child
@@ -126,7 +126,7 @@ class Call(Child[R_co]):
     def _schedule(self, name: str, **times: object) -> NewSchedule:
         given: Any = {key: value for key, value in times.items() if value is not None}
         try:
-            timetable = _timetable(self._app._in_default_zone(given))  # noqa: SLF001
+            timetable = timetable_of(self._app._in_default_zone(given))  # noqa: SLF001
         except (ValueError, InvalidArgument) as error:
             raise ValueError(f"schedule {name!r}: {error}") from None
         if timetable is None:

@@ -167,7 +167,7 @@ class Definition:
         self.concurrency: int | None = _count(options, "concurrency")
         self.global_concurrency: int | None = _count(options, "global_concurrency")
         self.rate: Rate | None = parse_rate(options.get("rate_limit"))
-        self.timetable: Timetable | None = _timetable(options)
+        self.timetable: Timetable | None = timetable_of(options)
         self.middlewares: tuple[Middleware[JobHandle], ...] = tuple(
             checked_middlewares(options.get("middlewares", ()))
         )
@@ -213,7 +213,8 @@ def _count(options: TaskOptions, name: str, least: int = 1) -> int | None:
     return count
 
 
-def _timetable(options: TaskOptions) -> Timetable | None:
+def timetable_of(options: TaskOptions) -> Timetable | None:
+    """Return the run times that the options describe, or `None` if they have none."""
     cron, every = options.get("cron"), _duration(options, "every")
     if cron is not None and every is not None:
         raise ValueError("cron and every are mutually exclusive")

@@ -95,7 +95,7 @@ class _Watcher:
         after_close = Backoff()
         try:
             while True:
-                async with retrier, self._records.listen(keys.finished(self._task)) as wakes:
+                async with retrier, self._records.listen(keys.result_channel(self._task)) as wakes:
                     await self._follow(wakes)
                 await asyncio.sleep(after_close.take())
         except Exception as error:  # noqa: BLE001 - the waiters raise it.

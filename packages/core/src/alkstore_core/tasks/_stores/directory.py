@@ -263,7 +263,7 @@ def _joined(store: Store, tx: object) -> Any:
 async def _owns(store: Store, tx: object, *, again: bool = False) -> bool:
     if not isinstance(handle := _joined(store, tx), TxOps):
         return _owns_sync(store, tx, again=again)
-    return bool(await handle._turn().is_on(store._runtime.engine, again=again))  # type: ignore[attr-defined]
+    return bool(await handle._use_session().is_on(store._runtime.engine, again=again))  # type: ignore[attr-defined]
 
 
 def _owns_sync(store: Store, tx: object, *, again: bool = False) -> bool:
@@ -271,7 +271,9 @@ def _owns_sync(store: Store, tx: object, *, again: bool = False) -> bool:
         return False
     if isinstance(handle, TxOps):
         raise stores.asynchronous_tx()
-    return bool(handle.call(lambda own: own._turn().is_on(store._runtime.engine, again=again)))
+    return bool(
+        handle.call(lambda own: own._use_session().is_on(store._runtime.engine, again=again))
+    )
 
 
 def _not_found(

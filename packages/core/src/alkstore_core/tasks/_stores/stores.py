@@ -390,7 +390,7 @@ async def in_tx(handle: Any, work: Callable[[Session], Awaitable[T]]) -> T:
     """Run work in the transaction of a handle."""
     if not isinstance(handle, TxOps):
         return in_tx_sync(handle, work)
-    async with handle._turn() as session:
+    async with handle._use_session() as session:
         return await work(session)
 
 

@@ -112,8 +112,8 @@ class Runner(ABC):
         """Cancel the running handlers. Called when the grace period ends."""
 
     async def _serve(self, stop: StopToken, abort: StopToken) -> None:
-        self._help(self._stop_on(stop))
-        self._help(self._abort_on(abort))
+        self._start_helper(self._stop_on(stop))
+        self._start_helper(self._abort_on(abort))
         working = self._working = asyncio.get_running_loop().create_task(self._work())
         try:
             await asyncio.wait((working,))
@@ -138,7 +138,7 @@ class Runner(ABC):
                 extra=event("runner.unanswered"),
             )
 
-    def _help(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+    def _start_helper(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Start a background task that ends with the runner. If it fails, so does `run`."""
         task = asyncio.get_running_loop().create_task(work)
         self._helpers.add(task)
@@ -159,7 +159,7 @@ class Runner(ABC):
         if not self._stopping:
             self._stopping = True
             self._halt()
-            self._help(self._end())
+            self._start_helper(self._end())
             self._alarm.ring()
 
     async def _stop_on(self, stop: StopToken) -> None:

@@ -158,7 +158,7 @@ class Executor:
         return ()
 
 
-class Group:
+class QueueGroup:
     """A queue as users see it, such as `mail`.
 
     The database stores each task's jobs in a separate queue (`TASK@mail`). A group combines those
@@ -213,7 +213,7 @@ class Route:
         self,
         source: JobSource,
         executor: Executor,
-        group: Group,
+        group: QueueGroup,
         names: Iterable[str] = (),
         *,
         listed: bool = True,

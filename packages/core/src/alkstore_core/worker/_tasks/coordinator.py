@@ -64,16 +64,20 @@ class Coordinator(Runner):
 
     async def _work(self) -> None:
         for chore in (self._deliver_cancellations, self._recover_locks, self._clean):
-            self._help(self._repeat(chore))
+            self._start_helper(self._repeat(chore))
         for task in self._scheduled or ():
             if task.timetable is not None:
-                self._help(self._repeat(functools.partial(self._enqueue, task, task.timetable)))
+                self._start_helper(
+                    self._repeat(functools.partial(self._enqueue, task, task.timetable))
+                )
         tasks = self._worker.tasks().values()
-        self._help(self._repeat(functools.partial(publish_options, self._records, tasks)))
+        self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
         if self._scheduled:
-            self._help(self._repeat(functools.partial(self._retire, self._scheduled)))
+            self._start_helper(self._repeat(functools.partial(self._retire, self._scheduled)))
         if self._scheduled is not None:
-            self._help(self._repeat(ScheduleRunner(self._records, tasks, self._leasing).run))
+            self._start_helper(
+                self._repeat(ScheduleRunner(self._records, tasks, self._leasing).run)
+            )
         while not self._leaving and (not self._stopping or self._enqueuing):
             await self._alarm.wait()
 
@@ -140,7 +144,7 @@ class Coordinator(Runner):
         """Wake the jobs that are waiting for a lock which a killed worker never released."""
         records, mark = self._records, self._store.mark()
         is_needed = not records.can_skip_check(CHECK_S) and await has_waiters(records)
-        if is_needed and await records.is_my_turn("locks", CHECK_S):
+        if is_needed and await records.claim_chore("locks", CHECK_S):
             await promote_waiters(records)
         await self._store.sleep_until(mark + CHECK_S)
 
@@ -150,7 +154,7 @@ class Coordinator(Runner):
         tasks = self._worker.tasks().values()
         named = {name for task in tasks for name in task.named_queues}
         await declare_tasks(records, {task.name: task.queue for task in tasks}, named)
-        if await records.is_my_turn(f"clean/{self._queue_set}", CLEAN_S):
+        if await records.claim_chore(f"clean/{self._queue_set}", CLEAN_S):
             queues = sorted(self._worker.tasks().keys() & await self._store.queues())
             for queue in queues:
                 await expire_jobs(records, queue)

@@ -20,7 +20,7 @@ from alkstore_core.support.logs import Events
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
-from alkstore_core.worker._loop.state import Executor, Group, Route, Run
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.workflows.deploys import resume_removed
@@ -48,7 +48,7 @@ def error_of(error: BaseException | None) -> BaseException | None:
 
 def handler_route(source: JobSource, label: str, call: Callable[[Run], Awaitable[object]]) -> Route:
     """Build the `Route` that pairs a queue or outbox with the handler that runs its jobs."""
-    return Route(source, Executor(label, call), Group())
+    return Route(source, Executor(label, call), QueueGroup())
 
 
 class Drain:
@@ -60,7 +60,7 @@ class Drain:
     def __init__(self, store: Store, routes: Iterable[Route]) -> None:
         self._records = Records(store)
         self._routes: dict[str, Route] = {route.queue: route for route in routes}
-        groups: dict[Group, dict[str, int]] = {}
+        groups: dict[QueueGroup, dict[str, int]] = {}
         for route in self._routes.values():
             groups.setdefault(route.group, {})[route.queue] = 1
         self._shares = [Share(queues, 1) for queues in groups.values()]

@@ -10,7 +10,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import InvalidName
 from alkstore_core.support.names import split_task_queue, task_queue
 from alkstore_core.tasks._definition import naming
-from alkstore_core.worker._loop.state import Group, Route
+from alkstore_core.worker._loop.state import QueueGroup, Route
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Mapping, Sequence
@@ -39,7 +39,7 @@ class Routing:
     """The names of the tasks and declared queues to serve, or `None` to serve all."""
     excluded: Collection[str] = ()
     in_order: bool = False
-    _groups: dict[tuple[str, str], Group] = Factory(dict)
+    _groups: dict[tuple[str, str], QueueGroup] = Factory(dict)
 
     def serves(self, task: Definition, stored_under: str | None) -> bool:
         """Return whether this worker runs a task's jobs that are stored in queue `stored_under`.
@@ -143,7 +143,7 @@ class Routing:
         rank = next((i for i, name in enumerate(order) if name in {queue, task.name}), len(order))
         key = ("task", task.name) if queue is None else ("queue", queue)
         limit = None if queue is None else self.named[queue]
-        group = self._groups.setdefault(key, Group(limit, rank))
+        group = self._groups.setdefault(key, QueueGroup(limit, rank))
         group.rank = min(group.rank, rank)
         names = [name for name in (task.name, queue, stored_under) if name is not None]
         return Route(source, executor, group, names, listed=is_usual)

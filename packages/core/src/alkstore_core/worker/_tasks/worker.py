@@ -112,19 +112,19 @@ class TaskWorker(Loop):
 
     async def _work(self) -> None:
         admission, self._home = self._tasks_admission, asyncio.get_running_loop()
-        self._help(self._read_store())
+        self._start_helper(self._read_store())
         for limiter in admission.limiters.values():
-            self._help(limiter.run())
-        self._help(admission.key_turns.run())
-        self._help(admission.watcher.listen())
-        self._help(after_deploy(self._records, self.tasks()))
-        chores = self._help(admission.open_gates()), self._help(admission.watch())
+            self._start_helper(limiter.run())
+        self._start_helper(admission.blocked_keys.run())
+        self._start_helper(admission.watcher.listen())
+        self._start_helper(after_deploy(self._records, self.tasks()))
+        chores = self._start_helper(admission.open_gates()), self._start_helper(admission.watch())
         with self._source.serving(self._store):
             await super()._work()
         for chore in chores:
             chore.cancel()
         await asyncio.wait(chores, timeout=LAST_WAKES_S)
-        await asyncio.wait((self._help(admission.close()),), timeout=LAST_WAKES_S)
+        await asyncio.wait((self._start_helper(admission.close()),), timeout=LAST_WAKES_S)
 
     async def _read_store(self) -> None:
         """Read cancellations before the first claim, then poll for jobs in undeclared queues."""

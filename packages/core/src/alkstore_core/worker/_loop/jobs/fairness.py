@@ -11,13 +11,13 @@ from alkstore_core.spi import Share
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
 
-    from alkstore_core.worker._loop.state import Group, Route
+    from alkstore_core.worker._loop.state import QueueGroup, Route
 
 _need = attrgetter("rank", "running")
 
 
-def divide(groups: Collection[Group], free: int, room: Callable[[Route], int]) -> list[Share]:
-    """Decide how many jobs to claim from each `Group`, which users see as one queue.
+def divide(groups: Collection[QueueGroup], free: int, room: Callable[[Route], int]) -> list[Share]:
+    """Decide how many jobs to claim from each `QueueGroup`, which users see as one queue.
 
     Each free slot goes to the group with the lowest `rank`, then the fewest running jobs.
 
@@ -27,7 +27,7 @@ def divide(groups: Collection[Group], free: int, room: Callable[[Route], int]) -
         room: Returns the most jobs to claim from one of a group's stored queues (`TASK@QUEUE`).
 
     """
-    offers: list[tuple[Group, dict[str, int], int]] = []
+    offers: list[tuple[QueueGroup, dict[str, int], int]] = []
     for group in sorted(groups, key=_need):
         if (most := min(group.room(), free)) > 0:
             queues = {route.queue: n for route in group.ready if (n := room(route)) > 0}

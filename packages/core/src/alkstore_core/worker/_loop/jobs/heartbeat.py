@@ -152,7 +152,7 @@ class Heartbeat:
         live: set[Run] = set()
         for start in range(0, len(runs), CHUNK):
             if runtime.slot.taken:
-                await runtime.turn("heartbeat", urgent=True)
+                await runtime.wait_to_write("heartbeat", urgent=True)
             chunk = runs[start : start + CHUNK]
             claims = [(run.route.queue, run.handle.claim) for run in chunk]
             kept = await runtime.session().extend_many(claims, seconds)

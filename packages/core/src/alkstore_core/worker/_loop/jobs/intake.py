@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.isolation import Isolation
     from alkstore_core.worker._loop.jobs.slots import Slots
-    from alkstore_core.worker._loop.state import Group
+    from alkstore_core.worker._loop.state import QueueGroup
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -49,10 +49,10 @@ class Intake:
         self._backoff = Backoff()
         self._resting = False
         self._paused: frozenset[str] = frozenset()
-        self._ready: dict[Group, None] = {}
+        self._ready: dict[QueueGroup, None] = {}
         """The groups of queues that may have jobs, from least to most recently claimed from.
 
-        A `Group` holds the stored queues (`TASK@QUEUE`) that users see as one queue.
+        A `QueueGroup` holds the stored queues (`TASK@QUEUE`) that users see as one queue.
         """
         self._woken: set[Route] = set()
         """The queues that were notified of new jobs after the last claim query was sent."""
@@ -110,7 +110,7 @@ class Intake:
         if not isolation.is_active:
             return ready
         allowed = [route for route in ready if isolation.allows(route) or route.executor.awaited]
-        return allowed if (turn := isolation.turn()) is None else [*allowed, turn]
+        return allowed if (isolated := isolation.next_route()) is None else [*allowed, isolated]
 
     def wants(self, most: int) -> bool:
         """Return whether a claim of up to `most` jobs is worth making now."""
@@ -130,9 +130,9 @@ class Intake:
         isolation = self._isolation
         if not (shares := self._shares(most)):
             return []
-        turn = isolation.turn()
-        if turn is not None and turn.queue not in shares[0].queues:
-            turn = None
+        isolated = isolation.next_route()
+        if isolated is not None and isolated.queue not in shares[0].queues:
+            isolated = None
         isolation.not_claiming.clear()
         try:
             runs = await self._fetch(shares, mark)
@@ -140,11 +140,11 @@ class Intake:
             # earlier attempts timed out instead of crashing, and it will not be started anyway.
             hangs = self._slots.keeps_hanging
             suspects = [run for run in isolation.suspects(runs) if not hangs(run.job.id)]
-            if turn is not None:
-                self._isolate(turn, suspects[0] if suspects else None)
+            if isolated is not None:
+                self._isolate(isolated, suspects[0] if suspects else None)
             elif suspects:
                 for run in suspects:
-                    isolation.request_turn(run.route)
+                    isolation.request_isolation(run.route)
                     self.poll(run.route)
                 postponed = set(suspects)
                 runs = [run for run in runs if run not in postponed]
@@ -171,12 +171,12 @@ class Intake:
         run alone.
         """
         isolation, free = self._isolation, self._free()
-        while (turn := isolation.turn()) and (
-            turn.queue in self.paused_queues or turn.executor.allowed <= 0
+        while (isolated := isolation.next_route()) and (
+            isolated.queue in self.paused_queues or isolated.executor.allowed <= 0
         ):
             # This queue is next to run its jobs that are suspected of crashing, but it is paused or
             # at its limit. Skip it, or the other queues would keep waiting for it.
-            isolation.use_turn(turn, None)
+            isolation.run_suspect(isolated, None)
         if free <= 0:
             return []
         if most <= 0:
@@ -186,8 +186,8 @@ class Intake:
         # It is this queue's turn to run its jobs that are suspected of crashing, one at a time.
         # Only a claim that finds no such job ends the turn, so claim even if the queue looked
         # empty.
-        if turn and isolation.is_drained() and min(turn.room(), turn.group.room()) > 0:
-            return [Share({turn.queue: 1}, 1)]
+        if isolated and isolation.is_drained() and min(isolated.room(), isolated.group.room()) > 0:
+            return [Share({isolated.queue: 1}, 1)]
         return divide(
             self._ready,
             min(free, most),
@@ -248,7 +248,7 @@ class Intake:
         _log.info("%s: %s", label, change, extra=self._event(f"queue.{change}") | source(name))
 
     def _isolate(self, route: Route, suspect: Run | None) -> None:
-        self._isolation.use_turn(route, None if suspect is None else suspect.handle)
+        self._isolation.run_suspect(route, None if suspect is None else suspect.handle)
         if suspect is not None:
             job = suspect.job
             _log.warning(

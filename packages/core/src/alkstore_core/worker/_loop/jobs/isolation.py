@@ -137,7 +137,7 @@ class Isolation:
         """Whether any queue on this event loop has jobs that are suspected of crashing."""
         return bool(self._line.routes)
 
-    def turn(self) -> Route | None:
+    def next_route(self) -> Route | None:
         """Return this worker's queue that may now run a job suspected of crashing, if any.
 
         Only the queue that has waited longest, among all workers of the event loop, may do so, and
@@ -170,7 +170,7 @@ class Isolation:
         # The pause of all queues is over, but this queue is in line to run jobs suspected of
         # crashing. It may run ordinary jobs only if it is first in line, its suspected job is still
         # running, and it has no more of them as far as we know.
-        return route is next(iter(line.routes)) and not (route.more_suspects or self.turn())
+        return route is next(iter(line.routes)) and not (route.more_suspects or self.next_route())
 
     def progressed(self) -> None:
         """Wake the worker that is next to run a suspected job. It may be waiting for our jobs."""
@@ -191,13 +191,13 @@ class Isolation:
             if is_suspect(run.job, silent_retries=run.route.silent_retries, recent_crash=recent)
         ]
 
-    def request_turn(self, route: Route) -> None:
+    def request_isolation(self, route: Route) -> None:
         """Add a queue to the line of those waiting to run their jobs suspected of crashing."""
         route.more_suspects = True
         if route not in self._line.routes:
             self._line.enter(route, self)
 
-    def use_turn(self, route: Route, suspect: JobHandle | None) -> None:
+    def run_suspect(self, route: Route, suspect: JobHandle | None) -> None:
         """Record the suspected job that a queue now runs alone. With `None`, it leaves the line."""
         route.suspect = suspect
         route.more_suspects = False

@@ -212,7 +212,7 @@ class Loop(Runner):
         while True:
             mark = self._store.mark()
             try:
-                if await self._records.is_my_turn(chore, seconds) or is_first:
+                if await self._records.claim_chore(chore, seconds) or is_first:
                     await self.report_deaths()
                 is_first = False
             except (NotSupported, Closed):
@@ -229,7 +229,7 @@ class Loop(Runner):
         self._intake.add(route)
         self._has_threads |= not route.executor.is_async
         if self._listeners and not self._stopping:
-            self._listeners.append(self._help(self._wakes.listen(route)))
+            self._listeners.append(self._start_helper(self._wakes.listen(route)))
             self._standby.routes_changed()
 
     async def _serve(self, stop: StopToken, abort: StopToken) -> None:
@@ -238,13 +238,13 @@ class Loop(Runner):
 
     async def _work(self) -> None:
         self._listeners = [
-            self._help(self._wakes.listen(each)) for each in self._intake.routes.values()
+            self._start_helper(self._wakes.listen(each)) for each in self._intake.routes.values()
         ]
-        self._listeners.append(self._help(self._standby.run()))
-        self._help(self._heartbeat.run())
-        self._help(self._watch_deaths())
+        self._listeners.append(self._start_helper(self._standby.run()))
+        self._start_helper(self._heartbeat.run())
+        self._start_helper(self._watch_deaths())
         if (seat := self._seat) is not None:
-            self._help(seat.watch())
+            self._start_helper(seat.watch())
         try:
             with self._isolation.joined():
                 while not self._is_over():

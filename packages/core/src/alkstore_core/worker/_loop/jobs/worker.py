@@ -17,7 +17,7 @@ from alkstore_core.support.validation import (
 from alkstore_core.values import Job
 from alkstore_core.worker._loop.handlers import Callee, wrapped
 from alkstore_core.worker._loop.jobs.loop import Loop
-from alkstore_core.worker._loop.state import Executor, Group, Route
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
 from alkstore_core.worker._loop.threads import Threads
 
 if TYPE_CHECKING:
@@ -105,7 +105,7 @@ class Worker(Loop):
             worker_id=worker_id,
             log_fields=source(jobs.name),
         )
-        self._add(Route(jobs, executor, Group()))
+        self._add(Route(jobs, executor, QueueGroup()))
 
     @property
     def name(self) -> str:

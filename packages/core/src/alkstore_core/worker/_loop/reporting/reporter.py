@@ -242,10 +242,10 @@ class Reporter:
         records, mark, now = self._records, self._store.mark(), await self._store.now()
         minute = now - now % MINUTE
         self._maintain_mark = mark + minute + MINUTE - now
-        if await records.is_my_turn(f"history/{minute}", OPEN_S):
+        if await records.claim_chore(f"history/{minute}", OPEN_S):
             await history.compact(records)
             await records.prune()
             await history.sample_depth(records, minute)
-        # Compact run times even if another process won the `is_my_turn` check above. The winner
+        # Compact run times even if another process won the `claim_chore` check above. The winner
         # could be a worker of release 0.2 every time, and those do not compact run times.
         await run_times.compact(records)

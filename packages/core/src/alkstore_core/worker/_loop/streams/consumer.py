@@ -138,7 +138,7 @@ class Consumer(Runner):
     # -- standing by and leading ----------------------------------------------------------
 
     async def _work(self) -> None:
-        self._help(self._listen())
+        self._start_helper(self._listen())
         retrier = self._retrier("consumer.refused", "database error")
         try:
             while not self._stopping:

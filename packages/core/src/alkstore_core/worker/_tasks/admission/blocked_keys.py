@@ -22,7 +22,7 @@ PAUSE_S: Final = 0.5
 """Seconds to pause before blocking on a key's row lock, so other calls can use the connection."""
 
 
-class KeyTurns:
+class BlockedKeys:
     """Frees the unique keys of `unique_until="started"` jobs by queuing for their row locks."""
 
     def __init__(self, records: Records) -> None:
@@ -44,12 +44,12 @@ class KeyTurns:
                 del self._waiters[key]
                 done = False
                 with contextlib.suppress(DatabaseError):
-                    done = await self._take_turn(key)
+                    done = await self._free_key(key)
                 if not done:
                     self.add(key)
                     break
 
-    async def _take_turn(self, waiter_key: str) -> bool:
+    async def _free_key(self, waiter_key: str) -> bool:
         if (waiter := await self._records.get(waiter_key)) is None:
             return True
         value = json.loads(waiter.value)

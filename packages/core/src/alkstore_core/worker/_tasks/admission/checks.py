@@ -29,8 +29,8 @@ from alkstore_core.spi import FollowUp, Settlement
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.values import EnqueueOpts
 from alkstore_core.worker._loop.jobs.loop import Admission
-from alkstore_core.worker._tasks.admission.blocked_keys import KeyTurns
-from alkstore_core.worker._tasks.admission.group_gate import GroupRates, out_of_turn
+from alkstore_core.worker._tasks.admission.blocked_keys import BlockedKeys
+from alkstore_core.worker._tasks.admission.group_gate import GroupRates, not_released
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ class TaskAdmission(Admission):
         self._event = events
         self._wake = wake
         self.limiters: dict[Executor, Limiter] = {}
-        self.key_turns = KeyTurns(records)
+        self.blocked_keys = BlockedKeys(records)
         self.watcher = Watcher(records, rates=group_rates, has_backlog=has_backlog)
         self._limits_groups = group_rates
         self._group_rates = GroupRates(records)
@@ -123,7 +123,7 @@ class TaskAdmission(Admission):
         runs = [run for run in runs if not _lacks_options(run)]
         try:
             for step in (
-                self._in_turn,
+                self._check_group_order,
                 self._confirm_keys,
                 self._lock,
                 self._limit,
@@ -169,7 +169,7 @@ class TaskAdmission(Admission):
             if self._parking and (gate := self._parking.pop(run, None)):
                 self._check_gate(gate)
                 if keys.KEY_HEADER not in (headers or ()):
-                    self.key_turns.add(parked(run.handle, gate).records[0].key)
+                    self.blocked_keys.add(parked(run.handle, gate).records[0].key)
         if self.limiters:
             for executor in self.limiters.keys() & {
                 r.route.executor for r in batch.runs if r.finished
@@ -235,8 +235,10 @@ class TaskAdmission(Admission):
         executor.resting = False
         self._wake()
 
-    async def _in_turn(self, runs: list[Run]) -> list[Run]:
-        return self._without(runs, await out_of_turn(self._records, runs, self.watcher.turns))
+    async def _check_group_order(self, runs: list[Run]) -> list[Run]:
+        return self._without(
+            runs, await not_released(self._records, runs, self.watcher.released_ids)
+        )
 
     async def _limit_groups(self, runs: list[Run]) -> list[Run]:
         waiting = await self._group_rates.over_limit(runs) if self._limits_groups else {}

@@ -15,21 +15,21 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core._state.flows.releasing import Turns
+    from alkstore_core._state.flows.releasing import ReleasedIds
     from alkstore_core._state.limits import Limits
     from alkstore_core.spi import RecordWrite
     from alkstore_core.worker._loop.state import Run
 
 
-async def out_of_turn(
-    records: Records, runs: Sequence[Run], turns: Turns | None = None
+async def not_released(
+    records: Records, runs: Sequence[Run], released_ids: ReleasedIds | None = None
 ) -> dict[Run, Settlement]:
     """Find the claimed jobs that may not start yet because their group has not reached them.
 
     Return a settlement for each, which delays the job and adds it to its group's list of waiting
     jobs. A redriven job, for example, has to wait like this.
     """
-    unknown = [run for run in runs if turns is None or not turns.take(run.job)]
+    unknown = [run for run in runs if released_ids is None or not released_ids.take(run.job)]
     groups = {run: group for run in unknown if (group := layout.group_of(run.job.headers))}
     if not groups:
         return {}

@@ -73,7 +73,9 @@ class TaskExecutor(Executor):
             has_middlewares=bool(self._middlewares),
         )
         self.task = task
-        self.wake: Topic | None = None if task.keep_result is None else keys.finished(task.name)
+        self.wake: Topic | None = (
+            None if task.keep_result is None else keys.result_channel(task.name)
+        )
         self._host = host
         self._signature = task.signature
         self._named = f'"task":{json.dumps(task.name)}'

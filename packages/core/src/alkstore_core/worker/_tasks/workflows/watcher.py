@@ -1,8 +1,8 @@
 """Resume waiting workflows, and let the next jobs of groups start.
 
-A *watch record* asks workers to check one job or group, its *subject*; see `layout.py`. Workers
-also check periodically, in case no such record was written. Any worker can do this for the jobs of
-any task.
+A *watch record* asks workers to check one job or group, its *subject*; see
+`_state/flows/layout.py`. Workers also check periodically, in case no such record was written. Any
+worker can do this for the jobs of any task.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import PAGE, record
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.releasing import Turns, release
+from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
@@ -74,7 +74,7 @@ class Watcher:
     def __init__(
         self, records: Records, *, rates: bool = True, has_backlog: Callable[[], bool] = bool
     ) -> None:
-        self.turns = Turns()
+        self.released_ids = ReleasedIds()
         self._records = records
         self._has_backlog = has_backlog
         self._rates = rates
@@ -257,7 +257,7 @@ class Watcher:
         if not await records.reader().scan_records(layout.FLOWS, "", 1):
             return
         self._notified = True
-        if not await records.is_my_turn("flows", CHECK_S):
+        if not await records.claim_chore("flows", CHECK_S):
             return
         cursor = await records.get(_CURSOR)
         after = json.loads(cursor.value) if cursor else ""
@@ -301,7 +301,7 @@ class Watcher:
     async def _release(self, groups: list[str]) -> tuple[set[str], list[tuple[str, str]]]:
         wanted = max(self._depths.pop(group, 1) for group in groups)
         depth = max(min(wanted, PAGE, PLACES_PER_ROUND // len(groups)), 1)
-        progress = await release(self._records, groups, depth, self.turns, rates=self._rates)
+        progress = await release(self._records, groups, depth, self.released_ids, rates=self._rates)
         for group in groups:
             self._timers.pop(group, None)
         self._timers.update(progress.later)

@@ -43,7 +43,7 @@ T = TypeVar("T")
 MAX_CHECKPOINTS: Final = 1000
 """The most checkpoints per job. Each resumption rereads them all, so total cost is quadratic."""
 
-QUIET_TURNS: Final = 16
+IDLE_ITERATIONS: Final = 16
 """A workflow's concurrent asyncio tasks count as idle after this many event loop iterations.
 
 The count restarts whenever one of them enters a checkpoint.
@@ -134,14 +134,14 @@ class Workflow:
 
         One of them may cause the event that this checkpoint is waiting for.
         """
-        turns = 0
-        while turns < QUIET_TURNS and self.ending is None and not self._is_over:
+        idle = 0
+        while idle < IDLE_ITERATIONS and self.ending is None and not self._is_over:
             entered = len(self.names)
             if self._in_flight:
                 await asyncio.wait(self._in_flight)
-                turns = 0
+                idle = 0
             await asyncio.sleep(0)
-            turns = turns + 1 if entered == len(self.names) else 0
+            idle = idle + 1 if entered == len(self.names) else 0
 
     def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None:
         """Cache committed checkpoint records, and add their size to the job's total."""
