@@ -3,8 +3,41 @@
 import subprocess
 import sys
 
+import pytest
+
 
 def test_the_store_alone_does_not_load_the_worker():
     """A program that uses only the store does not pay for importing the worker."""
     code = "import alkstore_core, sys; print('alkstore_core.worker' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == "False\n"
+
+
+def test_names_that_load_on_use_are_listed():
+    """`dir` and `import *` include the names that are imported only on first use."""
+    code = (
+        "import alkstore_core.worker as w; missing = set(w.__all__) - set(dir(w)); "
+        "from alkstore_core.worker import *; print(missing, Worker.__name__, hasattr(w, 'Wroker'))"
+    )
+    assert (
+        subprocess.check_output([sys.executable, "-c", code], text=True) == "set() Worker False\n"
+    )
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "alkstore_core.worker._exceptions.Retry",
+        "alkstore_core.worker._tasks.refs.TaskFailed",
+        "alkstore_core.worker._tasks.signature.InvalidCall",
+        "alkstore_core.worker._flows.workflow.Suspended",
+    ],
+)
+def test_stored_exception_names_can_be_imported(name):
+    """A new process finds an exception by the name under which a result or a pickle stored it."""
+    module, _, short = name.rpartition(".")
+    code = (
+        f"import pickle; kind = pickle.loads(b'c{module}\\n{short}\\n.'); "
+        "assert type(pickle.loads(pickle.dumps(kind('why')))) is kind; "
+        "print(f'{kind.__module__}.{kind.__qualname__}')"
+    )
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == f"{name}\n"

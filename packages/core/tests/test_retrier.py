@@ -1,0 +1,38 @@
+"""`Retrier`, through which the workers' background loops survive an outage."""
+
+import asyncio
+
+import pytest
+
+from alkstore_core import Closed, DatabaseError, NotSupported
+from alkstore_core.support.timers import Retrier
+
+
+async def test_backoff_grows_and_resets():
+    """Each error is reported, the waits double up to a limit, and a success starts them over."""
+    reported, waits = [], []
+
+    async def sleep(seconds):
+        waits.append(seconds)
+
+    retrier = Retrier(reported.append, sleep=sleep)
+    errors = [DatabaseError(n) for n in range(9)]
+    for error in (*errors[:8], None, errors[8]):
+        async with retrier:
+            if error is not None:
+                raise error
+    assert reported == errors
+    assert waits == [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5.0, 5.0, 0.1]
+
+
+@pytest.mark.parametrize("kind", [NotSupported, Closed, KeyError, asyncio.CancelledError])
+async def test_other_errors_are_raised(kind):
+    """Fatal errors, unrelated ones and cancellation end the loop without a report."""
+    reported = []
+
+    async def work():
+        raise kind
+
+    with pytest.raises(kind):
+        await Retrier(reported.append, fatal=(NotSupported,)).call(work)
+    assert reported == []
