@@ -12,7 +12,6 @@ from dict_engine import DictEngine, until
 
 from alkstore_core import Closed, DatabaseError, JobState, LeadershipLost, StopToken, Store
 from alkstore_core.worker import App, Consumer, Fail, PoisonedEvent, Worker, run
-from alkstore_core.worker._loop import service as running_module
 
 pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
@@ -144,7 +143,7 @@ async def test_a_handler_that_is_set_meanwhile_stays(store, start, handler):
 
 async def test_signals_are_told_with_what_follows(store, start, handler, caplog):
     """How long it may take and what a second one does; then that; then the end."""
-    caplog.set_level("INFO", running_module.__name__)
+    caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
     await store.queue("q").enqueue(1)
     workers = Worker(store, "q", handler, grace=7), Worker(store, "other", handler, grace=2.5)
@@ -168,7 +167,7 @@ async def test_signals_are_told_with_what_follows(store, start, handler, caplog)
 
 async def test_a_signal_after_a_stop_ends_the_grace(store, start, handler, caplog):
     """It is the first signal, and no longer the first demand."""
-    caplog.set_level("INFO", running_module.__name__)
+    caplog.set_level("INFO", "alkstore_core.worker._service")
     handler.go.clear()
     await store.queue("q").enqueue(1)
     stop = StopToken()

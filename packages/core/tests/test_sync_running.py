@@ -10,7 +10,6 @@ import pytest
 from alkstore_core import DatabaseError, StopToken
 from alkstore_core.sync import SyncJobHandle
 from alkstore_core.worker import App, PoisonedEvent, Worker
-from alkstore_core.worker._loop import service as running_module
 
 pytestmark = pytest.mark.usefixtures("every_signal_counts")
 
@@ -127,7 +126,7 @@ def test_signals_are_told_with_what_follows(blocking, caplog):
     workers = [Worker(blocking.wrapped, name, work, grace=graces[name]) for name in graces]
     blocking.run(*workers, schedules=False, stop=stop)
 
-    told = [record for record in caplog.records if record.name == running_module.__name__]
+    told = [record for record in caplog.records if record.name == "alkstore_core.worker._service"]
     assert [
         "SIGINT: shutting down; running jobs have 3600 s; send the signal again to force shutdown",
         "SIGINT again: cancelling and releasing running jobs",
@@ -141,7 +140,7 @@ def test_signals_are_told_with_what_follows(blocking, caplog):
 
 def test_a_signal_after_a_stop_ends_the_grace(blocking, caplog):
     """It is the first signal, and no longer the first demand."""
-    caplog.set_level("INFO", running_module.__name__)
+    caplog.set_level("INFO", "alkstore_core.worker._service")
     stop = StopToken()
 
     async def work():
@@ -153,7 +152,9 @@ def test_a_signal_after_a_stop_ends_the_grace(blocking, caplog):
     blocking.run(Worker(blocking.wrapped, "q", work, grace=3600), schedules=False, stop=stop)
 
     assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
-        record.message for record in caplog.records if record.name == running_module.__name__
+        record.message
+        for record in caplog.records
+        if record.name == "alkstore_core.worker._service"
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 
@@ -421,7 +422,7 @@ def test_an_error_outlives_the_lifespan_that_is_given_up(blocking):
 
 def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
     """Whoever failed has begun the end, as in the asynchronous `run`."""
-    caplog.set_level("INFO", running_module.__name__)
+    caplog.set_level("INFO", "alkstore_core.worker._service")
     begun = StopToken()
     failing = App()
 
@@ -445,7 +446,9 @@ def test_a_signal_after_a_failure_ends_the_grace(blocking, caplog):
         blocking.run(failing, worker, schedules=False)
 
     assert ["SIGTERM: cancelling and releasing running jobs", "ended"] == [
-        record.message for record in caplog.records if record.name == running_module.__name__
+        record.message
+        for record in caplog.records
+        if record.name == "alkstore_core.worker._service"
     ]
     assert 1 == blocking.queue("q").claim_one("w").job.attempts
 

@@ -9,10 +9,11 @@ import pytest
 from dict_engine import until
 from outcomes import Scenes
 
-import alkstore_core.worker
+import alkstore_core
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry
 
-PACKAGE = Path(inspect.getfile(alkstore_core.worker)).parent
+PACKAGE = Path(inspect.getfile(alkstore_core)).parent
+LAYERS = ("_app", "worker", "tasks", "_state", "support")
 
 
 def told(caplog, name):
@@ -165,17 +166,16 @@ async def test_events_that_fail(store, runs, caplog):
     )
 
 
-def lines():
-    """Every call of a logger in the package."""
-    for path in sorted(PACKAGE.glob("*.py")):
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
-            called = getattr(node, "func", None)
-            name = ast.unparse(called) if called is not None else ""
-            if name.startswith("_log.") and name != "_log.isEnabledFor":
-                yield f"{path.name}:{node.lineno}", node
-
-
-@pytest.mark.parametrize("line", [pytest.param(node, id=at) for at, node in lines()])
-def test_each_line_has_a_name(line):
-    """Nothing is logged without `extra`."""
-    assert "extra" in {keyword.arg for keyword in line.keywords}
+def test_each_line_has_a_name():
+    """Workers and tasks log nothing without the `extra` that holds the event's name."""
+    calls = {
+        f"{path.relative_to(PACKAGE)}:{node.lineno}": {keyword.arg for keyword in node.keywords}
+        for layer in LAYERS
+        for path in (PACKAGE / layer).rglob("*.py")
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        if isinstance(node, ast.Call)
+        and ast.unparse(node.func).startswith("_log.")
+        and node.func.attr != "isEnabledFor"
+    }
+    assert calls
+    assert [place for place, keywords in calls.items() if "extra" not in keywords] == []
