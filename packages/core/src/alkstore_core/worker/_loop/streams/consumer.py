@@ -139,7 +139,7 @@ class Consumer(Runner):
 
     async def _work(self) -> None:
         self._start_helper(self._listen())
-        retrier = self._retrier("consumer.refused", "database error")
+        retrier = self._retrier(self._event("consumer.refused"), "database error")
         try:
             while not self._stopping:
                 async with retrier:
@@ -225,9 +225,9 @@ class Consumer(Runner):
                         self._alarm.ring()
                     raise wakes_ended(self._label)
 
-    def _retrier(self, event: str, problem: str) -> Retrier:
+    def _retrier(self, extra: dict[str, object], problem: str) -> Retrier:
         text = f"%s: {problem}, retrying: %s"
-        return Retrier(warner(_log, self._event(event), text, self._label), sleep=self._pause)
+        return Retrier(warner(_log, extra, text, self._label), sleep=self._pause)
 
     async def _pause(self, seconds: float) -> None:
         # Sleep instead of waiting on `_alarm`. Releasing our own lease sends a notification that
@@ -239,7 +239,7 @@ class Consumer(Runner):
     async def _follow(self, ended: StopToken) -> None:
         CURRENT_LEASE.set(self._lease.id)
         self._offsets.reset()
-        retrier = self._retrier("stream.refused", "cannot read events")
+        retrier = self._retrier(self._event("stream.refused"), "cannot read events")
         async with self._stream.subscribe(self._name, ended) as events:
             while (event := await retrier.call(events.recv)) is not None:
                 checkpoint = events._checkpoint  # noqa: SLF001 - both are part of core
