@@ -53,8 +53,8 @@ class Shutdown:
         *,
         supervised: bool = False,
     ) -> None:
-        self.stop = stop or StopToken()
-        self.abort = abort or StopToken()
+        self.stop: StopToken = stop or StopToken()
+        self.abort: StopToken = abort or StopToken()
         self._ending = ending or self.stop
         self._supervised = supervised
         self._requests = StopRequests()

@@ -80,7 +80,7 @@ class Backoff:
     LONGEST = 5.0
 
     def __init__(self) -> None:
-        self.delay = self.FIRST
+        self.delay: float = self.FIRST
 
     def take(self) -> float:
         """Return the current delay and double the next one."""

@@ -85,6 +85,7 @@ class TestWaiters(OnEveryEngine):
         monkeypatch.setattr(
             session, "locate_jobs", lambda ids: reads.append(ids) or locate_jobs(ids)
         )
+        monkeypatch.setattr(waiters, "FIRST_READ_S", 60)
         results = await asyncio.gather(*(ref.result(0) for ref in refs * 2))
         assert results == [[number] for number in range(200)] * 2
         assert (len(reads), len(set(map(id, results)))) == (1, 400)

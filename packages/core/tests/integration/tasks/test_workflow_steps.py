@@ -16,7 +16,7 @@ from alkstore_core import CodecError, InvalidArgument
 from alkstore_core._records import Records
 from alkstore_core._state.flows import layout
 from alkstore_core.worker import App, Fail, Retry, Snooze, TaskFailed, current_job
-from alkstore_core.worker._tasks.workflows import watcher, workflow
+from alkstore_core.worker._tasks.workflows import watcher
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 
@@ -469,7 +469,7 @@ class TestMistakes:
         """The sender gets the error, and the job keeps waiting."""
         ref = await app.task(lambda: current_job().wait_for_sync("a"), name="a").enqueue()
         with pytest.raises(InvalidArgument, match="limit is"):
-            await ref.signal("a", "x" * workflow.MAX_VALUE_BYTES)
+            await ref.signal("a", "x" * 2**20)
         with pytest.raises(InvalidArgument, match="name"):
             await ref.signal("", 1)
         await drain(app, advance=True)
