@@ -71,8 +71,9 @@ async def test_priority_then_age_across_many_tasks(store):
         (None, [*QUEUES, "by-decorator", "own"]),
         (QUEUES[::-1], QUEUES[::-1]),
         (["q10", "q2", "own2", "own"], ["q10", "q2", "own2", "own"]),
+        (["own", "q10", "own2", "q2", "q1"], ["own", "q10", "own2", "q2", "q1"]),
     ],
-    ids=["declared", "listed", "tasks listed"],
+    ids=["declared", "listed", "tasks last", "tasks first"],
 )
 async def test_in_order(store, queues, expected):
     """The order is that of `queues`, or else of declaration with the tasks' own queues last."""

@@ -140,7 +140,9 @@ class Routing:
         is_usual = name == task_queue(task.name, task.queue)
         queue = self._queue_of(task, stored_under)
         order = (list(self.named) if self.chosen is None else self.chosen) if self.in_order else ()
-        rank = next((i for i, name in enumerate(order) if name in {queue, task.name}), len(order))
+        # Every task has a route in every named queue, so a listed queue must keep its own place.
+        listed_as = queue if queue in order else task.name
+        rank = order.index(listed_as) if listed_as in order else len(order)
         key = ("task", task.name) if queue is None else ("queue", queue)
         limit = None if queue is None else self.named[queue]
         group = self._groups.setdefault(key, QueueGroup(limit, rank))
