@@ -1,10 +1,12 @@
 """The commands for the schedules that an application saves at run time."""
 
 import json
+import re
+import time
 
 from click.testing import CliRunner
 
-from alkstore_core import open_store
+from alkstore_core import ManualClock, open_store
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App
@@ -39,3 +41,24 @@ def test_list_run_and_remove(tmp_path):
         assert fleet.run_task_schedule("r-1") is None
         assert fleet.delete_task_schedule("r-0")
         assert fleet.task_schedules() == saved[2:]
+
+
+def test_doctor_reports_late_schedules(tmp_path):
+    """One warning names the schedule that is most overdue, and counts the other late ones."""
+    url = f"sqlite:///{tmp_path}/app.db"
+
+    def warnings():
+        output = CliRunner().invoke(root, ["--url", url, "doctor", "--json"]).stdout
+        findings = json.loads(output)["findings"]
+        return [each["message"] for each in findings if each["code"] == "schedule.late"]
+
+    def save(name, every, saved_ago):
+        with SyncStore(open_store(url, clock=ManualClock(int(time.time()) - saved_ago))) as store:
+            App(store).task(lambda: None, name="report").bind().schedule_sync(name, every=every)
+
+    save("on time", 3600, 0)
+    assert warnings() == []
+    for number in range(1, 13):
+        save(f"r-{number}", 60, number * 3600)
+    (warning,) = warnings()
+    assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)

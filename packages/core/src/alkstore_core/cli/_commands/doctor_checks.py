@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from alkstore_core import Store
     from alkstore_core.fleet import PeriodicTask
     from alkstore_core.overview import Overview, QueueOverview
+    from alkstore_core.worker import TaskSchedule
 
 Severity = Literal["ok", "info", "warning", "error"]
 
@@ -80,7 +81,7 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
             await asyncio.sleep(SERVED_WITHIN_S)
             seen = await overview(store)
         unserved = await _unserved(store, seen)
-        rest = check_streams_and_schedules(seen, bounds, await _periodic(store))
+        rest = check_streams_and_schedules(seen, bounds, *await _task_schedules(store))
     except DatabaseError as error:
         yield Result("overview", "error", str(error))
         return
@@ -88,11 +89,11 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
         yield result
 
 
-async def _periodic(store: Store) -> list[PeriodicTask]:
+async def _task_schedules(store: Store) -> tuple[list[PeriodicTask], list[TaskSchedule]]:
     try:
-        return await Fleet(store).periodic()
+        return await Fleet(store).periodic(), await Fleet(store).task_schedules()
     except NotSupported:
-        return []
+        return [], []
 
 
 async def _unserved(store: Store, seen: Overview) -> list[Result]:
@@ -241,7 +242,10 @@ def _check_queue(
 
 
 def check_streams_and_schedules(
-    seen: Overview, bounds: Bounds, periodic: Iterable[PeriodicTask] = ()
+    seen: Overview,
+    bounds: Bounds,
+    periodic: Iterable[PeriodicTask] = (),
+    saved: Iterable[TaskSchedule] = (),
 ) -> Iterator[Result]:
     """Check for lagging consumers and late schedules."""
     behind = [
@@ -279,6 +283,16 @@ def check_streams_and_schedules(
         for task in periodic
         if seen.at - task.next_run_at > LATE_S
     ]
+    # An application may save a schedule for each of its users, so report those together.
+    if overdue := [each for each in saved if seen.at - each.next_run_at > LATE_S]:
+        first = min(overdue, key=lambda each: each.next_run_at)
+        others = f" ({len(overdue) - 1} more are late)" if overdue[1:] else ""
+        text = (
+            f"task schedule {first.name!r} was due {age(seen.at - first.next_run_at)} ago{others}"
+        )
+        late.append(
+            Result("schedule.late", "warning", f"{text}; start a worker that runs schedules")
+        )
     yield from late or [Result("schedules", "ok", f"no schedule is more than {LATE_S} s late")]
 
 
