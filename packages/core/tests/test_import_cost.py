@@ -23,6 +23,17 @@ def test_names_that_load_on_use_are_listed():
     )
 
 
+def test_loggers_exist_before_the_worker_loads():
+    """A logging configuration treats the worker's loggers alike, whenever their modules load."""
+    code = (
+        "import logging, alkstore_core.worker as w; known = logging.root.manager.loggerDict; "
+        "before = set(known); w.Worker, w.Consumer, w.run; "
+        "import alkstore_core.worker._tasks.coordinator, alkstore_core.worker._tasks.worker; "
+        "print(set(known) - before)"
+    )
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "set()\n"
+
+
 @pytest.mark.parametrize(
     "name",
     [
@@ -30,14 +41,20 @@ def test_names_that_load_on_use_are_listed():
         "alkstore_core.worker._tasks.refs.TaskFailed",
         "alkstore_core.worker._tasks.signature.InvalidCall",
         "alkstore_core.worker._flows.workflow.Suspended",
+        "alkstore_core.worker._tasks.status.TaskStatus",
+        "alkstore_core.worker._tasks.status.AttemptError",
+        "alkstore_core.worker._tasks.hooks.DeadJob",
+        "alkstore_core.worker._tasks.schedules.TaskSchedule",
+        "alkstore_core.worker._outcomes.Outcome",
+        "alkstore_core.worker._outcomes.Ending",
     ],
 )
-def test_stored_exception_names_can_be_imported(name):
-    """A new process finds an exception by the name under which a result or a pickle stored it."""
+def test_stored_class_names_can_be_imported(name):
+    """A new process finds a class by the name under which a result or a pickle stored it."""
     module, _, short = name.rpartition(".")
     code = (
         f"import pickle; kind = pickle.loads(b'c{module}\\n{short}\\n.'); "
-        "assert type(pickle.loads(pickle.dumps(kind('why')))) is kind; "
+        "assert pickle.loads(pickle.dumps(kind)) is kind; "
         "print(f'{kind.__module__}.{kind.__qualname__}')"
     )
     assert subprocess.check_output([sys.executable, "-c", code], text=True) == f"{name}\n"

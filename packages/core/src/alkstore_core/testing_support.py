@@ -13,8 +13,8 @@ from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.drain import Drain, error_of, handler_route
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
-from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
-from alkstore_core.worker._tasks.schedules.periodic import enqueue_due
+from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
+from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due
 
 __all__ = [
     "Callee",

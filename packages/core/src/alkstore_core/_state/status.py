@@ -13,6 +13,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
 from alkstore_core.support.names import is_queue_of
+from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
@@ -34,6 +35,8 @@ _RESULT_KEY = re.compile(r',\s*"result":')
 class AttemptError:
     """One failed attempt. `at` is the worker's Unix time."""
 
+    __module__ = released_in("_tasks.status", __name__)
+
     attempt: int
     at: float
     error: str
@@ -43,6 +46,8 @@ class AttemptError:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TaskStatus:
     """A snapshot of one job."""
+
+    __module__ = released_in("_tasks.status", __name__)
 
     state: State
     """`"unknown"` if the job is not committed, or has finished and no record of it is kept."""

@@ -1,15 +1,9 @@
-"""The exceptions of tasks and workers.
-
-Their qualified names are stored data: tracebacks, traces and `django.tasks` results contain them,
-and Django and pickle import an exception by that name. Each class therefore keeps the `__module__`
-that it was released with, and those module names are aliases of this module.
-"""
+"""The exceptions of tasks and workers."""
 
 # ruff: noqa: N818 - the names are released, and read well as `raise Retry`.
 from __future__ import annotations
 
 import math
-import sys
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.errors import AlkstoreError, CodecError
@@ -18,19 +12,17 @@ from alkstore_core.support.durations import (
     to_seconds,
     whole_seconds,
 )
+from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:
     from datetime import timedelta
     from typing import Any
 
-_HANDLERS: Final = "alkstore_core.worker._exceptions"
-_REFS: Final = "alkstore_core.worker._tasks.refs"
-_CALLS: Final = "alkstore_core.worker._tasks.signature"
-_WORKFLOWS: Final = "alkstore_core.worker._flows.workflow"
-
-# Importing an alias first imports its parent package, so `_flows` needs an alias too.
-for _alias in (_HANDLERS, _REFS, _CALLS, _WORKFLOWS, _WORKFLOWS.rpartition(".")[0]):
-    sys.modules[_alias] = sys.modules[__name__]
+_HANDLERS: Final = released_in("_exceptions", __name__)
+_REFS: Final = released_in("_tasks.refs", __name__)
+_CALLS: Final = released_in("_tasks.signature", __name__)
+_WORKFLOWS: Final = released_in("_flows.workflow", __name__)
+released_in("_flows", __name__)  # Importing `_flows.workflow` imports its package first.
 
 
 class Retry(AlkstoreError):

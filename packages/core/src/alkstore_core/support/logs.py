@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 import functools
+import logging
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
-    import logging
     from collections.abc import Callable
 
     from alkstore_core.values import Job
 
 LOOP_LOGGER: Final = "alkstore_core.worker._jobs.worker"
 """The logger name shared by all modules of the worker loop, which applications configure."""
+
+# The worker loop is imported late. Create its loggers now, or `disable_existing_loggers` would
+# silence the dead jobs that `LOOP_LOGGER` reports while the others keep logging.
+for _name in (
+    *("_jobs.completer", "_jobs.heartbeat", "_runner", "_threads", "fleet"),
+    *("_streams.consumer", "_streams.leases", "_streams.offsets"),
+):
+    logging.getLogger(f"alkstore_core.worker.{_name}")
 
 
 def event(name: str, **fields: Any) -> dict[str, Any]:

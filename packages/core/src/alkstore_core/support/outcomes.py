@@ -12,6 +12,7 @@ from attrs import frozen
 
 from alkstore_core.errors import CodecError
 from alkstore_core.support.exceptions import Fail, Snooze
+from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -19,6 +20,8 @@ if TYPE_CHECKING:
 
 class Outcome(enum.StrEnum):
     """The outcome of one handler call for a job, message or event."""
+
+    __module__ = released_in("_outcomes", __name__)
 
     ACKED = "acked"
     """The handler succeeded."""
@@ -42,6 +45,8 @@ class Outcome(enum.StrEnum):
 @frozen(kw_only=True)
 class Ending:
     """How a handler call ended. The outcome has not been saved to the database yet."""
+
+    __module__ = released_in("_outcomes", __name__)
 
     outcome: Outcome
     timed_out: bool = False

@@ -13,8 +13,8 @@ from waiting import until
 from alkstore_core import InvalidArgument, InvalidName, ManualClock, copy_store
 from alkstore_core._records import Records
 from alkstore_core.worker import App, current_job
-from alkstore_core.worker._tasks.schedules import firing
-from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
+from alkstore_core.worker._tasks.scheduling import firing
+from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

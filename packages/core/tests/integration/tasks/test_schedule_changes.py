@@ -11,7 +11,7 @@ from alkstore_core import ManualClock
 from alkstore_core._records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.tasks._definition.definition import Definition
-from alkstore_core.worker._tasks.schedules.periodic import enqueue_due, retire_schedules
+from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due, retire_schedules
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 1_799_150_400

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, runt
 
 from attrs import frozen
 
+from alkstore_core.support.released_names import released_in
+
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
@@ -22,6 +24,8 @@ _ALERT_OPTIONS: Final = frozenset({"queue", "priority", "max_attempts", "headers
 @frozen(kw_only=True)
 class DeadJob:
     """A job that has died, as an `on_dead` task receives it."""
+
+    __module__ = released_in("_tasks.hooks", __name__)
 
     task: str
     """The name of the dead job's task."""

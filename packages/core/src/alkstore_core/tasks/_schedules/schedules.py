@@ -20,6 +20,7 @@ from alkstore_core.integers import check_i64
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.names import check_name
+from alkstore_core.support.released_names import released_in
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
@@ -36,6 +37,8 @@ if TYPE_CHECKING:
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TaskSchedule:
     """A schedule that `Call.schedule` has saved. Times are Unix seconds."""
+
+    __module__ = released_in("_tasks.schedules", __name__)
 
     name: str
     task: str

@@ -22,8 +22,8 @@ from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
-from alkstore_core.worker._tasks.schedules.firing import ScheduleRunner
-from alkstore_core.worker._tasks.schedules.periodic import enqueue_due, retire_schedules
+from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
+from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due, retire_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator, Sequence

@@ -25,7 +25,7 @@ from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 from alkstore_core.tasks._schedules import schedules
 from alkstore_core.worker._loop.runner import wakes_ended
-from alkstore_core.worker._tasks.schedules.periodic import leased
+from alkstore_core.worker._tasks.scheduling.periodic import leased
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Sequence
