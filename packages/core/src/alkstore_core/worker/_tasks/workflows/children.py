@@ -117,7 +117,7 @@ async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any
                     await _restart(session, base, count, jobs, now)
             elif not await session.add_records((write,)):
                 return (await session.get_records((write.key,)))[0]
-            elif not await session.has_job(point.ref):
+            elif not (await session.has_job(point.ref) or await session.locate_latest(point.ref)):
                 return None
             else:
                 await write_many(session, jobs)
