@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from abc import abstractmethod
+from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from alkstore_core.spi._claims import ClaimSession
@@ -28,7 +28,7 @@ class Record(NamedTuple):
     fields: dict[str, Scalar]
 
 
-class Session(ClaimSession, StreamSession, LockSession, ScheduleSession, SearchSession):
+class Session(ClaimSession, StreamSession, LockSession, ScheduleSession, SearchSession, ABC):
     """The storage operations. On `Engine.auto`, each call is its own transaction.
 
     A cancelled call has its full effect or none, and leaves the session usable. Core releases the

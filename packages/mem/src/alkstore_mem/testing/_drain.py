@@ -124,8 +124,9 @@ def drain(
     elsewhere they block. With a store as the first argument, the call blocks if the store does.
     A call that blocks runs plain functions in the calling thread.
 
-    Jobs are settled as by a worker, but without heartbeats, timeouts or rate limits. Periodic
-    tasks are enqueued only on a `ManualClock`. A task of `django.tasks` stands for its whole queue.
+    Jobs start and end as by a worker, but without heartbeats, timeouts, or rate and
+    concurrency limits. Periodic tasks are enqueued only on a `ManualClock`. A task of
+    `django.tasks` stands for its whole queue.
 
     Args:
         store: An App, a task, a store, or `store.join(connection)` to work in its transaction.

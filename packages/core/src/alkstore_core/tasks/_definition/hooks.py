@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeAlias, TypeVar, cast
 
 from attrs import frozen
 
@@ -94,11 +94,14 @@ def checked_functions(option: str, functions: Iterable[F]) -> tuple[F, ...]:
     return found
 
 
-@runtime_checkable
+class _HasFunction(Protocol):
+    function: Callable[..., object]
+
+
 class _TaskLike(Protocol):
     """What `checked_on_dead` needs from a `Task`."""
 
-    __wrapped__: Callable[..., object]
+    _task: _HasFunction
     _options: Mapping[str, object]
 
     def __call__(self, dead: DeadJob, /) -> object: ...
@@ -108,20 +111,22 @@ def checked_on_dead(on_dead: object) -> OnDead | None:
     """Return `on_dead` if it is a valid task, task name or `None`. Otherwise raise `TypeError`."""
     if on_dead is None or (isinstance(on_dead, str) and on_dead):
         return on_dead
-    if not isinstance(on_dead, _TaskLike):
+    # Check by attribute, so that a lazy proxy of a task passes too.
+    if not (hasattr(on_dead, "_task") and hasattr(on_dead, "_options")):
         raise TypeError(f"on_dead must be a task or the name of one, not {on_dead!r}")
-    if unknown := on_dead._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - internal to core.
+    task = cast("_TaskLike", on_dead)
+    if unknown := task._options.keys() - _ALERT_OPTIONS:  # noqa: SLF001 - internal to core.
         raise TypeError(
             f"on_dead={on_dead!r} cannot have using({min(unknown)}=...); it can have "
             f"{', '.join(sorted(_ALERT_OPTIONS))}"
         )
     try:
-        inspect.signature(on_dead.__wrapped__, follow_wrapped=False).bind(None)
+        inspect.signature(task._task.function, follow_wrapped=False).bind(None)  # noqa: SLF001
     except TypeError:
         raise TypeError(
             f"on_dead={on_dead!r} must take one positional parameter, annotated as DeadJob"
         ) from None
-    return on_dead
+    return task
 
 
 def retry_predicate(retry_on: Any) -> Callable[[BaseException], object] | None:
