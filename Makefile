@@ -49,7 +49,7 @@ endif
 # The tox environments that `make test-all` adds, longest first.
 EXTENDED := conformance-postgres,integration-slow,postgres-slow,celery-slow,conformance-sqlite,contract-suite-slow,lowest,docs-examples,localstores-slow,browser,sqlite-slow,compat-slow,sqlalchemy20,celery-lowest,core-py314,django6,wheels,runner,mem-py314
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-ALL = $(EXTENDED),$(shell $(BIN)/tox list -d --no-desc | paste -sd, -),docs,alone-extended,alone-lowest
+ALL = $(EXTENDED),$(shell $(BIN)/tox list -d --no-desc | paste -sd, -),docs,alone,alone-extended
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
@@ -80,7 +80,7 @@ test: $(VENV)/.dev ## Lint, check types, test every wheel and run the conformanc
 	@rm -rf .tox/results
 	@$(call tox,$(LEGS:%=-e %)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
 
-test-all: $(VENV)/.dev ## Run `make test`, conformance on SQLite and Postgres, slow tests, other interpreters, oldest dependencies, mutants and docs
+test-all: $(VENV)/.dev ## Run `make test`, conformance on SQLite and Postgres, slow and timing tests, other interpreters, oldest dependencies, mutants and docs
 	@rm -rf .tox/results
 	@$(call tox,-e $(ALL)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
 

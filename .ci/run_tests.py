@@ -22,8 +22,8 @@ from wheelhouse import ROOT
 
 NONE_SELECTED = 5
 MOST_RETRIES = 3
-# These environments repeat tests on another interpreter or with other dependencies.
-REPEATS = re.compile(r"-py3|lowest|sqlalchemy20")
+# These environments run tests on another interpreter or with other dependencies.
+VARIANTS = re.compile(r"-py3|lowest|sqlalchemy20")
 # Folders of core's tests that run only when they are named.
 SEPARATE_SUITES = {"browser", "compat", "integration"}
 
@@ -41,6 +41,22 @@ def select(path: Path, pattern: str | None) -> list[Path]:
     tests = [f for f in matches if f.name.startswith("test_")]
     # A shared fixture's parameter can carry a marker to tests in any file.
     return [path] if pattern.startswith("mark") and tests != matches else tests
+
+
+def selection(name: str, pattern: str | None, *, alone: bool) -> tuple[str, str | None]:
+    """Return the marker expression of an environment, and the pattern of its test files."""
+    if name == "repeats":
+        return "repeat", None
+    marks = "alone and not repeat" if alone else "not alone and not repeat"
+    if VARIANTS.search(name):
+        marks += " and not once and not slow"
+    if alone:
+        return marks, r"mark\.alone"
+    if name.endswith("-slow"):
+        return f"{marks} and slow", r"mark\.slow"
+    if pattern is None and not VARIANTS.search(name):
+        marks += " and not slow"
+    return marks, pattern
 
 
 def cases(report: Path, element: str) -> set[tuple[str, str]]:
@@ -81,16 +97,7 @@ def main() -> int:
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
     options = parser.parse_args(sys.argv[1:split])
-    marks = "alone" if options.alone else "not alone"
-    if REPEATS.search(options.name):
-        marks += " and not once and not slow"
-    pattern = options.matching
-    if options.alone:
-        pattern = r"mark\.alone"
-    elif options.name.endswith("-slow"):
-        marks, pattern = f"{marks} and slow", r"mark\.slow"
-    elif pattern is None and not REPEATS.search(options.name):
-        marks += " and not slow"
+    marks, pattern = selection(options.name, options.matching, alone=options.alone)
     statuses = set()
     for path in options.paths:
         tests = select(ROOT / path, pattern)
@@ -101,6 +108,7 @@ def main() -> int:
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(() if options.alone else ("-n2", "--dist=worksteal")),
+            *("-o", f"pythonpath={ROOT / '.ci/plugins'}", "-p", "frozen_imports"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,

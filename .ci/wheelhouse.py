@@ -122,14 +122,15 @@ def distributions() -> list[str]:
 
 
 def share_bytecode(site_packages: Path) -> None:
-    """Link the dependencies' `__pycache__` folders to ones that all environments share.
+    """Link the `__pycache__` folders of core and the dependencies to shared ones.
 
     Otherwise each environment compiles SQLAlchemy, pytest and the rest again. uv installs a file as
     a hard link into its cache, so an inode identifies a folder of one release.
     """
     for folder, children, files in os.walk(site_packages):
-        # The conformance suite verifies the files of our own packages, so those stay untouched.
-        children[:] = [c for c in children if not c.startswith(("alkstore_", "__pycache__"))]
+        # The tests of certification reinstall and copy our other packages, so those stay untouched.
+        skipped = re.compile(r"alkstore_(?!core$)|__pycache__")
+        children[:] = [c for c in children if not skipped.match(c)]
         link = Path(folder, "__pycache__")
         if "__init__.py" in files and not link.exists():
             shared = BYTECODE / str(Path(folder, "__init__.py").stat().st_ino)

@@ -80,6 +80,19 @@ jobs:
           python-version: "3.11"
       - run: make test LEGS=lowest,lowest-others,sqlalchemy20,alone-lowest
 
+  repeats:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: sudo apt-get install -y pgbouncer
+      - run: make test LEGS=repeats,django6-repeats
+
   demo:
     runs-on: ubuntu-latest
     timeout-minutes: 10

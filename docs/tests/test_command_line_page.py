@@ -15,9 +15,7 @@ def test_walk(tmp_path):
     """Whoever follows the page in one shell sees what it prints."""
     here = tmp_path / "newcomer"
     here.mkdir()
-    # Without compiled modules, which tox forbids, each command spends seconds on its imports.
-    compiled = {"PYTHONPYCACHEPREFIX": str(tmp_path / "pyc"), "PYTHONDONTWRITEBYTECODE": ""}
-    environment = surroundings(tmp_path) | compiled
+    environment = surroundings(tmp_path)
     # What it installs is here already.
     errors = walk(PAGE, tmp_path, here, environment, patience=110)
     assert "Traceback" not in errors

@@ -72,7 +72,7 @@ async def test_what_the_other_engine_wrote_is_read(tmp_path, path, driver, spawn
 
 
 @engines
-@pytest.mark.parametrize("ends", ["stop", "kill"])
+@pytest.mark.parametrize("ends", [pytest.param("stop", marks=pytest.mark.repeat), "kill"])
 def test_what_we_wrote_is_read_by_the_other_engine(tmp_path, path, driver, spawn, engine, ends):
     """A file of ours, whether it was closed or left with a log full of commits."""
     ours = spawn("actor.py", "kv", driver, tmp_path)

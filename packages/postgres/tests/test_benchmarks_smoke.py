@@ -10,17 +10,23 @@ import pytest
 pytestmark = pytest.mark.slow
 
 
-def _bench(*arguments):
-    command = [sys.executable, "-m", "benchmarks", "postgres", *arguments]
+def _bench(*arguments, engine="postgres"):
+    command = [sys.executable, "-m", "benchmarks", engine, *arguments]
     root = Path(__file__).parents[3]
     return subprocess.run(command, cwd=root, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
+def _workloads(engine):
+    return {line.split()[0] for line in _bench("--list", engine=engine).splitlines()}
+
+
 @pytest.mark.timeout(300)
-def test_every_workload_is_measured(tmp_path, server_url, monkeypatch):
+@pytest.mark.parametrize("also_on_sqlite", [False, pytest.param(True, marks=pytest.mark.repeat)])
+def test_every_workload_is_measured(tmp_path, server_url, monkeypatch, also_on_sqlite):
     """Each workload reports a figure. The conformance suite tests its own workloads."""
     monkeypatch.setenv("ALKSTORE_TEST_POSTGRES", server_url)
-    names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
+    shared = _workloads("sqlite")
+    names = {n for n in _workloads("postgres") - {"contract"} if (n in shared) == also_on_sqlite}
     output = tmp_path / "bench.json"
 
     printed = _bench(

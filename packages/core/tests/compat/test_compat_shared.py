@@ -1,6 +1,7 @@
 """A running worker of release 0.2 and a current one share a database.
 
 Each test runs twice: with the old release as `one` and the current code as `other`, and reversed.
+The SQLite runs are repeats, because `test_compat_shared_flows.py` shares that engine with 0.3.
 """
 
 import uuid
@@ -12,7 +13,9 @@ from releases import RELEASES
 pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(scope="module", params=["sqlite", "postgres"])
+@pytest.fixture(
+    scope="module", params=[pytest.param("sqlite", marks=pytest.mark.repeat), "postgres"]
+)
 def peers(request):
     """Start an old and a current process on one database, and return them with their directory."""
     with running_peers(request, RELEASES["0.2"]) as started:

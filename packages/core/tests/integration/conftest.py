@@ -1,9 +1,11 @@
 """Fixtures for testing core's features on the real engines.
 
 `url` and `store` run a test on memory, SQLite, Postgres and, as a slow test, Postgres through
-PgBouncer. The server, PgBouncer and proxy are those of the Postgres engine's tests.
+PgBouncer. Most of the runs through PgBouncer are repeats; see `pytest_collection_modifyitems`. The
+server, PgBouncer and proxy are those of the Postgres engine's tests.
 """
 
+import re
 import sys
 from pathlib import Path
 
@@ -16,6 +18,23 @@ sys.path += [str(PACKAGES / "postgres/tests"), str(PACKAGES / "sqlite/tests")]
 
 from postgres_fixtures import *  # noqa: E402, F403
 from task_rig import ENGINES, url_for  # noqa: E402
+
+# What a pooler changes: sessions, transactions, prepared statements and the waking of workers.
+POOLER_SENSITIVE = re.compile(
+    r"test_(app_store|claim_many|extensions|flow_processes|settle|task_stores|task_workers)\.py"
+    r"|test_transfers"
+)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items):
+    """Mark runs through PgBouncer as repeats, except sensitive ones and the first of each class."""
+    seen = set()
+    for item in items:
+        if hasattr(item, "callspec") and item.callspec.params.get("url") == "pgbouncer":
+            if item.parent in seen and not POOLER_SENSITIVE.search(item.nodeid):
+                item.add_marker(pytest.mark.repeat)
+            seen.add(item.parent)
 
 
 @pytest.fixture(params=ENGINES)

@@ -18,11 +18,20 @@ from alkstore_core import open_store
 from alkstore_core.sync import SyncStore
 
 PROCS = Path(__file__).parents[1] / "procs"
-QUICK = {
-    ("sqlite", "gevent", "preload", "request"),
-    ("sqlite", "sync", "preload", "import"),
-    ("postgres", "gevent", "preload", "import"),
+# These cover each worker class and each way to load on both engines. The other setups are repeats.
+MARKS = {
+    ("sqlite", "gevent", "preload", "request"): (),
+    ("sqlite", "sync", "preload", "import"): (),
+    ("postgres", "gevent", "preload", "import"): (),
+    ("sqlite", "gthread", "plain", "import"): pytest.mark.slow,
+    ("sqlite", "gevent", "patched", "import"): pytest.mark.slow,
+    ("sqlite", "gevent", "post_fork", "import"): pytest.mark.slow,
+    ("postgres", "sync", "plain", "import"): pytest.mark.slow,
+    ("postgres", "gthread", "preload", "request"): pytest.mark.slow,
+    ("postgres", "gevent", "patched", "import"): pytest.mark.slow,
+    ("postgres", "gevent", "post_fork", "import"): pytest.mark.slow,
 }
+REPEAT = (pytest.mark.slow, pytest.mark.repeat)
 CONFIGS = {
     "plain": "",
     "preload": "preload_app = True",
@@ -30,7 +39,7 @@ CONFIGS = {
     "post_fork": "def post_fork(server, worker): import django_site",
 }
 SETUPS = [
-    pytest.param(url, kind, *start, marks=() if (url, kind, *start) in QUICK else pytest.mark.slow)
+    pytest.param(url, kind, *start, marks=MARKS.get((url, kind, *start), REPEAT))
     for url, kind, start in itertools.product(
         ("sqlite", "postgres"),
         ("sync", "gthread", "gevent"),
