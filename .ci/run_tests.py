@@ -108,7 +108,6 @@ def main() -> int:
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(() if options.alone else ("-n2", "--dist=worksteal")),
-            *("-o", f"pythonpath={ROOT / '.ci/plugins'}", "-p", "frozen_imports"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,
