@@ -5,11 +5,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import math
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, TypeVar
 
-from alkstore_core._records import new_id, record
+from alkstore_core._records import new_id
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_JOB_BYTES, MAX_NAME
 from alkstore_core.errors import AlkstoreError, InvalidArgument
@@ -25,7 +24,7 @@ from alkstore_core.support.exceptions import (
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._running.factories import in_atomic_block
 from alkstore_core.tasks._stores import stores
-from alkstore_core.worker._tasks.workflows.deploys import code_of
+from alkstore_core.worker._tasks.workflows.suspension import Waits
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Coroutine, Sequence
@@ -87,10 +86,7 @@ class Workflow:
         self.names: set[str] = set()
         self.ending: Exception | None = None
         """The exception that will end this attempt, whatever the task function does from now on."""
-        self._waits: list[list[str]] = []
-        self._signals: list[str] = []
-        self._children: dict[str, int] = {}
-        self._due = math.inf
+        self._waits = Waits()
         self._is_over = False
         self._unhandled: list[_Raised] = []
         self._in_flight: dict[asyncio.Future[None], asyncio.Task[Any] | None] = {}
@@ -170,10 +166,8 @@ class Workflow:
         error: BaseException | None = None,
     ) -> NoReturn:
         """Suspend the job for `seconds`, or until its signal arrives or its children end."""
-        self._waits.append([point.kind, point.name])
-        self._signals += [point.name] if signal else []
-        self._children.update([children] if children else [])
-        self._due = min(self._due, self.context.store.mark() + seconds)
+        due = self.context.store.mark() + seconds
+        self._waits.add(point.kind, point.name, due, point.name if signal else None, children)
         self._retried = self._retried or error
         raise _MustWait
 
@@ -223,7 +217,7 @@ class Workflow:
         """
         context, ref = self.context, self.context.ref
         records, deletions = {**self.deferred}, []
-        is_parked = isinstance(self.ending, Parked) and bool(self._waits)
+        is_parked = isinstance(self.ending, Parked) and bool(self._waits.checkpoints)
         if decision.outcome is Outcome.ACKED:
             records = {}
             # Detach the children of each unfinished `gather`, so that they keep running after the
@@ -242,19 +236,7 @@ class Workflow:
                     deletions += raised.deletions
                     records.update({write.key: write for write in raised.records})
         elif is_parked and decision.requested and decision.outcome is Outcome.RELEASED:
-            left = self._due - context.store.mark()
-            delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
-            settlement = settlement._replace(delay=delay)
-            wait = {
-                "until": (context.job.claimed_at or 0) + delay,
-                "for": self._waits,
-                "signals": self._signals,
-                "children": self._children,
-                "code": code_of(self.task).fingerprint,
-            }
-            records[layout.wait(ref)] = record(layout.wait(ref), wait, self.task.status_ttl, ref)
-            if self._signals or self._children:
-                records[layout.WATCHES] = layout.watch(layout.JOB + ref)
+            settlement = self._waits.suspend(context, self.task, settlement)
         self._unhandled = []
         merged = {write.key: write for write in (*settlement.records, *records.values())}
         return settlement._replace(

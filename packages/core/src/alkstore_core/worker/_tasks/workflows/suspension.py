@@ -1,0 +1,50 @@
+"""Collect what one run of a workflow waits for, and store it when the job is suspended."""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING
+
+from alkstore_core._records import record
+from alkstore_core._state.flows import layout
+from alkstore_core.worker._tasks.workflows.deploys import code_of
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import Settlement
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+
+
+class Waits:
+    """The checkpoints at which the branches of one run are waiting."""
+
+    def __init__(self) -> None:
+        self.checkpoints: list[list[str]] = []
+        self._signals: list[str] = []
+        self._children: dict[str, int] = {}
+        self._due = math.inf
+
+    def add(
+        self, kind: str, name: str, due: float, signal: str | None, children: tuple[str, int] | None
+    ) -> None:
+        """Add a checkpoint that waits until the mark `due`, or for a signal or for children."""
+        self.checkpoints.append([kind, name])
+        self._signals += [] if signal is None else [signal]
+        self._children.update([children] if children else [])
+        self._due = min(self._due, due)
+
+    def suspend(self, context: JobContext, task: Definition, settlement: Settlement) -> Settlement:
+        """Return `settlement` with the job's delay and a record of what it is waiting for."""
+        left = self._due - context.store.mark()
+        delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
+        wait = {
+            "until": (context.job.claimed_at or 0) + delay,
+            "for": self.checkpoints,
+            "signals": self._signals,
+            "children": self._children,
+            "code": code_of(task).fingerprint,
+        }
+        records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
+        if self._signals or self._children:
+            records.append(layout.watch(layout.JOB + context.ref))
+        return settlement._replace(delay=delay, records=(*settlement.records, *records))
