@@ -1,4 +1,4 @@
-"""Create databases with the schema of release 0.1."""
+"""Create databases with the schema of an earlier release."""
 
 import contextlib
 import sqlite3
@@ -9,26 +9,39 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_postgres.migrations import run, scripts
 from alkstore_sqlite import SqliteStore
 
+UNDO = {
+    2: """
+        DROP TABLE __alkstore_records;
+        DROP INDEX __alkstore_jobs_ref;
+        DROP INDEX __alkstore_dead_jobs_ref;
+        DELETE FROM __alkstore_meta WHERE key = 'schema_revision';
+    """,
+    3: """
+        ALTER TABLE __alkstore_jobs DROP COLUMN wait_reason;
+        ALTER TABLE __alkstore_jobs DROP COLUMN wait_since;
+        ALTER TABLE __alkstore_jobs DROP COLUMN wait_until;
+        UPDATE __alkstore_meta SET value = '2' WHERE key = 'schema_revision';
+    """,
+}
 
-async def old_postgres(url, *, create_schema=True):
-    """Run the first revision only."""
+
+async def old_postgres(url, *, create_schema=True, to="0001"):
+    """Run the revisions up to `to`."""
     engine = create_async_engine(sqlalchemy_url(url))
     async with engine.begin() as connection:
         if create_schema:
             await connection.exec_driver_sql("CREATE SCHEMA alkstore")
-        await connection.run_sync(run, "alkstore", scripts(), to="0001")
+        await connection.run_sync(run, "alkstore", scripts(), to=to)
     await engine.dispose()
     return url
 
 
-async def old_sqlite(path):
+async def old_sqlite(path, revision=1):
     """Create a file, and remove what later revisions added."""
     async with SqliteStore(path):
         pass
     with contextlib.closing(sqlite3.connect(path)) as connection:
-        connection.executescript(
-            "DROP TABLE __alkstore_records; DROP INDEX __alkstore_jobs_ref; "
-            "DROP INDEX __alkstore_dead_jobs_ref; "
-            "DELETE FROM __alkstore_meta WHERE key = 'schema_revision'"
-        )
+        for undone in sorted(UNDO, reverse=True):
+            if undone > revision:
+                connection.executescript(UNDO[undone])
     return str(path)

@@ -37,16 +37,16 @@ def run(postgres_url):
 def test_upgrade_current_check(run):
     """The schema is missing, is made, and is at the newest revision; exit statuses follow."""
     before = run("check")
-    assert (1, "schema 'alkstore' is at no revision, the newest is 0002\n") == (
+    assert (1, "schema 'alkstore' is at no revision, the newest is 0003\n") == (
         before.returncode,
         before.stdout,
     )
     assert "schema 'alkstore' does not exist\n" == run("current").stdout
-    assert "schema 'alkstore' went from nothing to revision 0002\n" == run("upgrade").stdout
-    assert "schema 'alkstore' is at revision 0002\n" == run("upgrade").stdout
-    assert "0002\n" == run("current").stdout
+    assert "schema 'alkstore' went from nothing to revision 0003\n" == run("upgrade").stdout
+    assert "schema 'alkstore' is at revision 0003\n" == run("upgrade").stdout
+    assert "0003\n" == run("current").stdout
     after = run("check")
-    assert (0, "schema 'alkstore' is at the newest revision, 0002\n") == (
+    assert (0, "schema 'alkstore' is at the newest revision, 0003\n") == (
         after.returncode,
         after.stdout,
     )
@@ -100,7 +100,7 @@ async def test_sql_is_the_upgrade(run, postgres_url):
     await connection.close()
 
     assert 0 == run("check", "--schema", "Printed").returncode
-    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0002", url=None).stdout
+    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0003", url=None).stdout
 
 
 @pytest.mark.parametrize(
@@ -111,7 +111,11 @@ async def test_sql_is_the_upgrade(run, postgres_url):
         (["check"], "postgres://me:secret@127.0.0.1:1/db?gssencmode=require", "GSSAPI encryption"),
         (["check"], "me:secret://there/db", "a Postgres URL is postgresql://"),
         (["check"], "postgresql://me:secret@127.0.0.1:1/db", "cannot read schema 'alkstore'"),
-        (["sql", "--since", "9999"], None, "there is no revision '9999'; there are 0002, 0001"),
+        (
+            ["sql", "--since", "9999"],
+            None,
+            "there is no revision '9999'; there are 0003, 0002",
+        ),
         (["check", "--schema", ""], "postgresql://x/y", "must be a name of 1 to 63 bytes"),
     ],
 )

@@ -24,7 +24,7 @@ from sqlalchemy import (
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.tables import channels, meta
+from alkstore_core.sql.tables import channels, meta, waiting_jobs
 from alkstore_core.sql.tables import metadata as tables
 from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.cli import main
@@ -33,7 +33,7 @@ from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE, head, le
 pytestmark = pytest.mark.once
 
 
-HEAD = "0002"
+HEAD = "0003"
 NAMES = ("alkstore", 'Quoted "name"', "select", "ünïcode", "it's 100%")
 
 OPEN = """
@@ -79,7 +79,7 @@ async def migrating(engine):
         await asyncio.sleep(0.05)
 
 
-def later_versions(path, body, revision="0003", down=HEAD):
+def later_versions(path, body, revision="0004", down=HEAD):
     """A directory with our revisions and one more."""
     path.mkdir()
     for script in scripts().walk_revisions():
@@ -196,14 +196,14 @@ async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_p
     """A later revision opens unless it declares that older releases cannot use it."""
     newer = later_versions(tmp_path / "versions", "pass")
     await ensure_schema(engine, "alkstore", migrate=True, known=newer)
-    assert "0003" == await ensure_schema(engine, "alkstore", migrate=True)
+    assert "0004" == await ensure_schema(engine, "alkstore", migrate=True)
     assert 0 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
-    await execute(engine, f"UPDATE alkstore.{VERSION_TABLE} SET version_num = '0003'")
+    await execute(engine, f"UPDATE alkstore.{VERSION_TABLE} SET version_num = '0004'")
     assert 1 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
     for migrate in (True, False):
-        with pytest.raises(DatabaseError, match=r"revision 0003, which is newer.*upgrade the"):
+        with pytest.raises(DatabaseError, match=r"revision 0004, which is newer.*upgrade the"):
             await ensure_schema(engine, "alkstore", migrate=migrate)
-    assert "0003" == await revision_of(engine, "alkstore")
+    assert "0004" == await revision_of(engine, "alkstore")
 
 
 async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_path):
@@ -221,7 +221,7 @@ async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_pat
     )
     await ensure_schema(engine, "alkstore", migrate=True, known=known)
 
-    assert "0003" == await revision_of(engine, "alkstore")
+    assert "0004" == await revision_of(engine, "alkstore")
 
 
 def tables_in(schema):
@@ -232,6 +232,9 @@ def tables_in(schema):
         if table not in (channels, meta):
             table.to_metadata(metadata)
     jobs = metadata.tables[f"{schema}.__alkstore_jobs"]
+    for column in waiting_jobs.c:
+        if column.name not in jobs.c:
+            jobs.append_column(Column(column.name, column.type))
     jobs.append_column(Column("made_ready", BigInteger, nullable=False, server_default="0"))
     ready = jobs.c.state == literal_column("'ready'", Text)
     Index("__alkstore_jobs_recent", jobs.c.made_ready, jobs.c.queue, postgresql_where=ready)

@@ -13,7 +13,7 @@ from old_schemas import old_postgres, old_sqlite
 from alkstore_core import DatabaseError, EnqueueOpts, NotSupported
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql import JoinedSyncTx
-from alkstore_postgres import PostgresOpts, PostgresStore, _engine, cli
+from alkstore_postgres import PostgresOpts, PostgresStore, _engine, _schema, cli
 from alkstore_postgres.migrations import as_sql, scripts
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
@@ -115,9 +115,11 @@ async def test_postgres_concurrent_upgrades(postgres_url, sql):
 
 @pytest.mark.parametrize("ending", ["commit", "kill", "close"])
 async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch, ending):
-    """Only the index build waits for it, and an interrupted build is redone."""
+    """The store opens with the records table, and an interrupted index build is redone."""
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
     monkeypatch.setattr(cli, "LOCK_TIMEOUT", 0.1)
+    monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
+    monkeypatch.setattr(_schema, "LOCK_TIMEOUT", 0.1)
     await old_postgres(postgres_url)
     await sql.execute("BEGIN; DELETE FROM alkstore.__alkstore_jobs")
     async with PostgresStore(postgres_url) as store, asyncio.timeout(30):
@@ -140,8 +142,7 @@ async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch
             await sql.execute("SELECT pg_terminate_backend($1, 10000)", pid)
         await sql.execute("COMMIT")
         await asyncio.wait([store._runtime.engine._index_build])
-    if ending != "commit":
-        assert 0 == await command("upgrade", postgres_url)
+    assert 0 == await command("upgrade", postgres_url)
     assert 0 == await command("check", postgres_url)
 
 
@@ -156,13 +157,30 @@ async def test_postgres_behind_a_long_transaction(postgres_url, sql, monkeypatch
 async def test_postgres_fillfactor(postgres_url, sql, monkeypatch, before, expected):
     """The upgrade lowers it, unless an administrator chose it or a vacuum's lock is in the way."""
     monkeypatch.setattr(_engine, "OPEN_WAIT_S", 0)
+    monkeypatch.setattr(_schema, "OPTIONAL_TIMEOUT", 0.1)
     await old_postgres(postgres_url)
     await sql.execute(before.format("alkstore.__alkstore_jobs"))
     async with PostgresStore(postgres_url):
         await sql.execute("COMMIT")
-    assert "0002" == await sql.fetchval("SELECT * FROM alkstore.__alkstore_revision")
+    assert "0002" <= await sql.fetchval("SELECT * FROM alkstore.__alkstore_revision")
     options = "SELECT reloptions FROM pg_class WHERE relname = '__alkstore_jobs'"
     assert f"fillfactor={expected}" in await sql.fetchval(options)
+
+
+async def test_postgres_waiting_upgrade_lets_others_work(postgres_url, sql):
+    """An upgrade that waits behind an open transaction does not hold up other processes."""
+    await old_postgres(postgres_url, to="0002")
+    await sql.execute("BEGIN; SELECT FROM alkstore.__alkstore_jobs")
+    async with PostgresStore(postgres_url, opts=PostgresOpts(migrate=False)) as store:
+        queue = store.queue("q")
+        upgrading = asyncio.ensure_future(command("upgrade", postgres_url))
+        while not await sql.fetchval(WAITING_BUILD.replace("CREATE INDEX", "DO")):
+            await sql.execute("SELECT pg_stat_clear_snapshot(), pg_sleep(0.02)")
+        await queue.enqueue_many([1, 2])
+        assert await (await queue.claim_one("w")).ack()
+        await sql.execute("COMMIT")
+        assert 0 == await upgrading
+        assert await (await queue.claim_one("w")).ack()
 
 
 async def test_postgres_upgrade_script(postgres_url, sql):

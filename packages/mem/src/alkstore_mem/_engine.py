@@ -14,6 +14,7 @@ from alkstore_core.spi import Engine
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.op import Driver, Mode, Op
 from alkstore_core.sql.session import SqlSession, SqlTxSession
+from alkstore_core.sql.tables import SCHEMA_REVISION
 from alkstore_mem._database import BUSY_TIMEOUT, MemDatabase
 from alkstore_mem._transactions import Transaction
 
@@ -36,12 +37,14 @@ class MemSession(SqlSession):
     """The auto-commit session of a memory store."""
 
     announced_kinds = _NO_KIND
+    schema_revision = SCHEMA_REVISION
 
 
 class MemTxSession(SqlTxSession):
     """The session of an open transaction."""
 
     announced_kinds = _NO_KIND
+    schema_revision = SCHEMA_REVISION
 
 
 class Client(Driver):

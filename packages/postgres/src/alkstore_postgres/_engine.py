@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import attrs
 from sqlalchemy import Double, cast, extract, func, select
@@ -52,6 +52,8 @@ if TYPE_CHECKING:
     from alkstore_postgres._connection.poolers import Connect
     from alkstore_postgres._notify.polling import Seen
     from alkstore_postgres.opts import PostgresOpts
+
+S = TypeVar("S", bound=PostgresSession)
 
 _log = logging.getLogger(__name__)
 
@@ -102,6 +104,7 @@ class PostgresEngine(SqlEngine):
         self._transactions: Transactions | None = None
         self._home: Home
         self._records_gate: RecordsGate | None = None
+        self._revision = 0
         self._index_build: asyncio.Task[None] | None = None
         self._vacuum: Vacuum | None = None
         self._rechecks = Rechecks(self.signals)
@@ -170,8 +173,7 @@ class PostgresEngine(SqlEngine):
             raise DatabaseError("the store is not open")
         session = await self._transactions.begin()
         session.defer = self._notifier.defer
-        session.records_gate = self._records_gate
-        return session
+        return self._for_schema(session)
 
     async def now(self) -> int:
         """Return the time from the injected clock, or else from the database."""
@@ -205,8 +207,7 @@ class PostgresEngine(SqlEngine):
     def joined_session(self, driver: Driver) -> PostgresSession:
         """Return a session that runs in the caller's transaction, and notifies once it commits."""
         session = JoinedSession(self.schema, driver, _ignore_wake, defer=self._notifier.defer)
-        session.records_gate = self._records_gate
-        return session
+        return self._for_schema(session)
 
     async def diagnose(self) -> Iterable[Finding]:
         """Return findings about the database."""
@@ -239,7 +240,7 @@ class PostgresEngine(SqlEngine):
         revision = await ensure_schema(
             engine, opts.schema, migrate=opts.migrate, time_limit=time_limit
         )
-        self._records_gate = records_gate(opts.schema, revision)
+        self._records_gate, self._revision = records_gate(opts.schema, revision), int(revision)
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
         if opts.migrate and self._records_gate is None:
             await self._start_index_build()
@@ -253,7 +254,7 @@ class PostgresEngine(SqlEngine):
             on_claim=self._claimed,
             defer=self._notifier.defer,
         )
-        self.auto.records_gate = self._records_gate
+        self._for_schema(self.auto)
         if opts.vacuum and self._records_gate is None:
             connect = self._connector(None)
             self._vacuum = Vacuum(self._driver, connect, opts.schema, pooled=self._pooled)
@@ -266,6 +267,10 @@ class PostgresEngine(SqlEngine):
             schema=opts.schema,
             **options,
         )
+
+    def _for_schema(self, session: S) -> S:
+        session.records_gate, session.schema_revision = self._records_gate, self._revision
+        return session
 
     def _claimed(self, queue: str, jobs: int) -> None:
         self.signals.cooldown.claimed(queue, jobs)

@@ -48,6 +48,12 @@ _EXISTS: Final = select(func.to_regclass(bindparam("name", type_=Text)).is_not(N
 LOCK_TIMEOUT: Final = 60.0
 """Seconds that a migration waits for a lock."""
 
+OPTIONAL_TIMEOUT: Final = 2.0
+"""Seconds that opening a store waits for a lock, if the store also works without the upgrade."""
+
+_RECORDS: Final = "0002"
+"""The oldest revision with which every feature works."""
+
 _LOCK_NOT_AVAILABLE: Final = "55P03"
 _NOT_ALLOWED: Final = frozenset({"42501", "25006"})
 """The SQLSTATEs for insufficient privilege and for a write in a read-only transaction."""
@@ -76,8 +82,8 @@ async def ensure_schema(
     """Create or upgrade the schema in one transaction if `migrate` allows; return its revision.
 
     Concurrent callers wait for each other, for at most `LOCK_TIMEOUT`. `time_limit` limits the
-    initial check, not the migration. Unless the upgrade is `required`, a role that may not
-    perform it gets a warning and uses the older schema.
+    initial check, not the migration. Unless the upgrade is `required`, the caller gets a warning
+    and uses the older schema if its role may not upgrade, or if open transactions are in the way.
 
     Raises:
         DatabaseError: the schema is incompatible, it is missing and cannot be created, or the
@@ -98,29 +104,48 @@ async def ensure_schema(
         return revision
     if not migrate:
         raise DatabaseError(f"schema {schema!r} does not exist: {_remedy(schema)}")
+    optional = revision is not None and not required
+    return await _migrate(engine, schema, known, revision, time_limit, optional=optional)
+
+
+async def _migrate(
+    engine: AsyncEngine,
+    schema: str,
+    known: ScriptDirectory,
+    revision: str | None,
+    time_limit: float | None,
+    *,
+    optional: bool,
+) -> str:
     failed = f"cannot bring schema {schema!r} up to date"
     until_locked = None if time_limit is None else time_limit + LOCK_TIMEOUT
-    with database_errors(failed):
-        try:
-            async with (
-                asyncio.timeout(until_locked) as limit,
-                engine.connect() as connection,
-                connection.begin(),
-            ):
-                await connection.execute(_READ_COMMITTED)
-                await connection.run_sync(_lock, schema)
-                limit.reschedule(None)
-                await connection.run_sync(_upgrade, schema, known)
-        except exc.DBAPIError as error:
-            state = getattr(error.orig, "sqlstate", None)
-            if state in _NOT_ALLOWED and revision is not None and not required:
-                command = upgrade_command(schema)
-                _log.warning("%s: %s; run `%s` as its owner", failed, reason(error), command)
-                return revision
-            if state != _LOCK_NOT_AVAILABLE:
-                raise
-            holds = await _who_holds(engine, schema, time_limit)
-            raise DatabaseError(f"{failed}: {holds}") from error
+    # Without the records table tasks do not work, so wait in full for the revision that adds it.
+    for to in (_RECORDS, "head") if optional and revision == FIRST else ("head",):
+        brief = optional and to == "head"
+        wait = min(OPTIONAL_TIMEOUT, LOCK_TIMEOUT) if brief else LOCK_TIMEOUT
+        with database_errors(failed):
+            try:
+                async with (
+                    asyncio.timeout(until_locked) as limit,
+                    engine.connect() as connection,
+                    connection.begin(),
+                ):
+                    await connection.execute(_READ_COMMITTED)
+                    await connection.run_sync(_lock, schema, wait)
+                    limit.reschedule(None)
+                    await connection.run_sync(_upgrade, schema, known, to)
+            except exc.DBAPIError as error:
+                state, command = getattr(error.orig, "sqlstate", None), upgrade_command(schema)
+                if optional and state in _NOT_ALLOWED:
+                    _log.warning("%s: %s; run `%s` as its owner", failed, reason(error), command)
+                elif state != _LOCK_NOT_AVAILABLE:
+                    raise
+                elif brief:
+                    _log.warning("%s: other transactions are using it; run `%s`", failed, command)
+                else:
+                    holds = await _who_holds(engine, schema, time_limit)
+                    raise DatabaseError(f"{failed}: {holds}") from error
+                return await revision_of(engine, schema, time_limit) or FIRST
     return head(known)
 
 
@@ -181,11 +206,11 @@ def _too_new(schema: str, revision: str, known: ScriptDirectory) -> str:
     )
 
 
-def _lock(connection: Connection, schema: str) -> None:
+def _lock(connection: Connection, schema: str, seconds: float) -> None:
     """Take the schema's migration lock, waiting for any other process that holds it."""
     # Lift the statement timeout for this transaction, and limit only the waits for locks.
     connection.execute(text("SET LOCAL statement_timeout = 0"))
-    connection.execute(text(f"SET LOCAL lock_timeout = {int(LOCK_TIMEOUT * 1000)}"))
+    connection.execute(text(f"SET LOCAL lock_timeout = {int(seconds * 1000)}"))
     # A process that freezes while it migrates must not keep the others from opening the store.
     connection.execute(text("SET LOCAL idle_in_transaction_session_timeout = '30s'"))
     connection.execute(text("SELECT pg_advisory_xact_lock(:key)"), {"key": lock_key(schema)})
@@ -208,7 +233,7 @@ async def _who_holds(engine: AsyncEngine, schema: str, time_limit: float | None)
     )
 
 
-def _upgrade(connection: Connection, schema: str, known: ScriptDirectory) -> None:
+def _upgrade(connection: Connection, schema: str, known: ScriptDirectory, to: str) -> None:
     """Run the revisions that are still missing now that the lock is held."""
     revision = stored_revision(connection, schema)
     if revision is not None and not is_known(revision, known):
@@ -216,11 +241,11 @@ def _upgrade(connection: Connection, schema: str, known: ScriptDirectory) -> Non
         if not is_known(stored_revision(connection, schema, VERSION_TABLE), known):
             raise DatabaseError(_too_new(schema, revision, known))
         return
-    if revision == head(known):
+    if revision == head(known) or (to == _RECORDS and revision != FIRST):
         return
     if not connection.scalar(_SCHEMA_EXISTS, {"schema": schema}):
         connection.execute(CreateSchema(schema))
-    run(connection, schema, known)
+    run(connection, schema, known, to=to)
 
 
 def lock_key(schema: str) -> int:

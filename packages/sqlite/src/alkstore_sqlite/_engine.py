@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from sqlalchemy.dialects import sqlite
 
@@ -24,7 +24,7 @@ from alkstore_sqlite._forks import Key, closed, opened, refuse_inherited
 from alkstore_sqlite._joining import adapt, check_file, file_of
 from alkstore_sqlite._prepare import FILE
 from alkstore_sqlite._probe import TableProbe
-from alkstore_sqlite._schema import ensure_schema
+from alkstore_sqlite._schema import ensure_schema, records_gate
 from alkstore_sqlite._signals import SqliteSignals
 from alkstore_sqlite._transactions import Transactions
 
@@ -40,6 +40,8 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Driver
     from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_sqlite.opts import SqliteOpts
+
+S = TypeVar("S", bound=SqlSession)
 
 
 class SqliteEngine(SqlEngine):
@@ -62,6 +64,7 @@ class SqliteEngine(SqlEngine):
         self._compiler = Compiler(sqlite.dialect(paramstyle="qmark"))
         self._identity: FileIdentity
         self._records_gate: RecordsGate | None = None
+        self._revision = 0
         self._fork_key: Key | None = None
         self.direct_writer: DirectWriter | None = None
         checkpointer = self._checkpointer = Checkpointer(self.path)
@@ -167,9 +170,7 @@ class SqliteEngine(SqlEngine):
 
         """
         self._identity.check()
-        session = await self._transactions.begin()
-        session.records_gate = self._records_gate
-        return session
+        return self._for_schema(await self._transactions.begin())
 
     def check_joinable(self, connection: Connection) -> None:
         """Reject a connection that is unprepared, in autocommit mode or on another file."""
@@ -199,9 +200,7 @@ class SqliteEngine(SqlEngine):
 
         The session wakes no subscribers. The watcher thread does that when it sees the commit.
         """
-        session = SqlSession(driver, _ignore_wake)
-        session.records_gate = self._records_gate
-        return session
+        return self._for_schema(SqlSession(driver, _ignore_wake))
 
     async def diagnose(self) -> Iterable[Finding]:
         """Return findings about the database file."""
@@ -223,10 +222,16 @@ class SqliteEngine(SqlEngine):
         )
 
     def _connect_first(self) -> sqlite3.Connection:
-        self._records_gate = self.auto.records_gate = ensure_schema(
+        self._revision = ensure_schema(
             self.path, self._connect, self.busy_timeout, migrate=self._opts.migrate
         )
+        self._records_gate = records_gate(self._revision)
+        self._for_schema(self.auto)
         return self._connect()
+
+    def _for_schema(self, session: S) -> S:
+        session.records_gate, session.schema_revision = self._records_gate, self._revision
+        return session
 
     def _connect(self) -> sqlite3.Connection:
         return connect(self.path, self._opts.synchronous, self.busy_timeout)

@@ -44,6 +44,11 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
         f"CREATE INDEX __alkstore_jobs_ref ON __alkstore_jobs {_REF}",
         f"CREATE INDEX __alkstore_dead_jobs_ref ON __alkstore_dead_jobs {_REF}",
     ),
+    3: (
+        "ALTER TABLE __alkstore_jobs ADD COLUMN wait_reason TEXT",
+        "ALTER TABLE __alkstore_jobs ADD COLUMN wait_since INTEGER",
+        "ALTER TABLE __alkstore_jobs ADD COLUMN wait_until INTEGER",
+    ),
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""
 
@@ -61,11 +66,8 @@ _STATISTICS = f"FROM sqlite_stat1 WHERE tbl GLOB '{PREFIX}*'"
 
 def ensure_schema(
     path: str, connect: Callable[[], sqlite3.Connection], busy_timeout: float, *, migrate: bool
-) -> RecordsGate | None:
-    """Create or upgrade the tables in one transaction.
-
-    Revision 1 has no records table. If the file stays at that revision, return an object that
-    checks whether the table has been added since. Otherwise return `None`.
+) -> int:
+    """Create or upgrade the tables in one transaction, and return the file's revision.
 
     Any number of processes may call this at once. If the file is up to date, the only possible
     write deletes ANALYZE's statistics about our tables. An incompatible file is left unchanged, and
@@ -96,6 +98,11 @@ def ensure_schema(
             else:
                 with connection:
                     revision = _update(connection, path, migrate=migrate)
+    return revision
+
+
+def records_gate(revision: int) -> RecordsGate | None:
+    """If the revision predates the records table, return a check for whether it exists by now."""
     return RecordsGate(_has_records, _REMEDY) if revision == 1 else None
 
 

@@ -12,7 +12,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.store import SqlStore
-from alkstore_core.sql.tables import ddl, meta
+from alkstore_core.sql.tables import SCHEMA_REVISION, ddl, meta
 from alkstore_sqlite._joining import _Sqlite3
 
 if TYPE_CHECKING:
@@ -85,4 +85,6 @@ class _JoinOnlyEngine(SqlEngine):
         return None
 
     def joined_session(self, driver: Driver) -> SqlSession:
-        return SqlSession(driver, lambda *_: None)
+        session = SqlSession(driver, lambda *_: None)
+        session.schema_revision = SCHEMA_REVISION
+        return session

@@ -80,6 +80,9 @@ class SqlSession(Session):
     records_gate: RecordsGate | None = None
     """If set, makes record calls raise `NotSupported` until the records table exists."""
 
+    schema_revision: int = 2
+    """The revision of the tables. Below 3, the session avoids what that revision added."""
+
     announced_kinds: frozenset[TopicKind] = frozenset({"channel"})
     """The kinds of topic for which `announce` writes a notification.
 

@@ -7,7 +7,8 @@ A `ready` job can be claimed now. A `delayed` job was not due when it was writte
 makes it ready. A `processing` job is claimed, and stays so after its claim expires until another
 claim requeues it. An `expired` job was found past its expiry and awaits the sweep.
 
-The columns of `jobs` are in the same order as the fields of `Job`.
+The columns of `jobs` are in the same order as the fields of `Job`. Columns that revision 3 added
+are not among them, so that statements on `jobs` also work on a schema that has not been upgraded.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from sqlalchemy import (
     Text,
     literal_column,
 )
-from sqlalchemy.schema import CreateIndex, CreateTable
+from sqlalchemy.schema import CreateColumn, CreateIndex, CreateTable
 
 from alkstore_core.sql.dialect import Bytes
 from alkstore_core.sql.refs import add_ref_index
@@ -37,6 +38,9 @@ if TYPE_CHECKING:
     from sqlalchemy.sql.elements import ColumnElement
 
 SCHEMA_VERSION = 1
+
+SCHEMA_REVISION = 3
+"""The revision of the tables that `ddl` creates."""
 
 PREFIX = "__alkstore_"
 
@@ -113,6 +117,21 @@ _partial_index(
     jobs.c.state,
     jobs.c.expires_at,
 )
+
+waiting_jobs: Table = Table(
+    jobs.name,
+    MetaData(),
+    Column("id", _BigInt, primary_key=True),
+    *_job_columns(),
+    Column("wait_reason", Text),
+    Column("wait_since", _BigInt),
+    Column("wait_until", _BigInt),
+)
+"""The table `jobs` with the columns of revision 3, which say what a delayed job is waiting for.
+
+`wait_until` repeats the `run_at` that the wait gave the job. The wait is over once the two differ,
+so claims, retries and older releases need not clear these columns.
+"""
 
 dead_jobs: Table = Table(
     PREFIX + "dead_jobs",
@@ -225,3 +244,7 @@ def ddl(dialect: Dialect) -> Iterator[str]:
         yield str(CreateTable(table).compile(dialect=dialect))
         for index in sorted(table.indexes, key=lambda index: str(index.name)):
             yield str(CreateIndex(index).compile(dialect=dialect))
+    for column in waiting_jobs.c:
+        if column.name not in jobs.c:
+            definition = CreateColumn(column).compile(dialect=dialect)
+            yield f"ALTER TABLE {jobs.name} ADD COLUMN {definition}"
