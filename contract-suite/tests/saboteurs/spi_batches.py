@@ -211,6 +211,11 @@ _PATCHES = {
         "has_job", lambda real, ref: real.engine.auto.has_job(ref), where="tx"
     ),
     "spi.list_deaths": arguments("list_deaths", lambda q, since, *page: (q, since + 1, *page)),
+    "spi.list_unreported": arguments(
+        "list_unreported", lambda queues, since, limit: (queues, since + 1, limit)
+    ),
+    "spi.queues_to_sweep": arguments("queues_to_sweep", lambda queues: (queues[:1],)),
+    "spi.count_ready": result("count_ready", lambda counts: dict.fromkeys(counts, 1)),
     "spi.locate_jobs": result("locate_jobs", lambda jobs: [evolve(j, headers={}) for j in jobs]),
     "spi.promote_many": arguments(
         "promote_many", lambda jobs: ([(jobs[0][0], job_id) for _, job_id in jobs],)

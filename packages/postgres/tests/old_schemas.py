@@ -17,6 +17,13 @@ UNDO = {
         DELETE FROM __alkstore_meta WHERE key = 'schema_revision';
     """,
     3: """
+        DROP TRIGGER __alkstore_jobs_unpin;
+        DROP TRIGGER __alkstore_dead_jobs_unpin;
+        DROP INDEX __alkstore_dead_jobs_unreported;
+        DROP INDEX __alkstore_records_pinned;
+        ALTER TABLE __alkstore_dead_jobs DROP COLUMN reported;
+        ALTER TABLE __alkstore_dead_jobs DROP COLUMN pinned_ref;
+        ALTER TABLE __alkstore_jobs DROP COLUMN pinned_ref;
         ALTER TABLE __alkstore_jobs DROP COLUMN wait_reason;
         ALTER TABLE __alkstore_jobs DROP COLUMN wait_since;
         ALTER TABLE __alkstore_jobs DROP COLUMN wait_until;

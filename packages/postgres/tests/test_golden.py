@@ -27,6 +27,7 @@ MODULES = (
     "alkstore_core.sql.ops.schedules",
     "alkstore_core.sql.ops.streams",
     "alkstore_core.sql.ops.transfer",
+    "alkstore_core.sql.ops.upkeep",
     "alkstore_postgres._notify.catch_up",
     "alkstore_postgres._ops.eviction",
     "alkstore_postgres._notify.notifier",

@@ -24,7 +24,14 @@ from sqlalchemy import (
 from sqlalchemy.ext.asyncio import create_async_engine
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.tables import channels, meta, waiting_jobs
+from alkstore_core.sql.tables import (
+    IS_PINNED,
+    channels,
+    marked_dead_jobs,
+    meta,
+    pinning_jobs,
+    waiting_jobs,
+)
 from alkstore_core.sql.tables import metadata as tables
 from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.cli import main
@@ -232,9 +239,16 @@ def tables_in(schema):
         if table not in (channels, meta):
             table.to_metadata(metadata)
     jobs = metadata.tables[f"{schema}.__alkstore_jobs"]
-    for column in waiting_jobs.c:
-        if column.name not in jobs.c:
-            jobs.append_column(Column(column.name, column.type))
+    dead, records = (metadata.tables[f"{schema}.__alkstore_{n}"] for n in ("dead_jobs", "records"))
+    for table, twin in ((jobs, waiting_jobs), (jobs, pinning_jobs), (dead, marked_dead_jobs)):
+        for column in twin.c:
+            if column.name not in table.c:
+                table.append_column(Column(column.name, column.type))
+    unreported = dead.c.reported.is_(None)
+    Index(
+        "__alkstore_dead_jobs_unreported", dead.c.queue, dead.c.died_at, postgresql_where=unreported
+    )
+    Index("__alkstore_records_pinned", records.c.owner, postgresql_where=IS_PINNED)
     jobs.append_column(Column("made_ready", BigInteger, nullable=False, server_default="0"))
     ready = jobs.c.state == literal_column("'ready'", Text)
     Index("__alkstore_jobs_recent", jobs.c.made_ready, jobs.c.queue, postgresql_where=ready)

@@ -6,6 +6,8 @@ from typing import NamedTuple
 
 from alkstore_contract.model.numbers import later
 
+PINNED = 2**63 - 2
+
 
 class Record(NamedTuple):
     """A stored record."""
@@ -53,18 +55,21 @@ class Records:
         """Delete a record if it has `version` (any if `None`). Return whether it was deleted."""
         return self._has(now, key, version) and bool(self.all.pop(key))
 
-    def prune(self, now: int, refs: set[str]) -> int:
-        """Delete expired records, and return the number deleted or extended.
+    def prune(self, now: int, refs: set[str], pinned: set[str]) -> range:
+        """Delete expired records, and return the possible numbers deleted or kept.
 
         `refs` identifies the jobs that still exist. An expired record that one of these jobs owns
-        is kept for another hour instead of being deleted.
+        is kept for another hour, unless the engine has pinned it: its key is then in `pinned`. An
+        engine may also process a record again that it pinned earlier.
         """
         expired = [row for row in self.all.values() if row.expired(now)]
-        for row in expired:
+        earlier = [row for row in self.all.values() if row.expires_at == PINNED and row.owner]
+        count = len(expired) + sum(row.owner not in refs for row in earlier)
+        for row in expired + earlier:
             del self.all[row.key]
             if row.owner in refs:
-                self.put(row._replace(expires_at=later(now, 3600)))
-        return len(expired)
+                self.put(row._replace(expires_at=PINNED if row.key in pinned else later(now, 3600)))
+        return range(count, len(expired) + len(earlier) + 1)
 
     def _has(self, now: int, key: str, version: str | None) -> bool:
         return any(row.key == key and version in (None, row.version) for row in self.present(now))

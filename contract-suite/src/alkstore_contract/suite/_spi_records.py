@@ -6,12 +6,12 @@ import asyncio
 import functools
 from typing import TYPE_CHECKING
 
-from alkstore_contract.expect import expect_equal
+from alkstore_contract.expect import expect, expect_equal
 from alkstore_contract.model.numbers import LAST
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import EXTREME, MODES, WIDE, Direct, direct, ref, with_ref
 from alkstore_core import copy_store
-from alkstore_core.spi import RecordWrite, StoredRecord
+from alkstore_core.spi import PINNED, RecordWrite, StoredRecord
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -117,11 +117,15 @@ async def prune(case: Case, mode: str) -> None:
     expect_equal(list(await _versions(session)), keys, "before pruning")
     expect_equal(await session.add_records(owned), 0, "added over owned records")
     expect_equal([await session.prune_records(3) for _ in range(3)], [3, 1, 0], "batches")
-    kept = [(row.key, row.version, row.expires_at) for row in await session.get_records(keys)]
-    expect_equal(kept, [(key, "old", case.clock.now() + 3600) for key in keys[:2]], "kept")
+    kept = await session.get_records(keys)
+    expect_equal([(row.key, row.version) for row in kept], [("dead", "old"), ("live", "old")])
+    for row in kept:
+        allowed = {case.clock.now() + 3600, PINNED}
+        expect(row.expires_at in allowed, f"{row.key} expires at {row.expires_at}, not {allowed}")
     await session.purge_dead(on.name, None, 9)
     await case.advance(3600)
-    expect_equal(await session.prune_records(WIDE), 2, "pruned an hour later")
+    pruned = 1 + (kept[1].expires_at != PINNED)
+    expect_equal(await session.prune_records(WIDE), pruned, "pruned an hour later")
     expect_equal(list(await _versions(session)), ["live"], "after the dead job was purged")
 
 

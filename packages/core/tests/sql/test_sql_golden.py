@@ -33,6 +33,7 @@ NOUNS = (
     "signals",
     "streams",
     "transfer",
+    "upkeep",
 )
 
 

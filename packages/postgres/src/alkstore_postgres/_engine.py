@@ -243,7 +243,7 @@ class PostgresEngine(SqlEngine):
         self._records_gate, self._revision = records_gate(opts.schema, revision), int(revision)
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
         if opts.migrate and self._records_gate is None:
-            await self._start_index_build()
+            await self._start_index_build(revision)
         self._notifier = Notifier(partial(self._driver.run_inline, notify_committed))
         self.auto = PostgresSession(
             opts.schema,
@@ -291,11 +291,11 @@ class PostgresEngine(SqlEngine):
         if shared:
             raise PoolerError
 
-    async def _start_index_build(self) -> None:
-        if await self._driver.run(Mode.READ, missing_indexes, self.schema):
+    async def _start_index_build(self, revision: str) -> None:
+        if await self._driver.run(Mode.READ, missing_indexes, self.schema, revision):
             url = self._opts.listen_url if self._pooled else None
             pooled = self._pooled and url is None
-            building = build_or_warn(self._connector(url), self.schema, pooled=pooled)
+            building = build_or_warn(self._connector(url), self.schema, revision, pooled=pooled)
             self._index_build = asyncio.create_task(building, name="alkstore index build")
             await asyncio.wait([self._index_build], timeout=OPEN_WAIT_S)
 

@@ -52,10 +52,10 @@ _BEGIN_HOLDING: Final = (
 )
 
 
-def missing_indexes(schema: str) -> Op[list[str]]:
+def missing_indexes(schema: str, revision: str = "head") -> Op[list[str]]:
     """Return the names of the indexes that are absent or whose build has not finished."""
     missing = []
-    for name in added_indexes():
+    for name in added_indexes(to=revision):
         rows = (yield IS_VALID, {"name": qualified(schema, name)}).rows
         if not (rows and rows[0][0]):
             missing.append(name)
@@ -71,7 +71,12 @@ async def has_all_indexes(engine: AsyncEngine, schema: str, time_limit: float) -
 
 
 async def build_indexes(
-    connect: Connect, schema: str, lock_timeout: float = 0, *, pooled: bool = False
+    connect: Connect,
+    schema: str,
+    lock_timeout: float = 0,
+    *,
+    pooled: bool = False,
+    revision: str = "head",
 ) -> None:
     """Build the missing indexes, one process at a time. A `lock_timeout` of 0 waits forever.
 
@@ -103,7 +108,7 @@ async def build_indexes(
             if lock_timeout and time.monotonic() > deadline:
                 raise DatabaseError(f"{failed}: another process is still building them")
             await asyncio.sleep(_POLL_S)
-        for name, definition in added_indexes().items():
+        for name, definition in added_indexes(to=revision).items():
             is_valid = _IS_VALID_SQL.format(qualified(schema, name).encode().hex())
             # Use a timeout behind a pooler. If `holder` occupies the pooler's only server session,
             # this query would otherwise wait forever.
@@ -122,9 +127,9 @@ async def _try_lock(connection: asyncpg.Connection, key: int, *, pooled: bool) -
     return locked
 
 
-async def build_or_warn(connect: Connect, schema: str, *, pooled: bool = False) -> None:
+async def build_or_warn(connect: Connect, schema: str, revision: str, *, pooled: bool) -> None:
     """Build the missing indexes. A failure is only logged, because the store works without them."""
     try:
-        await build_indexes(connect, schema, pooled=pooled)
+        await build_indexes(connect, schema, pooled=pooled, revision=revision)
     except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
         _log.warning("%s; tasks are slower until you run `%s`", error, upgrade_command(schema))

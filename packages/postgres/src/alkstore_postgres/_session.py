@@ -15,6 +15,7 @@ from alkstore_core.sql.ops import (
     record_pruning,
     schedules,
     transfer,
+    upkeep,
 )
 from alkstore_core.sql.ops import streams as core_streams
 from alkstore_core.sql.session import SqlTxSession
@@ -95,7 +96,6 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         record_previews.get_previews,
         record_previews.scan_previews,
         record_pruning.find_expired,
-        record_pruning.prune_records,
         locks.holds,
         locks.list_locks,
         locks.renew,
@@ -105,6 +105,10 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         schedules.advance,
         schedules.list_schedules,
         transfer.dump,
+        upkeep.count_ready,
+        upkeep.list_unreported,
+        upkeep.mark_reported,
+        upkeep.queues_to_sweep,
     }
 )
 """Operations that need no enclosing transaction, because each statement may commit alone."""

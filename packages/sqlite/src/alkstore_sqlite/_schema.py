@@ -30,6 +30,11 @@ _log = logging.getLogger(__name__)
 _REF: Final = (
     """((headers)) WHERE +headers > '{"alkstore-ref":"' AND +headers < '{"alkstore-ref":#'"""
 )
+_UNPIN: Final = (
+    "CREATE TRIGGER {table}_unpin AFTER DELETE ON {table} WHEN old.pinned_ref IS NOT NULL "
+    'BEGIN INSERT OR IGNORE INTO __alkstore_records ("key", value, version) '
+    "VALUES ('gone/{table}/' || old.id, 'null', old.pinned_ref); END"
+)
 
 UPGRADES: Final[dict[int, tuple[str, ...]]] = {
     2: (
@@ -48,6 +53,19 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
         "ALTER TABLE __alkstore_jobs ADD COLUMN wait_reason TEXT",
         "ALTER TABLE __alkstore_jobs ADD COLUMN wait_since INTEGER",
         "ALTER TABLE __alkstore_jobs ADD COLUMN wait_until INTEGER",
+        "ALTER TABLE __alkstore_jobs ADD COLUMN pinned_ref TEXT",
+        "ALTER TABLE __alkstore_dead_jobs ADD COLUMN pinned_ref TEXT",
+        "ALTER TABLE __alkstore_dead_jobs ADD COLUMN reported INTEGER",
+        (
+            "CREATE INDEX __alkstore_dead_jobs_unreported ON __alkstore_dead_jobs (queue, died_at) "
+            "WHERE reported IS NULL"
+        ),
+        (
+            "CREATE INDEX __alkstore_records_pinned ON __alkstore_records (owner) "
+            "WHERE expires_at - 9223372036854775806 = 0"
+        ),
+        _UNPIN.format(table="__alkstore_jobs"),
+        _UNPIN.format(table="__alkstore_dead_jobs"),
     ),
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final, NoReturn
 
 from alkstore_core._copy_marker import MARK, Mark, Marked, read_mark
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
+from alkstore_core.copying._deaths import copy_reports
 from alkstore_core.copying._keyed_records import RecordCopier
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying._report import CopyProgress, CopyReport
@@ -122,7 +123,9 @@ class _Copier:
             done += len(page)
 
             async def load(session: Session, page: list[Record] = page) -> None:
-                _check_numbers(kind, page, await session.load(kind, page))
+                _check_numbers(kind, page, numbers := await session.load(kind, page))
+                if kind == "dead_jobs":
+                    await copy_reports(self._source.session(), session, page, numbers)
 
             await marked.advance(load, {kind: last}, {kind: done})
             if self._on_progress is not None:

@@ -16,7 +16,7 @@ from alkstore_core._state.flows.layout import for_copy
 from alkstore_core.copying._report import CopyProgress
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused, NotSupported
-from alkstore_core.spi import RecordWrite
+from alkstore_core.spi import PINNED, RecordWrite
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES
 
 if TYPE_CHECKING:
@@ -27,11 +27,13 @@ if TYPE_CHECKING:
     from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import RecordPreview, Session, StoredRecord
 
-TRANSIENT: Final = ("chore/", "failure/", "history/", "runtimes/", "web/", "worker/")
-"""Key prefixes of records that a copy ignores in both source and target.
+TRANSIENT: Final = (
+    *("chore/", "failure/", "history/", "runtimes/", "web/", "worker/"),
+    *("death/", "gone/"),
+)
+"""Key prefixes of records that this module ignores in both source and target.
 
-These records hold monitoring data, which refers to the workers and job ids of one database and
-would be wrong in another.
+These records refer to the workers and job ids of one database, and would be wrong in another.
 """
 
 _PAGE: Final = 200
@@ -65,7 +67,8 @@ async def _scan(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
 
 async def _as_copied(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:
     async for stored in _scan(session):
-        yield for_copy(stored)
+        # The target does not know that the job has pinned records, so it has to pin them itself.
+        yield for_copy(stored._replace(expires_at=0) if stored.expires_at == PINNED else stored)
 
 
 async def has_records(session: Session) -> bool:

@@ -17,12 +17,19 @@ from alkstore_core.spi._claims import CLAIM_BYTES, Claimed, Settlement, Share
 from alkstore_core.spi._engine import Engine
 from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._jobs import FollowUp
-from alkstore_core.spi._records import RecordPreview, RecordSession, RecordWrite, StoredRecord
+from alkstore_core.spi._records import (
+    PINNED,
+    RecordPreview,
+    RecordSession,
+    RecordWrite,
+    StoredRecord,
+)
 from alkstore_core.spi._schedules import APART, ScheduleEntry
 from alkstore_core.spi._search import SearchSession
-from alkstore_core.spi._session import NameKind, Record, RecordKind, Scalar, Session, TxSession
+from alkstore_core.spi._session import Record, RecordKind, Scalar, Session, TxSession
 from alkstore_core.spi._signals import Fired, Signals, Subscription, Topic, TopicKind
 from alkstore_core.spi._streams import Entry, Progress
+from alkstore_core.spi._upkeep import NameKind
 
 # Release 0.3 had these base classes of `Session`, which an engine's mixins may extend.
 BatchSession = _claims.ClaimSession
@@ -31,6 +38,7 @@ PreviewSession = RecordSession
 __all__ = [
     "APART",
     "CLAIM_BYTES",
+    "PINNED",
     "Claim",
     "Claimed",
     "Engine",

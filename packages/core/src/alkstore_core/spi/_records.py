@@ -3,12 +3,15 @@
 # ruff: noqa: ARG002 - the defaults ignore some arguments.
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core.spi._job_control import JobControlSession
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+PINNED: Final = 2**63 - 2
+"""The `expires_at` of a record whose TTL has ended, and that `prune_records` keeps for its job."""
 
 
 class RecordWrite(NamedTuple):
@@ -122,8 +125,9 @@ class RecordSession(JobControlSession):
     async def prune_records(self, limit: int) -> int:
         """Process up to `limit` records past their expiry, and return how many.
 
-        If the job that owns a record still exists, keep the record for another hour. Otherwise
-        delete it.
+        Delete a record unless the job that owns it still exists. In that case keep it for another
+        hour, or *pin* it: set its expiry to `PINNED`, and treat it as expired once the job is
+        deleted. Pinning saves rewriting the records of dead and sleeping jobs every hour.
         """
         raise self._lacks("prune_records")
 

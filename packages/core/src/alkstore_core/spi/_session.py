@@ -10,11 +10,11 @@ from alkstore_core.spi._locks import LockSession
 from alkstore_core.spi._schedules import ScheduleSession
 from alkstore_core.spi._search import SearchSession
 from alkstore_core.spi._streams import StreamSession
+from alkstore_core.spi._upkeep import UpkeepSession
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-NameKind = Literal["queue", "stream"]
 
 RecordKind = Literal["jobs", "dead_jobs", "events", "consumers", "schedules"]
 
@@ -28,7 +28,9 @@ class Record(NamedTuple):
     fields: dict[str, Scalar]
 
 
-class Session(ClaimSession, StreamSession, LockSession, ScheduleSession, SearchSession, ABC):
+class Session(
+    ClaimSession, UpkeepSession, StreamSession, LockSession, ScheduleSession, SearchSession, ABC
+):
     """The storage operations. On `Engine.auto`, each call is its own transaction.
 
     A cancelled call has its full effect or none, and leaves the session usable. Core releases the
@@ -43,13 +45,6 @@ class Session(ClaimSession, StreamSession, LockSession, ScheduleSession, SearchS
     A pending job's `worker_id`, `claimed_at` and `claim_expires_at` are `None`. A dead job keeps
     the values of its last claim.
     """
-
-    @abstractmethod
-    async def names(self, kind: NameKind) -> list[str]:
-        """Return the names of the queues or streams that have any row.
-
-        Include outbox queues, queues with only dead jobs, and streams with only saved offsets.
-        """
 
     @abstractmethod
     async def dump(

@@ -18,6 +18,8 @@ _BUILT_ON: Final = {
     "sweep_unclaimed": ("sweep",),
     "locate_jobs": ("find_jobs",),
     "list_deaths": ("list_dead",),
+    "list_unreported": ("list_dead", "list_deaths"),
+    "mark_reported": ("list_dead", "list_deaths"),
     "get_previews": ("get_records",),
     "scan_previews": ("scan_records",),
 }

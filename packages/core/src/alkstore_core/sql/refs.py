@@ -34,7 +34,8 @@ def _part(table: Table, start: int, length: int) -> ColumnElement[str]:
     return func.substr(table.c.headers, literal_column(str(start)), literal_column(str(length)))
 
 
-def _ref(table: Table) -> ColumnElement[str]:
+def ref_in(table: Table) -> ColumnElement[str]:
+    """Return the ref of a job that has one."""
     return _part(table, len(_START) + 1, 32)
 
 
@@ -53,7 +54,7 @@ def add_ref_index(table: Table, **options: Any) -> None:
     """Add an index on the job's ref (stable id) to `table`. Jobs without a ref are not indexed."""
     Index(
         f"{table.name}_ref",
-        by_dialect(_ref(table), sqlite=table.c.headers),
+        by_dialect(ref_in(table), sqlite=table.c.headers),
         postgresql_where=_starts_with_ref(table),
         sqlite_where=_in_ref_range(table),
         **options,
@@ -64,7 +65,7 @@ def has_ref(table: Table, ref: ColumnElement[str]) -> ColumnElement[bool]:
     """Return the condition that a job has this ref."""
     start, headers = _literal(_START).concat(ref), table.c.headers
     return by_dialect(
-        and_(_starts_with_ref(table), _ref(table) == unindexed(ref)),
+        and_(_starts_with_ref(table), ref_in(table) == unindexed(ref)),
         sqlite=and_(
             _in_ref_range(table),
             headers > start.concat(_literal('"')),
@@ -79,6 +80,6 @@ def has_any_ref(table: Table, refs: Elements) -> ColumnElement[bool]:
     # scan the whole index.
     ids = select(table.c.id).select_from(refs.table.outerjoin(table, has_ref(table, refs.text)))
     return by_dialect(
-        and_(_starts_with_ref(table), in_rows(_ref(table), select(refs.text))),
+        and_(_starts_with_ref(table), in_rows(ref_in(table), select(refs.text))),
         sqlite=table.c.id.in_(ids.correlate(None)),
     )

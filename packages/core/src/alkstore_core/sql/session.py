@@ -22,6 +22,7 @@ from alkstore_core.sql.ops import (
     signals,
     streams,
     transfer,
+    upkeep,
 )
 from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
@@ -196,6 +197,26 @@ class SqlSession(Session):
         arguments = (queue, since, limit, after_id)
         return await self._reads.run(Mode.READ, dead_letters.list_deaths, *arguments)
 
+    @property
+    def _has_revision_3(self) -> bool:
+        return self.schema_revision >= 3  # noqa: PLR2004
+
+    async def list_unreported(self, queues: Sequence[str], since: int, limit: int) -> list[Job]:
+        if not self._has_revision_3:
+            return await super().list_unreported(queues, since, limit)
+        return await self._reads.run(Mode.READ, upkeep.list_unreported, queues, since, limit)
+
+    async def mark_reported(self, ids: Sequence[int]) -> int:
+        if not self._has_revision_3:
+            return 0
+        return await self._driver.run(Mode.WRITE, upkeep.mark_reported, ids)
+
+    async def queues_to_sweep(self, queues: Sequence[str]) -> set[str]:
+        return await self._reads.run(Mode.READ, upkeep.queues_to_sweep, queues)
+
+    async def count_ready(self) -> dict[str, int]:
+        return await self._reads.run(Mode.READ, upkeep.count_ready)
+
     async def _check_records(self, settlements: Sequence[Settlement]) -> None:
         if self.records_gate is not None and settling.uses_records(settlements):
             await self.records_gate.check(self._reads)
@@ -298,13 +319,18 @@ class SqlSession(Session):
     # -- records --------------------------------------------------------------------------
 
     async def prune_records(self, limit: int) -> int:
+        if self._has_revision_3 and (gone := await self.scan_records("gone/", "", limit)):
+            pairs = [(each.key, each.version) for each in gone]
+            await self._driver.run(Mode.WRITE, record_pruning.unpin, pairs)
         # Find the expired records and their sizes without the write lock. Then delete them in
         # batches of limited size, so that each batch holds the lock only briefly.
         expired = await self._on_records(Mode.READ, record_pruning.find_expired, limit)
         return sum([await self._prune(keys) for keys in in_batches(expired, RECORD_BATCH_BYTES)])
 
     async def _prune(self, keys: Sequence[str]) -> int:
-        return await self._driver.run(Mode.WRITE, record_pruning.prune_records, keys)
+        return await self._driver.run(
+            Mode.WRITE, record_pruning.prune_records, keys, self._has_revision_3
+        )
 
     async def _on_records(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:
         if self.records_gate is not None:

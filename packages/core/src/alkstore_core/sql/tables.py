@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
     BigInteger,
+    Boolean,
     Column,
     Index,
     Integer,
@@ -28,6 +29,7 @@ from sqlalchemy import (
 )
 from sqlalchemy.schema import CreateColumn, CreateIndex, CreateTable
 
+from alkstore_core.spi import PINNED
 from alkstore_core.sql.dialect import Bytes
 from alkstore_core.sql.refs import add_ref_index
 
@@ -150,6 +152,23 @@ _partial_index(
     dead_jobs.c.retained_until,
 )
 
+
+def _with_columns(table: Table, *added: Column[Any]) -> Table:
+    columns = (Column(column.name, column.type) for column in table.c)
+    return Table(table.name, MetaData(), *columns, *added)
+
+
+pinning_jobs: Table = _with_columns(jobs, Column("pinned_ref", Text))
+"""The table `jobs` with the column that holds the job's ref once it has pinned records.
+
+A trigger asks for the deletion of those records when the row is deleted; see `record_pruning`.
+"""
+
+marked_dead_jobs: Table = _with_columns(
+    dead_jobs, Column("pinned_ref", Text), Column("reported", _BigInt)
+)
+"""The table `dead_jobs` with the columns of revision 3. `reported` is 1 or NULL."""
+
 add_ref_index(jobs, postgresql_with={"fillfactor": 45})
 add_ref_index(dead_jobs)
 
@@ -163,6 +182,9 @@ records: Table = Table(
     Column("owner", Text),
 )
 _partial_index("records_expiry", records.c.expires_at.is_not(None), records.c.expires_at)
+
+# The expression matches no other index, so the planner has only `records_pinned` to choose.
+IS_PINNED: ColumnElement[bool] = literal_column(f"expires_at - {PINNED} = 0", Boolean)
 
 events: Table = Table(
     PREFIX + "events",
@@ -244,7 +266,19 @@ def ddl(dialect: Dialect) -> Iterator[str]:
         yield str(CreateTable(table).compile(dialect=dialect))
         for index in sorted(table.indexes, key=lambda index: str(index.name)):
             yield str(CreateIndex(index).compile(dialect=dialect))
-    for column in waiting_jobs.c:
-        if column.name not in jobs.c:
-            definition = CreateColumn(column).compile(dialect=dialect)
-            yield f"ALTER TABLE {jobs.name} ADD COLUMN {definition}"
+    for old, new in ((jobs, waiting_jobs), (jobs, pinning_jobs), (dead_jobs, marked_dead_jobs)):
+        for column in new.c:
+            if column.name not in old.c:
+                definition = CreateColumn(column).compile(dialect=dialect)
+                yield f"ALTER TABLE {old.name} ADD COLUMN {definition}"
+    yield (
+        f"CREATE INDEX {dead_jobs.name}_unreported ON {dead_jobs.name} (queue, died_at) "
+        "WHERE reported IS NULL"
+    )
+    yield f"CREATE INDEX {records.name}_pinned ON {records.name} (owner) WHERE {IS_PINNED}"
+    for name in (jobs.name, dead_jobs.name) if dialect.name == "sqlite" else ():
+        yield (
+            f"CREATE TRIGGER {name}_unpin AFTER DELETE ON {name} WHEN old.pinned_ref IS NOT NULL "  # noqa: S608
+            f'BEGIN INSERT OR IGNORE INTO {records.name} ("key", value, version) '
+            f"VALUES ('gone/{name}/' || old.id, 'null', old.pinned_ref); END"
+        )

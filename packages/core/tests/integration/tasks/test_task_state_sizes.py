@@ -127,9 +127,9 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
     await clock.advance(61)
     batches, prune = [], record_pruning.prune_records
 
-    def spy(batch):
+    def spy(batch, pins):
         batches.append(batch)
-        return prune(batch)
+        return prune(batch, pins)
 
     monkeypatch.setattr(record_pruning, "prune_records", spy)
     await records.prune()
@@ -144,7 +144,9 @@ async def test_pruning_leaves_the_sqlite_write_lock_to_others(tmp_path, clock, m
     monkeypatch.setattr("alkstore_core.sql.session.RECORD_BATCH_BYTES", 1)
     times, prune = [], record_pruning.prune_records
     monkeypatch.setattr(
-        record_pruning, "prune_records", lambda keys: times.append(time.monotonic()) or prune(keys)
+        record_pruning,
+        "prune_records",
+        lambda *args: times.append(time.monotonic()) or prune(*args),
     )
     async with SqliteStore(tmp_path / "a.db", clock=clock) as store:
         await Records(store).reader().put_records([record(key, 0, 1) for key in "abc"])

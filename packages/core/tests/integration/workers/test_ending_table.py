@@ -194,8 +194,8 @@ class TestTasks(OnEveryEngine):
             raise Retry
 
         async def checked():
-            position = await anext(Records(store).scan("chore/deaths/"), None)
-            return position and int(position.value) == clock.now()
+            unreported = await Records(store).reader().list_unreported(["t"], 0, 9)
+            return not unreported and len(await store.queue("t").dead_jobs()) == 3
 
         await retries.enqueue()
         await store.queue("t").claim_one("killed")
@@ -203,9 +203,8 @@ class TestTasks(OnEveryEngine):
         await clock.advance(61)
         await retries.enqueue()
         async with running(app):
-            for _ in range(3):
-                await until(checked)
-                await counts(store.queue("t"), ready=0, lapsed=0, processing=0)
+            await counts(store.queue("t"), ready=0, lapsed=0, processing=0)
+            while not await checked():
                 await clock.advance(61)
         deaths = [r.job_id for r in caplog.records if r.levelno == logging.ERROR]
         assert sorted(deaths) == [job.id for job in await store.queue("t").dead_jobs()]

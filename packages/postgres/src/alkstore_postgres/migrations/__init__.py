@@ -96,11 +96,12 @@ def added_indexes(
 ) -> dict[str, str]:
     """Return the names and definitions of the indexes that revisions add to existing tables.
 
-    Without `known`, return those of all revisions of this release.
+    Without `known`, return those of this release's revisions up to `to`.
     """
-    modules = (
-        _packaged() if known is None else [s.module for s in known.iterate_revisions(to, since)]
-    )
+    if known is None:
+        modules = [module for module in _packaged() if to == "head" or module.revision <= to]
+    else:
+        modules = [script.module for script in known.iterate_revisions(to, since)]
     return dict(index for module in modules for index in getattr(module, "indexes", {}).items())
 
 

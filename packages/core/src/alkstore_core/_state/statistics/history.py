@@ -106,9 +106,8 @@ async def sample_depth(records: Records, minute: int) -> None:
     """Record the number of ready jobs in every queue, including queues that have no worker."""
     # The entry with an empty name marks the minute as sampled even if every queue is empty.
     depths = {"": Totals(depth=0)}
-    for name in await records.reader().names("queue"):
-        if ready := (await records.reader().stats(name)).ready:
-            depths[name] = Totals(depth=ready)
+    for name, ready in (await records.reader().count_ready()).items():
+        depths[name] = Totals(depth=ready)
     await (await records.writer()).put_records((contribution(minute, "depth", depths),))
 
 

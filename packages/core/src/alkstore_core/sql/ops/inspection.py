@@ -182,7 +182,7 @@ NEXT_DUE = select(_times.queue, NOW, _times.run_at, _times.deadline).where(
 )
 
 
-def _distinct(name: str, column: Column[str], *conditions: ColumnElement[bool]) -> Select[Any]:
+def distinct(name: str, column: Column[str], *conditions: ColumnElement[bool]) -> Select[Any]:
     """Select a column's distinct values with one index lookup per value (a loose index scan)."""
     found = select(func.min(column).label("name")).where(*conditions).cte(name, recursive=True)
     following = (
@@ -196,14 +196,14 @@ def _distinct(name: str, column: Column[str], *conditions: ColumnElement[bool]) 
 
 
 QUEUE_NAMES = union(
-    _distinct("ready", jobs.c.queue, jobs.c.state == READY),
-    _distinct("delayed", jobs.c.queue, jobs.c.state == DELAYED),
-    _distinct("processing", jobs.c.queue, jobs.c.state == PROCESSING),
-    _distinct("expiring", jobs.c.queue, jobs.c.expires_at.is_not(None)),
-    _distinct("dead", dead_jobs.c.queue),
+    distinct("ready", jobs.c.queue, jobs.c.state == READY),
+    distinct("delayed", jobs.c.queue, jobs.c.state == DELAYED),
+    distinct("processing", jobs.c.queue, jobs.c.state == PROCESSING),
+    distinct("expiring", jobs.c.queue, jobs.c.expires_at.is_not(None)),
+    distinct("dead", dead_jobs.c.queue),
 )
 STREAM_NAMES = union(
-    _distinct("published", events.c.stream), _distinct("consumed", consumers.c.stream)
+    distinct("published", events.c.stream), distinct("consumed", consumers.c.stream)
 )
 
 

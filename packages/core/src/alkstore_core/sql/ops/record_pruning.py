@@ -1,4 +1,9 @@
-"""Delete the records that have expired."""
+"""Delete the records that have expired, and pin those of dead and sleeping jobs.
+
+Pinning sets the record's expiry to `PINNED` and the job's `pinned_ref`, in one transaction. However
+that row is deleted later, also by an older release, a trigger inserts a `gone/` record whose
+version is the ref. The next pruning then lets the job's pinned records expire.
+"""
 
 from __future__ import annotations
 
@@ -14,14 +19,26 @@ from sqlalchemy import (
     update,
 )
 
-from alkstore_core.sql.dialect import FOREVER, NOW, Elements, in_rows, later
+from alkstore_core.spi import PINNED
+from alkstore_core.sql.dialect import FOREVER, NOW, Elements, in_rows, later, unindexed
 from alkstore_core.sql.expressions import ZERO, as_json, up_to
 from alkstore_core.sql.ops.record_previews import value_size
-from alkstore_core.sql.refs import has_ref
-from alkstore_core.sql.tables import dead_jobs, jobs, records
+from alkstore_core.sql.refs import has_any_ref, has_ref, ref_in
+from alkstore_core.sql.tables import (
+    DELAYED,
+    IS_PINNED,
+    dead_jobs,
+    jobs,
+    marked_dead_jobs,
+    pinning_jobs,
+    records,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+    from sqlalchemy import Table, Update
+    from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
 
@@ -51,10 +68,43 @@ _unlocked = in_rows(
     .with_for_update(skip_locked=True),
 )
 DELETE_ORPHANS = delete(records).where(_unlocked, ~_owned)
-KEEP_OWNED = (
+_in_an_hour = later(literal_column("3600", BigInteger))
+KEEP_OWNED = update(records).where(_unlocked, _c.owner.is_not(None)).values(expires_at=_in_an_hour)
+
+_refs = Elements("refs")
+OWNERS = select(_c.owner).where(_among_keys, _c.owner.is_not(None)).distinct()
+
+
+def _flag(table: Table, *conditions: ColumnElement[bool]) -> Update:
+    owners = select(table.c.id).where(has_any_ref(table, _refs), *conditions).correlate(None)
+    chosen = in_rows(table.c.id, owners.with_for_update(skip_locked=True))
+    return (
+        update(table).where(chosen).values(pinned_ref=ref_in(table)).returning(table.c.pinned_ref)
+    )
+
+
+# Leave a job alone if it is due within the hour: claims would skip the locked row.
+_job = pinning_jobs.c
+FLAG_SLEEPING = _flag(pinning_jobs, unindexed(_job.state) == DELAYED, _job.run_at > _in_an_hour)
+FLAG_DEAD = _flag(marked_dead_jobs)
+PIN = (
     update(records)
-    .where(_unlocked, _c.owner.is_not(None))
-    .values(expires_at=later(literal_column("3600", BigInteger)))
+    .where(_unlocked, unindexed(_c.owner).in_(select(_refs.text)))
+    .values(expires_at=literal_column(str(PINNED), BigInteger))
+)
+
+_pinned = select(_c.key).where(IS_PINNED, in_rows(_c.owner, select(_refs.text))).correlate(None)
+UNPIN = (
+    update(records)
+    .where(in_rows(_c.key, _pinned.with_for_update(skip_locked=True)))
+    .values(expires_at=NOW)
+)
+STILL_PINNED = _pinned.with_only_columns(_c.owner)
+DELETE_GONE = delete(records).where(
+    in_rows(
+        _c.key,
+        select(_c.key).where(_among_keys).correlate(None).with_for_update(skip_locked=True),
+    )
 )
 
 
@@ -63,10 +113,28 @@ def find_expired(limit: int) -> Op[list[tuple[str, int]]]:
     return [(key, size) for key, size in (yield EXPIRED, {"limit": limit}).rows]
 
 
-def prune_records(keys: Sequence[str]) -> Op[int]:
+def prune_records(keys: Sequence[str], pins: bool) -> Op[int]:
     """Delete these records if they are still expired, and return how many were processed.
 
-    A record whose owning job still exists is kept for another hour instead.
+    A record whose job still exists is pinned if `pins` is true and the job is dead or not due
+    within the hour. Otherwise it is kept for another hour.
     """
     row = {"keys": as_json(keys)}
-    return (yield DELETE_ORPHANS, row).count + (yield KEEP_OWNED, row).count
+    if (count := (yield DELETE_ORPHANS, row).count) == len(keys):
+        return count
+    if pins:
+        owners = {"refs": as_json([ref for (ref,) in (yield OWNERS, row).rows])}
+        flagged = [*(yield FLAG_SLEEPING, owners).rows, *(yield FLAG_DEAD, owners).rows]
+        count += (yield PIN, {**row, "refs": as_json([ref for (ref,) in flagged])}).count
+    return count + (yield KEEP_OWNED, row).count
+
+
+def unpin(gone: Sequence[tuple[str, str]]) -> Op[None]:
+    """Let the pinned records of deleted jobs expire. `gone` has the keys and refs of `gone/` rows.
+
+    If an open transaction has locked one of a job's records, its `gone/` row is kept for next time.
+    """
+    refs = {"refs": as_json([ref for _, ref in gone])}
+    yield UNPIN, refs
+    left = {ref for (ref,) in (yield STILL_PINNED, refs).rows}
+    yield DELETE_GONE, {"keys": as_json([key for key, ref in gone if ref not in left])}

@@ -12,7 +12,7 @@ from alkstore_core._records import Records, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
 from alkstore_core._state.status import cancel, cancelled_refs
-from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._state.task_names import DAY, declare_tasks
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
@@ -63,7 +63,7 @@ class Coordinator(Runner):
         self._enqueuing = 0
 
     async def _work(self) -> None:
-        for chore in (self._deliver_cancellations, self._recover_locks, self._clean):
+        for chore in (self._deliver_cancellations, self._recover_locks, self._clean, self._declare):
             self._start_helper(self._repeat(chore))
         for task in self._scheduled or ():
             if task.timetable is not None:
@@ -148,14 +148,18 @@ class Coordinator(Runner):
             await promote_waiters(records)
         await self._store.sleep_until(mark + CHECK_S)
 
+    async def _declare(self) -> None:
+        """Store the names of the worker's tasks, and renew them once a day."""
+        mark, tasks = self._store.mark(), self._worker.tasks().values()
+        named = {name for task in tasks for name in task.named_queues}
+        await declare_tasks(self._records, {task.name: task.queue for task in tasks}, named)
+        await self._store.sleep_until(mark + DAY)
+
     async def _clean(self) -> None:
         """Expire overdue jobs, report dead jobs not yet reported, and delete old data."""
         records, mark = self._records, self._store.mark()
-        tasks = self._worker.tasks().values()
-        named = {name for task in tasks for name in task.named_queues}
-        await declare_tasks(records, {task.name: task.queue for task in tasks}, named)
         if await records.claim_chore(f"clean/{self._queue_set}", CLEAN_S):
-            queues = sorted(self._worker.tasks().keys() & await self._store.queues())
+            queues = sorted(await records.reader().queues_to_sweep(list(self._worker.tasks())))
             for queue in queues:
                 await expire_jobs(records, queue)
             await self._worker.report_deaths()

@@ -1,4 +1,4 @@
-"""Store on each job what it is waiting for."""
+"""Store on each job what it waits for, whether it pins records, and if its death is reported."""
 
 from __future__ import annotations
 
@@ -16,7 +16,33 @@ down_revision = "0002"
 branch_labels = None
 depends_on = None
 
-_ALTERED = ("__alkstore_jobs",)
+indexes = {
+    "__alkstore_dead_jobs_unreported": (
+        "__alkstore_dead_jobs (queue, died_at) WHERE reported IS NULL"
+    ),
+    "__alkstore_records_pinned": (
+        "__alkstore_records (owner) WHERE expires_at - 9223372036854775806 = 0"
+    ),
+}
+
+_ALTERED = ("__alkstore_jobs", "__alkstore_dead_jobs")
+
+# The trigger only inserts a row with a new key, so a deletion never waits for a lock on a record.
+_UNPIN = """CREATE FUNCTION {schema}.__alkstore_unpin() RETURNS trigger
+LANGUAGE plpgsql AS $alkstore$
+BEGIN
+    EXECUTE concat('INSERT INTO ', quote_ident(TG_TABLE_SCHEMA), '.__alkstore_records ',
+        '(key, value, version) VALUES ($1, ''null'', $2) ON CONFLICT DO NOTHING')
+    USING concat('gone/', TG_TABLE_NAME, '/', OLD.id), OLD.pinned_ref;
+    RETURN NULL;
+END $alkstore$"""
+_OWN_UNPIN = """DO $alkstore$
+BEGIN
+    EXECUTE (
+        SELECT concat('ALTER FUNCTION ', CAST(relnamespace AS regnamespace),
+            '.__alkstore_unpin() OWNER TO ', CAST(relowner AS regrole))
+        FROM pg_catalog.pg_class WHERE oid = CAST({jobs} AS regclass));
+END $alkstore$"""
 
 # While a request for a table's lock waits behind an open transaction, every other statement on the
 # table waits behind that request. So ask briefly and repeatedly, until `lock_timeout` has passed.
@@ -53,3 +79,13 @@ def upgrade(operations: Operations, schema: str) -> None:
         Column("wait_until", BigInteger),
     ):
         operations.add_column("__alkstore_jobs", column, schema=schema)
+    operations.add_column("__alkstore_dead_jobs", Column("reported", BigInteger), schema=schema)
+    name = '"' + schema.replace('"', '""').replace(":", r"\:") + '"'
+    operations.execute(_UNPIN.format(schema=name))
+    operations.execute(_OWN_UNPIN.format(jobs=table_literal(schema, "__alkstore_jobs")))
+    for table in _ALTERED:
+        operations.add_column(table, Column("pinned_ref", Text), schema=schema)
+        operations.execute(
+            f"CREATE TRIGGER __alkstore_unpin AFTER DELETE ON {name}.{table} FOR EACH ROW "
+            f"WHEN (OLD.pinned_ref IS NOT NULL) EXECUTE FUNCTION {name}.__alkstore_unpin()"
+        )

@@ -3,18 +3,18 @@
 A marker record says that a death is reported. A worker that dead-letters a job writes the marker
 and the alert in the same commit. A dead job has no marker if it expired, if the claim of its last
 attempt expired, or if a supervisor or a worker of an older release dead-lettered it. Whichever
-worker adds the missing marker first reports that death.
+worker adds the missing marker first reports that death. The dead job itself is then marked as
+reported, so that no later check reads it.
 """
 
 from __future__ import annotations
 
 import asyncio
-import json
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record, ref_of
-from alkstore_core._state import keys
+from alkstore_core._records import PAGE, ref_of
+from alkstore_core._state.deaths import MARKERS, PLAIN_TTL, Horizons, marker
 from alkstore_core._state.flows import layout
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
@@ -30,48 +30,27 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Executor, Route, Run
 
-OVERLAP_S: Final = 60
-"""Seconds by which checks for dead jobs overlap, since a death may commit after its `died_at`."""
-
-FIRST_CHECK_S: Final = 3600
-"""How many seconds into the past the first check of a queue looks for deaths."""
-
-POSITION_TTL: Final = 30 * 86_400
-
-PLAIN_TTL: Final = 7 * 86_400
-"""Seconds to keep the "death reported" record of a job that is not a task call.
-
-Such jobs are not reported if they died longer ago, because their record may have expired.
-"""
-
 FINISH_S: Final = 2.0
 """The most seconds that a shutdown waits for a job's death to be recorded and logged."""
 
 _log = logging.getLogger(LOOP_LOGGER)
 
 
-def marker(job: Job) -> RecordWrite:
-    """Build the record that marks a job's death as reported.
-
-    The key includes the job's id. Redriving a dead job gives it a new id, so if it dies again, that
-    death is reported too.
-    """
-    if ref := ref_of(job):
-        return record(f"death/{ref}/{job.id}", None, keys.STATUS_TTL, ref)
-    return record(f"death/{job.created_at}/{job.id}", None, PLAIN_TTL + FIRST_CHECK_S)
+def _marker(job: Job) -> RecordWrite:
+    return marker(ref_of(job), job.id, job.created_at)
 
 
 def with_report(run: Run, settlement: Settlement) -> Settlement:
     """Add the "death reported" record and any `on_dead` job to a dead job's final write."""
     alerts = run.route.executor.alerts(run.job, settlement.error or "")
-    records = (*settlement.records, marker(run.job))
+    records = (*settlement.records, _marker(run.job))
     return settlement._replace(records=records, jobs=(*settlement.jobs, *alerts))
 
 
 async def has_records(records: Records) -> bool:
     """Return whether the engine supports key-value records, which track the reported deaths."""
     try:
-        await records.get("death/")
+        await records.get(MARKERS)
     except NotSupported:
         return False
     return True
@@ -106,35 +85,35 @@ def log_death(executor: Executor, job: Job, text: str, error: BaseException | No
         _log.warning(text, job.id, fault, extra=job_event("job.dead_unreported", job))
 
 
-async def report_deaths(records: Records, routes: Mapping[str, Route]) -> int:
+async def report_deaths(
+    records: Records, routes: Mapping[str, Route], horizons: Horizons | None = None
+) -> int:
     """Log each unreported dead job and enqueue its `on_dead` task. Return the number of jobs.
 
     In queues with an `on_dead` task, first dead-letter the expired jobs, so that they are reported
     promptly.
     """
-    now, count = await records.store.now(), 0
-    queues = sorted(routes.keys() & await records.reader().names("queue"))
-    positions = {queue: f"chore/deaths/{keys.digest(queue)}" for queue in queues}
-    checked = {r.key: json.loads(r.value) async for r in records.get_many([*positions.values()])}
-    for queue, key in positions.items():
-        executor, after = routes[queue].executor, 0
-        if executor.has_alerts:
-            await expire_jobs(records, queue)
-        since = checked[key] - OVERLAP_S if key in checked else now - FIRST_CHECK_S
-        while page := await records.reader().list_deaths(queue, since, PAGE, after):
-            after = page[-1].id
-            recent = [job for job in page if ref_of(job) or (job.died_at or 0) > now - PLAIN_TTL]
-            unmarked = {marker(job).key: job for job in recent}
-            async for known in records.get_many(list(unmarked)):
-                del unmarked[known.key]
-            for job in unmarked.values():
-                count += await _uninterrupted(_report(records, executor, job))
-    # Save the time of this check at most once per `OVERLAP_S` for each queue, to avoid most writes.
-    # An outdated time is harmless: the next check just reads further back.
-    if stale := [
-        k for k in positions.values() if k not in checked or now - checked[k] >= OVERLAP_S
-    ]:
-        await (await records.writer()).put_records([record(k, now, POSITION_TTL) for k in stale])
+    now, count, horizons = await records.store.now(), 0, horizons or Horizons()
+    queues = sorted(routes)
+    alerting = [queue for queue in queues if routes[queue].executor.has_alerts]
+    await horizons.renew(records, queues, [q for q in queues if routes[q].listed], now)
+    for queue in sorted(await records.reader().queues_to_sweep(alerting)) if alerting else ():
+        await expire_jobs(records, queue)
+    since = min(map(horizons.of, queues), default=now)
+    while page := await records.reader().list_unreported(queues, since, PAGE):
+        unmarked = {
+            _marker(job).key: job
+            for job in sorted(page, key=lambda job: job.id)
+            if (job.died_at or 0) >= horizons.of(job.queue)
+            and (ref_of(job) or (job.died_at or 0) > now - PLAIN_TTL)
+        }
+        async for known in records.get_many(list(unmarked)):
+            del unmarked[known.key]
+        for job in unmarked.values():
+            count += await _uninterrupted(_report(records, routes[job.queue].executor, job))
+        marked = await (await records.writer()).mark_reported([job.id for job in page])
+        if not marked or len(page) < PAGE:
+            break
     return count
 
 
@@ -161,12 +140,12 @@ async def _uninterrupted(report: Awaitable[bool]) -> bool:
 
 async def _report(records: Records, executor: Executor, job: Job) -> bool:
     if executor.has_alerts:
-        # `list_deaths` omits payloads, but the `on_dead` task needs the dead job's arguments.
+        # `list_unreported` omits payloads, but the `on_dead` task needs the dead job's arguments.
         job = await records.reader().get_job(job.queue, job.id) or job
     text = job.last_error or ""
     alerts = executor.alerts(job, text)
     async with records.transaction() as session:
-        if not await session.add_records((marker(job),)):
+        if not await session.add_records((_marker(job),)):
             return False
         for queue, payload, spec in alerts:
             await session.insert_jobs(queue, (payload,), spec, wake=(Topic("queue", queue),))

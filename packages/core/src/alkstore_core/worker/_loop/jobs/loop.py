@@ -7,6 +7,7 @@ import logging
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._records import Records
+from alkstore_core._state.deaths import Horizons
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.support.decision import Cause
@@ -130,6 +131,7 @@ class Loop(Runner):
         self._wakes = Wakes(intake, self._standby, label, events, mutes_backlogs=mutes)
         self._in_round = self._has_threads = False
         self._checked_deaths = False
+        self._horizons = Horizons()
         self._refunded: list[tuple[str, int]] = []
 
     @property
@@ -200,7 +202,7 @@ class Loop(Runner):
         :meta private:
         """
         try:
-            return await report_deaths(self._records, self._intake.routes)
+            return await report_deaths(self._records, self._intake.routes, self._horizons)
         except NotSupported:
             return 0
 

@@ -1,0 +1,88 @@
+"""The records that make workers report each death of a job once.
+
+| Key | Value |
+|---|---|
+| `death/REF/ID` | none; the *marker*, which commits with the report of that death |
+| `chore/deaths/QUEUE` | the queue's *horizon*: earlier deaths are not reported |
+
+The horizon keeps a worker from reporting every old dead job of a queue that it is the first to
+serve.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import PAGE, record
+from alkstore_core._state import keys
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite
+
+MARKERS: Final = "death/"
+
+DAY: Final = 86_400
+OVERLAP_S: Final = 60
+"""Seconds before a horizon that are checked too, since a death may commit after its `died_at`."""
+
+RECENT_S: Final = 3600
+"""Deaths of this many seconds ago are reported whatever the horizon."""
+
+HORIZON_TTL: Final = 30 * DAY
+
+PLAIN_TTL: Final = 7 * DAY
+"""Seconds to keep the marker of a job that has no ref. Its death is not reported after that."""
+
+
+def marker(ref: str, job_id: int, created_at: int) -> RecordWrite:
+    """Build the record that marks a death as reported. `ref` is empty if the job has none.
+
+    A redrive gives the job a new id, so if it dies again, that death is reported too.
+    """
+    if ref:
+        return record(f"{MARKERS}{ref}/{job_id}", None, keys.STATUS_TTL, ref)
+    return record(f"{MARKERS}{created_at}/{job_id}", None, PLAIN_TTL + RECENT_S)
+
+
+def horizon_key(queue: str) -> str:
+    """Return the key of a queue's horizon."""
+    return f"chore/deaths/{keys.digest(queue)}"
+
+
+class Horizons:
+    """A worker's copy of its queues' horizons, which it reads and renews once a day."""
+
+    def __init__(self) -> None:
+        self._since: dict[str, int] = {}
+        self._default = 0
+        self._read_at = -math.inf
+
+    def of(self, queue: str) -> int:
+        """Return the earliest time of death to report in a queue."""
+        return self._since.get(queue, self._default)
+
+    async def renew(
+        self, records: Records, queues: Collection[str], usual: Collection[str], now: int
+    ) -> None:
+        """Store a horizon for the `usual` queues, and for the other `queues` that have jobs."""
+        if 0 <= now - self._read_at < DAY:
+            return
+        names = {*usual, *set(queues).intersection(await records.reader().names("queue"))}
+        wanted = {horizon_key(queue): queue for queue in sorted(names)}
+        since = dict.fromkeys(wanted, now - RECENT_S)
+        async for stored in records.get_many(list(wanted)):
+            since[stored.key] = min(json.loads(stored.value) - OVERLAP_S, now - RECENT_S)
+        self._since = {wanted[key]: time for key, time in since.items()}
+        self._default = now - RECENT_S
+        # Store the horizon that the previous day's checks have covered. A first read only renews
+        # the stored one, because this worker has yet to report what died since then.
+        covered = now - 2 * DAY if now - self._read_at < 2 * DAY else -math.inf
+        writes = [record(k, max(t + OVERLAP_S, covered), HORIZON_TTL) for k, t in since.items()]
+        for start in range(0, len(writes), PAGE):
+            await (await records.writer()).put_records(writes[start : start + PAGE])
+        self._read_at = now

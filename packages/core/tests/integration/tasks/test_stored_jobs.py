@@ -1,0 +1,115 @@
+"""Dead and sleeping jobs cost a worker nothing, and their records go when they go."""
+
+import pytest
+from flow_rig import redrive, stored_job
+from task_rig import OnEveryEngine
+
+from alkstore_core import App, Fail, ManualClock, copy_store, current_job, open_store
+from alkstore_core._records import Records
+from alkstore_core.worker import DeadJob
+from alkstore_mem.testing import drain
+
+DAY = 86_400
+
+
+def declare(store, alerts):
+    """Return an App whose task `order` dies or sleeps for 30 days, and that task."""
+    app = App(store, on_dead="alert")
+
+    @app.task(name="alert")
+    async def alert(dead: DeadJob) -> None:
+        alerts.append(dead.id)
+
+    @app.task(name="order")
+    async def order(fails: bool) -> None:
+        await current_job().step("charge", int)
+        if fails:
+            raise Fail("no such order")
+        await current_job().sleep("remind", 30 * DAY)
+
+    return app, order
+
+
+async def owned(store):
+    """Prune the records, and return the rest that jobs own or that deletions have left."""
+    await Records(store).prune()
+    return [r[:5] async for r in Records(store).scan("") if r.owner or r.key.startswith("gone/")]
+
+
+class TestRecords(OnEveryEngine):
+    """The records that a job owns."""
+
+    @pytest.mark.parametrize("end", ["finish", "cancel", "purge", "redrive"])
+    async def test_kept_untouched_until_the_job_goes(self, store, clock, end):
+        """They are rewritten once, not every hour, and go however the job is deleted."""
+        app, order = declare(store, [])
+        ref = await order.enqueue(end in {"purge", "redrive"})
+        await drain(app)
+        await clock.advance(DAY)
+        pinned = await owned(store)
+        await clock.advance(20 * DAY)
+        assert pinned == await owned(store) != []
+        if end == "redrive":
+            await redrive(store, ref)
+            assert [each[:3] for each in await owned(store)] == [each[:3] for each in pinned]
+            await clock.advance(3600)
+        if end == "finish":
+            await drain(app, advance=True)
+        elif end == "purge":
+            await store.queue("order").purge_dead()
+        else:
+            await store.queue("order").cancel((await stored_job(store, ref)).id)
+        await clock.advance(3601 if end == "finish" else 1)
+        assert await owned(store) == []
+
+    async def test_in_a_copy(self, store, clock, tmp_path):
+        """They are kept in the target too, and go with their job there."""
+        app, order = declare(store, [])
+        ref = await order.enqueue(False)
+        await drain(app)
+        await clock.advance(DAY)
+        pinned = await owned(store)
+        async with open_store(f"sqlite:///{tmp_path}/copy.db", clock=clock) as target:
+            await copy_store(store, target)
+            await clock.advance(1)
+            assert await owned(target) == pinned
+            await target.queue("order").cancel((await stored_job(target, ref)).id)
+            assert await owned(target) == []
+
+
+class TestDeaths(OnEveryEngine):
+    """Whether a death has been reported."""
+
+    async def test_a_reported_death_is_not_read_again(self, store):
+        """The dead job itself says so."""
+        app, order = declare(store, alerts := [])
+        await order.enqueue(True)
+        await drain(app)
+        assert len(alerts) == 1
+        assert await Records(store).reader().list_unreported(["order"], 0, 9) == []
+
+    async def test_once_across_a_copy(self, store, clock, tmp_path):
+        """The target reports the deaths that the source had not, however old, and no others."""
+        app, order = declare(store, alerts := [])
+        await order.enqueue(False)
+        reported = await order.enqueue(True)
+        await drain(app)
+        unreported = await order.enqueue(True)
+        await (await store.queue("order").claim_one("supervisor")).fail("crashed")
+        await clock.advance(DAY)
+        async with open_store(f"sqlite:///{tmp_path}/copy.db", clock=clock) as target:
+            await copy_store(store, target)
+            await drain(declare(target, alerts)[0])
+        assert alerts == [reported.id, unreported.id]
+
+    async def test_after_the_clock_is_corrected(self, url, tmp_path):
+        """A check made while the clock was ahead does not hide later deaths."""
+        url, alerts = url.replace("mem:", f"sqlite:///{tmp_path}/a.db"), []
+        async with open_store(url, clock=ManualClock(2_000_000_000)) as store:
+            await drain(declare(store, alerts)[0])
+        async with open_store(url, clock=ManualClock()) as store:
+            app, order = declare(store, alerts)
+            ref = await order.enqueue(True)
+            await (await store.queue("order").claim_one("supervisor")).fail("crashed")
+            await drain(app)
+        assert alerts == [ref.id]
