@@ -179,7 +179,11 @@ class Records:
         Across all processes, only one caller gets true in each `interval` seconds.
         """
         key = f"chore/{chore}"
-        return await self.get(key) is None and await self.replace(None, record(key, 0, interval))
+        stored = await self.get(key)
+        # A claim that seems to last much longer dates from before the clock was set back.
+        if stored is not None and (stored.expires_at or 0) <= stored.read_at + 2 * interval:
+            return False
+        return await self.replace(stored, record(key, 0, interval))
 
     async def prune(self) -> None:
         """Delete expired records, in batches."""

@@ -14,7 +14,6 @@ from alkstore_core.worker._tasks.drain import Drain, error_of, handler_route
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
-from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due
 
 __all__ = [
     "Callee",
@@ -30,7 +29,6 @@ __all__ = [
     "Threads",
     "call",
     "call_sync",
-    "enqueue_due",
     "error_of",
     "fail_waiters",
     "handler_route",

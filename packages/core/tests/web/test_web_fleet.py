@@ -16,6 +16,8 @@ from alkstore_core.web._error_groups import error_groups
         "run-periodic",
         "redrive-group",
         "run-schedule",
+        "pause-schedule",
+        "resume-schedule",
         "unschedule",
     ],
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import math
 import os
@@ -62,6 +63,9 @@ class Runtime:
         self._background: set[asyncio.Task[Any]] = set()
         self._opening = asyncio.Lock()
         self._closing: asyncio.Task[None] | None = None
+        self._clock_read: int | None = None
+        self._set_back = 0
+        """The seconds by which the injected clock has been set back in total."""
 
     @property
     def is_open(self) -> bool:
@@ -201,9 +205,14 @@ class Runtime:
         return await to_the_end(task)
 
     def mark(self) -> float:
-        """Return the injected clock's time, or else the monotonic time, for `sleep_since`."""
+        """Return a monotonic time for `sleep_since`. It follows the injected clock, if any."""
         clock = self.engine.clock
-        return time.monotonic() if clock is None else clock.now()
+        if clock is None:
+            return time.monotonic()
+        before, self._clock_read = self._clock_read, (now := clock.now())
+        if before is not None and now < before:
+            self._set_back += before - now
+        return now + self._set_back
 
     async def sleep_since(self, mark: float, seconds: int) -> None:
         """Wait until `seconds` have passed since `mark`.
@@ -221,8 +230,14 @@ class Runtime:
         clock = self.engine.clock
         if clock is not None:
             # Cap the time, so that it fits the engine's 64-bit timestamps.
-            await clock.sleep_until(math.ceil(min(mark, float(2**62))))
-            return
+            end = math.ceil(min(mark, float(2**62)))
+            while True:
+                self.mark()
+                # Start over every second, because the clock may be set back meanwhile.
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(1):
+                        await clock.sleep_until(end - self._set_back)
+                        return
         while (left := mark - time.monotonic()) > 0:  # noqa: ASYNC110 - there is no event to await.
             # Sleep at most a day at a time, because event loops reject very long timers.
             await asyncio.sleep(min(left, 86_400))

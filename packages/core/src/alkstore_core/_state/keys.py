@@ -22,17 +22,27 @@ TIMEOUT_HEADER: Final = "alkstore-timeout"
 SENT_HEADER: Final = "alkstore-sent"
 """Marks a job that was sent by name and lacks its task's options.
 
-The value lists the options that the sender set explicitly.
+The value lists the options that the sender set explicitly, or is `NEEDS_HOOKS`.
 """
+NEEDS_HOOKS: Final = "hooks"
+"""Says that no App's `on_enqueue` hooks have seen the job yet."""
 
 CANCELS: Final = "cancel/"
 DUE: Final = "due/"
 OPTIONS: Final = "options/"
+PAUSED: Final = "paused/"
+"""Followed by the key of a schedule that is paused."""
 PERIODIC: Final = "periodic/"
 SCHEDULES: Final = "schedule/"
 WAITERS: Final = "waiter/"
 CANCEL_CHANNEL: Final = channel("cancel")
 SCHEDULE_CHANNEL: Final = channel("task-schedules")
+
+BROKEN_TIME: Final = 0
+"""The time in the index key of a task schedule whose job a worker could not build.
+
+Workers of release 0.3 take such a schedule to be due, as it is.
+"""
 
 SHORT_TTL: Final = 60
 """The TTL in seconds of records that are not needed after their job is deleted."""

@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._records import new_id, record, ref_of
 from alkstore_core.support.logs import event, warner
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.timers import Alarm, Retrier
 
 if TYPE_CHECKING:
@@ -85,7 +86,9 @@ def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:
         return None
     match = _RATE.fullmatch(str(text).strip())
     if match is None:
-        raise ValueError(f"invalid {option} {text!r}; write it like '5/s', '100/10m' or '1000/h'")
+        raise ValueError(
+            f"invalid {option} {quoted(text)}; write it like '5/s', '100/10m' or '1000/h'"
+        )
     return Rate(int(match[1]), int(match[2] or 1) * _UNITS[match[3][0]])
 
 
@@ -93,6 +96,10 @@ class _Starts(NamedTuple):
     time: float
     jobs: int
     unconfirmed: str = ""
+
+    def is_after(self, now: float) -> bool:
+        """Return whether these starts were dated by a clock that has since been set back."""
+        return self.time > now + UNCONFIRMED_S
 
 
 class _State(NamedTuple):
@@ -268,8 +275,9 @@ class Limiter:
                     self._state = _State(version, starts, running)
                     return None, RECHECK_S
                 mark = self._records.store.mark()
-                now, starts = await self._confirmed(starts)
-                if not self._used:
+                stored = starts
+                now, starts = await self._confirmed(stored)
+                if not self._used and not any(entry.is_after(now) for entry in stored):
                     self._state = _State(version, starts, running)
                     break
                 if await self._save(version, starts, running):
@@ -302,15 +310,19 @@ class Limiter:
         self._spare = 0
         now, window = await self._records.runtime.engine.precise_now(), self._window()
         groups: dict[object, _Starts] = {}
-        for entry in sorted(
-            _Starts(now, self._used[each.unconfirmed]) if each.unconfirmed in self._used else each
-            for each in starts
-        ):
+        for entry in sorted(self._dated(each, now) for each in starts):
             if entry.jobs and entry.time + window > now:
                 group = entry.unconfirmed or entry.time * BUCKETS // window
                 earlier = groups[group].jobs if group in groups else 0
                 groups[group] = entry._replace(jobs=entry.jobs + earlier)
         return now, list(groups.values())
+
+    def _dated(self, entry: _Starts, now: float) -> _Starts:
+        if entry.unconfirmed in self._used:
+            return _Starts(now, self._used[entry.unconfirmed])
+        if entry.is_after(now):
+            return entry._replace(time=now + UNCONFIRMED_S if entry.unconfirmed else now)
+        return entry
 
     def _window(self) -> float:
         period = self._limits.rate.period if self._limits.rate else 0

@@ -118,6 +118,10 @@ class TaskNames:
                 live.update({tasks.get(name, name) for name in served})
         return live
 
+    async def undeclared(self, tasks: Iterable[str]) -> set[str]:
+        """Return the `tasks` that no live worker declares. If none is live, past workers count."""
+        return set(tasks).difference(await self.live_tasks() or self.defaults)
+
     async def all(self) -> list[str]:
         """Return the sorted names of all plain queues, tasks and named queues."""
         pairs = await self.pairs(self.stored)

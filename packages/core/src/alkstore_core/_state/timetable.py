@@ -1,30 +1,25 @@
-"""The run times of a periodic task."""
+"""The run times of a periodic task or task schedule."""
 
 from __future__ import annotations
 
+import functools
 import itertools
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
-from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
 from cronsim import CronSim, CronSimError
 
+from alkstore_core._state.cron import ALIASES, FIELDS, find_zone, standard_cron
+from alkstore_core.support.quoting import quoted
+
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Iterator, Sequence
 
 ON_TIME_S: Final = 60
 """A scheduled run that is at most this many seconds late counts as on time, not as missed."""
 
-_ALIASES: Final = {
-    "@hourly": "0 * * * *",
-    "@daily": "0 0 * * *",
-    "@midnight": "0 0 * * *",
-    "@weekly": "0 0 * * 0",
-    "@monthly": "0 0 1 * *",
-    "@yearly": "0 0 1 1 *",
-    "@annually": "0 0 1 1 *",
-}
-_FIELDS: Final = 5
+RUNS_AT_ONCE: Final = 1000
+"""The most runs of one schedule per transaction, which must end before its lease does."""
 
 
 def spec_of(when: str | int, timezone: str) -> str:
@@ -41,23 +36,18 @@ class Timetable:
     """
 
     def __init__(self, when: str | int, timezone: str, catch_up: int) -> None:
-        try:
-            self._zone = ZoneInfo(timezone)
-        except (ZoneInfoNotFoundError, ValueError, OSError):
-            raise ValueError(
-                f"unknown time zone {timezone!r}; use an IANA name such as 'Europe/Berlin'"
-            ) from None
-        self.when: str | int = when
-        self.timezone: str = timezone
+        self._zone = find_zone(timezone)
+        self.when: str | int = standard_cron(when) if isinstance(when, str) else when
+        self.timezone: str = self._zone.key
         self.catch_up: int = catch_up
-        self._when = when
         self.checked_at: int | None = None
-        """The Unix time at which this process last enqueued the schedule's due runs."""
-        self.spec: str = spec_of(when, timezone)
-        if isinstance(when, str):
-            self._when = _ALIASES.get(when, when)
-            invalid = f"invalid cron expression {when!r}"
-            if len(self._when.split()) != _FIELDS:
+        """The Unix time at which this process last had no due run of the periodic task left."""
+        self.spec: str = spec_of(self.when, self.timezone)
+        self._when = self.when
+        if isinstance(self.when, str):
+            self._when = ALIASES.get(self.when, self.when)
+            invalid = f"invalid cron expression {quoted(when)}"
+            if len(self._when.split()) != FIELDS:
                 raise ValueError(f"{invalid}: expected minute, hour, day, month and weekday")
             try:
                 self.next_after(0)
@@ -106,3 +96,25 @@ class Timetable:
             if datetime.fromtimestamp(time, self._zone).replace(tzinfo=None) == wall:
                 return time
             wall += timedelta(minutes=1)
+
+
+@functools.lru_cache(maxsize=1024)
+def timetable_for(spec: str, catch_up: int) -> Timetable:
+    """Parse the text that `spec_of` returns, or raise `ValueError`."""
+    if spec.startswith("every "):
+        return Timetable(int(spec.split()[1]), "UTC", catch_up)
+    cron, _, zone = spec.removesuffix(")").rpartition(" (")
+    return Timetable(cron, zone, catch_up)
+
+
+@functools.lru_cache(maxsize=256)
+def plan(spec: str, catch_up: int, last: int, now: int) -> tuple[Sequence[int], int]:
+    """Return the run times after `last` to enqueue at `now`, and the run time that follows them.
+
+    The result is cached because many schedules have the same run times.
+    """
+    timetable = timetable_for(spec, catch_up)
+    times = timetable.due(last, now)
+    if len(times) > RUNS_AT_ONCE:
+        return times[:RUNS_AT_ONCE], times[RUNS_AT_ONCE]
+    return times, timetable.next_after(now)

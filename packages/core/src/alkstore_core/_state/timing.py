@@ -31,9 +31,9 @@ SHORTEST_WINDOW: Final = 0.25
 def for_clock(
     clock: Clock | None,
     spec: JobSpec,
-    delay: float | timedelta | None,
+    delay: float | timedelta | str | None,
     run_at: float | datetime | None,
-    expires: float | timedelta | None,
+    expires: float | timedelta | str | None,
 ) -> JobSpec:
     """Adjust a spec's rounding so that its job starts no sooner, and expires no later, than asked.
 

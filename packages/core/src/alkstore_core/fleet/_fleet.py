@@ -23,10 +23,11 @@ from alkstore_core.queues import JobSource
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
 from alkstore_core.support.names import check_name
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
-from alkstore_core.tasks._schedules import schedules
-from alkstore_core.tasks._schedules.periodic_records import enqueue_extra, is_listed, unlist
+from alkstore_core.tasks._schedules import control, schedules
+from alkstore_core.tasks._schedules.stored import key_of, periodic_key
 from alkstore_core.values import ScheduleOpts
 
 if TYPE_CHECKING:
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
         HistoryPoint,
         JobDetails,
         PeriodicTask,
+        ScheduleKind,
         WorkerInfo,
         WorkflowDetails,
     )
@@ -114,10 +116,12 @@ class Fleet:
         """Enqueue an extra run of a periodic task, without moving its next run.
 
         Returns:
-            The job's id, or `None` if `periodic` does not list the task.
+            The job's id, or `None` if `periodic` does not list the task. With `overlap=False`, a
+            run that is pending or running is returned instead of a new one. If the App has
+            `on_enqueue` hooks, a worker calls them and gives the job a new id.
 
         """
-        return await enqueue_extra(self._records, check_name("queue", name))
+        return await control.enqueue_extra(self._records, periodic_key(name))
 
     async def forget_periodic(self, name: str) -> bool:
         """Remove a task from the list that `periodic` returns. Return false if it was not there.
@@ -125,7 +129,7 @@ class Fleet:
         Use this after deleting the task from the code. A worker that still declares the task keeps
         running it, and lists it again within a minute.
         """
-        return await unlist(self._records, check_name("queue", name))
+        return await control.unlist(self._records, periodic_key(name))
 
     async def run_schedule(self, name: str) -> int | None:
         """Enqueue an extra job for a schedule that was created with `Store.schedule`.
@@ -160,13 +164,38 @@ class Fleet:
             The id of the job, or of the one that holds its unique key; `None` for an unknown name.
 
         """
-        return await schedules.enqueue_extra(self._records, name)
+        return await control.enqueue_extra(self._records, key_of(name))
 
     async def delete_task_schedule(self, name: str) -> bool:
         """Delete one of the `task_schedules`. Return false if there is none with this name."""
-        key = schedules.key_of(name)
+        key = key_of(name)
         async with self._records.transaction() as session:
             return await schedules.delete_schedule(session, key)
+
+    async def pause_schedule(self, name: str, *, kind: ScheduleKind | None = None) -> bool | None:
+        """Stop a periodic task or task schedule from enqueuing jobs. Its existing jobs still run.
+
+        The pause survives deploys and saving the schedule again. Workers of releases 0.2 and 0.3
+        ignore the pause of a periodic task.
+
+        Args:
+            name: The name of the periodic task or task schedule.
+            kind: Which of the two to pause if both have this name. Default: both.
+
+        Returns:
+            True if it is now paused, false if it already was, and `None` for an unknown name.
+
+        """
+        return await self._set_schedule_paused(name, kind, paused=True)
+
+    async def resume_schedule(self, name: str, *, kind: ScheduleKind | None = None) -> bool | None:
+        """Undo `pause_schedule`. The pause counts as downtime, so up to `catch_up` runs follow.
+
+        Returns:
+            True if it is now resumed, false if it was not paused, and `None` for an unknown name.
+
+        """
+        return await self._set_schedule_paused(name, kind, paused=False)
 
     async def workers(self) -> list[WorkerInfo]:
         """List the live worker processes, oldest first.
@@ -177,8 +206,8 @@ class Fleet:
 
     async def periodic(self) -> list[PeriodicTask]:
         """List the periodic tasks with their next run times, sorted by name."""
-        stored = self._records.scan(keys.PERIODIC)
-        tasks = [reading.periodic_task(each) async for each in stored if is_listed(each)]
+        stored = control.scan_schedules(self._records, keys.PERIODIC)
+        tasks = [reading.periodic_task(each) async for each in stored]
         return sorted(tasks, key=lambda task: task.name)
 
     async def tasks(self, *, period: int | timedelta = 3600) -> list[TaskSummary]:
@@ -282,6 +311,18 @@ class Fleet:
         async with self._records.transaction() as session:
             taken = await signal.write(session)
         return await signal.has_job(self._records) if taken is None else taken
+
+    async def _set_schedule_paused(
+        self, name: str, kind: ScheduleKind | None, *, paused: bool
+    ) -> bool | None:
+        kinds = {"task_schedule": key_of(name), "periodic": periodic_key(name)}
+        if kind is not None and kind not in kinds:
+            raise InvalidArgument(f"kind must be 'periodic' or 'task_schedule', not {quoted(kind)}")
+        results = {
+            await control.set_paused(self._records, key, paused=paused)
+            for key in (kinds.values() if kind is None else [kinds[kind]])
+        }
+        return None if results == {None} else True in results
 
     async def _select(self, queue: str | JobSource) -> Selection:
         source = self._source(queue)

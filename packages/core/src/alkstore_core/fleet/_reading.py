@@ -5,9 +5,7 @@ from __future__ import annotations
 import contextlib
 import json
 from typing import TYPE_CHECKING, Final
-from urllib.parse import unquote
 
-from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import AttemptError, State, TaskStatus, read_status
@@ -27,6 +25,7 @@ if TYPE_CHECKING:
 
     from alkstore_core._records import Records
     from alkstore_core.spi import StoredRecord
+    from alkstore_core.tasks._schedules.stored import Schedule
     from alkstore_core.values import Job
 
 _STATES: Final[dict[str, State]] = {"processing": "running", "dead": "failed", "expired": "failed"}
@@ -46,11 +45,12 @@ def worker_info(stored: StoredRecord) -> WorkerInfo:
     )
 
 
-def periodic_task(stored: StoredRecord) -> PeriodicTask:
-    """Decode the record that holds a periodic task's schedule and next run time."""
-    value = json.loads(stored.value)
-    name = unquote(stored.key.removeprefix(keys.PERIODIC))
-    return PeriodicTask(name=name, spec=value["spec"], next_run_at=value["next"])
+def periodic_task(schedule: Schedule) -> PeriodicTask:
+    """Describe a periodic task's stored schedule."""
+    upcoming = schedule.state["next"]
+    return PeriodicTask(
+        name=schedule.name, spec=schedule.spec, next_run_at=upcoming, paused=schedule.paused
+    )
 
 
 def history_point(at: int, minutes: Sequence[Totals]) -> HistoryPoint:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from attrs import frozen
 
 if TYPE_CHECKING:
     from alkstore_core._state.status import TaskStatus
     from alkstore_core.values import Job
+
+ScheduleKind = Literal["periodic", "task_schedule"]
 
 
 @frozen
@@ -61,6 +63,7 @@ class PeriodicTask:
     spec: str
     next_run_at: int
     """The time of the next run. It is in the past if no running worker schedules the task."""
+    paused: bool = False
 
 
 @frozen(kw_only=True)

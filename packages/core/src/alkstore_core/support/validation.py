@@ -15,6 +15,7 @@ from alkstore_core.support.durations import (
     whole_seconds,
 )
 from alkstore_core.support.names import check_named_queue
+from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -71,7 +72,7 @@ def check_options(**options: object) -> None:
         if value is None and rule.optional:
             continue
         if isinstance(value, bool) or not isinstance(value, rule.kinds):
-            raise TypeError(f"{name} must be {rule.kind}, not {value!r}")
+            raise TypeError(f"{name} must be {rule.kind}, not {quoted(value)}")
         if isinstance(value, int) and value > I64_MAX:
             raise ValueError(f"{name} must be at most 2**63-1, not {value:#x}")
         if not rule.fits(value):

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
         WorkerInfo,
         WorkflowDetails,
     )
+    from alkstore_core.fleet._values import ScheduleKind
     from alkstore_core.queues import JobSource
     from alkstore_core.values import QueueStats
     from alkstore_core.worker import TaskSchedule
@@ -85,6 +86,14 @@ class SyncFleet:
     def delete_task_schedule(self, name: str) -> bool:
         """Delete one of the `task_schedules`. Return false if there is none with this name."""
         return self._store.call(self._fleet.delete_task_schedule, name)
+
+    def pause_schedule(self, name: str, *, kind: ScheduleKind | None = None) -> bool | None:
+        """Pause a periodic task or task schedule, as `Fleet.pause_schedule` does."""
+        return self._store.call(self._fleet.pause_schedule, name, kind=kind)
+
+    def resume_schedule(self, name: str, *, kind: ScheduleKind | None = None) -> bool | None:
+        """Resume a periodic task or task schedule, as `Fleet.resume_schedule` does."""
+        return self._store.call(self._fleet.resume_schedule, name, kind=kind)
 
     def workers(self) -> list[WorkerInfo]:
         """List the live worker processes, oldest first."""

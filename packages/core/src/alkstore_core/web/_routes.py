@@ -88,6 +88,8 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/run-now", controls.run_now),
             post("/run-periodic", controls.run_periodic),
             post("/run-schedule", schedules.run),
+            post("/pause-schedule", schedules.pause),
+            post("/resume-schedule", schedules.resume),
             post("/unschedule", schedules.delete),
         ]
     app = Starlette(routes=routes, exception_handlers=error_handlers(pages))

@@ -11,7 +11,7 @@ from alkstore_core import ManualClock
 from alkstore_core._records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.tasks._definition.definition import Definition
-from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due, retire_schedules
+from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 1_799_150_400
@@ -35,15 +35,13 @@ class Process:
     """The scheduling of one worker process."""
 
     def __init__(self, store, **options):
-        self.store, self.task = store, Definition(_bill, {"name": "bill", **options})
+        task = Definition(_bill, {"name": "bill", **options})
+        self.store, self.runner = store, ScheduleRunner(Records(store), [task], periodic=[task])
 
     async def check(self):
         """Enqueue what is due, and return the new jobs' times in seconds after the start."""
-        records, queue = Records(self.store), self.store.queue("bill")
-        if self.task.timetable is None:
-            await retire_schedules(records, [self.task])
-        else:
-            await enqueue_due(records, self.task, self.task.timetable, await self.store.now())
+        await self.runner.fire_due(await self.store.now())
+        queue = self.store.queue("bill")
         claimed = await queue.claim_batch("test", 100)
         for handle in claimed:
             await handle.ack()

@@ -243,7 +243,7 @@ async def coroutine(_):
         ({"retry_on": OSError()}, "OSError"),
         ({"retry_on": coroutine}, "coroutine"),
         ({"max_backoff": -1}, "-1"),
-        ({"max_backoff": "1m"}, "max_backoff"),
+        ({"max_backoff": "1M"}, "max_backoff"),
         ({"around": print}, "print"),
         ({"around": [7]}, "7"),
         ({"around": [coroutine]}, "contextlib"),

@@ -279,16 +279,12 @@ class TestAttempts(OnEveryEngine):
 class TestBackground(OnEveryEngine):
     """Work in the background does no more than it must."""
 
-    @pytest.mark.parametrize("prefix", ["chore/clean/", "periodic/"])
-    async def test_maintenance_waits_for_its_interval(
-        self, app, probe, session, monkeypatch, prefix
-    ):
-        """While the clock stands still, a worker checks its cleaning and each schedule once."""
+    async def test_maintenance_waits_for_its_interval(self, app, probe, session, monkeypatch):
+        """While the clock stands still, a worker checks its cleaning once."""
         get, asked = session.get_records, []
-        app.task(lambda: None, name="tick", every=3600)
 
         async def counting(keys):
-            asked.extend(key for key in keys if key.startswith(prefix))
+            asked.extend(key for key in keys if key.startswith("chore/clean/"))
             await asyncio.sleep(0)
             return await get(keys)
 
@@ -325,7 +321,7 @@ class TestOutages(OnEveryEngine):
         ("method", "prefix", "options", "using"),
         [
             ("scan_previews", "cancel/", {}, {}),
-            ("scan_previews", "periodic/", {}, {}),
+            ("get_previews", "periodic/", {}, {}),
             ("scan_records", "waiter/", {}, {"lock": "a"}),
             ("get_records", "limit/", {"global_concurrency": 1}, {}),
         ],

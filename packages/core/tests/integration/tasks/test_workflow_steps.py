@@ -377,7 +377,7 @@ class TestMistakes:
                 lambda job: [job.step_sync(f"{n}", lambda: "x" * 10**6) for n in range(17)],
                 "exceed",
             ),
-            (lambda job: job.sleep_sync("a", "1h"), "not '1h'"),
+            (lambda job: job.sleep_sync("a", "1y"), "not '1y'"),
             (lambda job: job.sleep_sync("a", datetime(2030, 1, 1)), "no time zone"),  # noqa: DTZ001
             (lambda job: job.gather_sync("a", [1]), "task.bind(...), not 1"),
             (lambda job: job.gather_sync("a", itertools.count()), "more than 100000 children"),

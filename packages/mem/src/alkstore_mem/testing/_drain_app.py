@@ -16,12 +16,12 @@ from alkstore_core.testing_support import (
     Drain,
     Host,
     JoinedStore,
+    Records,
     ScheduleRunner,
     TaskExecutor,
     Threads,
     call,
     call_sync,
-    enqueue_due,
     handler_route,
     in_shard,
     loop_is_running,
@@ -186,19 +186,16 @@ class AppDrain:
             if isinstance(clock := store._runtime.engine.clock, ManualClock):
                 # Start the schedules at the clock's initial time. Periodic tasks then come due even
                 # if the test advanced the clock before calling `drain`.
-                await self._enqueue_periodic(store, clock._start)
-                draining.periodic = lambda: self._enqueue_periodic(store, clock.now())
+                tasks = app._tasks.values()
+                periodic = tasks if self._source.name is None else ()
+                runner = ScheduleRunner(Records(store), tasks, periodic=periodic)
+
+                async def fire_due(now: int) -> list[int]:
+                    upcoming = await call(store, lambda _: runner.fire_due(now))
+                    return [] if upcoming is None else [upcoming]
+
+                await fire_due(clock._start)
+                draining.periodic = lambda: fire_due(clock.now())
             if app._lifespan is not None:
                 await stack.enter_async_context(app._lifespan(original))
             return await (draining.run() if store is not original else waits.drain(draining))
-
-    async def _enqueue_periodic(self, store: Store, now: int) -> list[int]:
-        tasks = self._app._tasks.values()
-        saved = await call(store, lambda records: ScheduleRunner(records, tasks).fire_due(now))
-        return ([] if saved is None else [saved]) + [
-            await call(
-                store, functools.partial(enqueue_due, task=t, timetable=t.timetable, now=now)
-            )
-            for t in self._tasks
-            if t.timetable is not None and self._source.name is None
-        ]

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, Literal
 from attrs import frozen
 
 from alkstore_core import DatabaseError, NotSupported
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._open_store import source_of
 from alkstore_core.cli._render.numbers import age, some
 from alkstore_core.cli._target import suggested
@@ -81,7 +82,9 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
             await asyncio.sleep(SERVED_WITHIN_S)
             seen = await overview(store)
         unserved = await _unserved(store, seen)
-        rest = check_streams_and_schedules(seen, bounds, *await _task_schedules(store))
+        periodic, saved = await _task_schedules(store)
+        rest = [*check_streams_and_schedules(seen, bounds, periodic, saved)]
+        rest += await _undeclared(store, saved)
     except DatabaseError as error:
         yield Result("overview", "error", str(error))
         return
@@ -91,9 +94,24 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
 
 async def _task_schedules(store: Store) -> tuple[list[PeriodicTask], list[TaskSchedule]]:
     try:
-        return await Fleet(store).periodic(), await Fleet(store).task_schedules()
+        periodic, saved = await Fleet(store).periodic(), await Fleet(store).task_schedules()
     except NotSupported:
         return [], []
+    return [p for p in periodic if not p.paused], [s for s in saved if not s.paused]
+
+
+async def _undeclared(store: Store, saved: list[TaskSchedule]) -> list[Result]:
+    names = {each.task: each.name for each in reversed(saved)}
+    unknown = await (await TaskNames.read(store)).undeclared(names) if names else ()
+    return [
+        Result(
+            "schedule.undeclared",
+            "warning",
+            f"no worker declares the task {task!r} of schedule {names[task]!r}; start its worker, "
+            f"or if you deleted it: {suggested('schedules remove')} {_operand(names[task])}",
+        )
+        for task in sorted(unknown)
+    ]
 
 
 async def _unserved(store: Store, seen: Overview) -> list[Result]:

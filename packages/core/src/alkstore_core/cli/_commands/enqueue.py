@@ -188,7 +188,7 @@ async def _enqueue(
             put = (
                 _into_outbox(store, name, opts)
                 if outbox
-                else _into_queue(store, await _destination(store, name), opts, queue_options)
+                else _into_queue(store, await destination(store, name), opts, queue_options)
             )
             rest = iter(payloads)
             while chunk := [*itertools.islice(rest, batch)]:
@@ -211,7 +211,7 @@ async def _enqueue(
         raise
 
 
-async def _destination(store: Store, name: str) -> str:
+async def destination(store: Store, name: str) -> str:
     """Return the stored queue name for the QUEUE argument.
 
     Reject a named queue (a queue that several tasks share) if it is given without `TASK@`. The job

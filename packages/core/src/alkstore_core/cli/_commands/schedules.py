@@ -10,6 +10,8 @@ import attrs
 import click
 
 from alkstore_core import NotSupported, ScheduleOpts
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.cli._commands.enqueue import destination
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
@@ -30,6 +32,7 @@ from alkstore_core.fleet import Fleet
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core.fleet import PeriodicTask
     from alkstore_core.worker import TaskSchedule
 
 PAGE: Final = 100
@@ -52,7 +55,7 @@ def locks(url: str | None, *, as_json: bool) -> None:
 
 @click.group(cls=_ListByDefault)
 def schedules() -> None:
-    """List, add and remove schedules. The default is to list."""
+    """List, add, pause and remove schedules. The default is to list."""
 
 
 @schedules.command(name="list")
@@ -120,6 +123,46 @@ def remove(name: str, url: str | None) -> None:
     run(_remove(url, name))
 
 
+@schedules.command(short_help="Stop a periodic task or task schedule.")
+@click.argument("name")
+@url_option
+def pause(name: str, url: str | None) -> None:
+    """Stop a periodic task or task schedule from enqueuing jobs.
+
+    Jobs that it has enqueued still run. The pause survives restarts and deploys.
+    """
+    run(_set_paused(url, name, paused=True))
+
+
+@schedules.command(short_help="Resume a periodic task or task schedule.")
+@click.argument("name")
+@url_option
+def resume(name: str, url: str | None) -> None:
+    """Resume a periodic task or task schedule.
+
+    The pause counts as downtime, so at most catch_up missed runs follow.
+    """
+    run(_set_paused(url, name, paused=False))
+
+
+async def _set_paused(url: str | None, name: str, *, paused: bool) -> None:
+    async with opened(url) as store:
+        fleet = Fleet(store)
+        changed = await (fleet.pause_schedule if paused else fleet.resume_schedule)(name)
+        if changed is None and any(each.name == name for each in await store.schedules()):
+            raise Refused(
+                f"{name!r} is a queue schedule, which cannot be paused; remove it instead"
+            )
+    if changed is None:
+        raise Refused(
+            f"there is no periodic task or task schedule {name!r}; see alkstore schedules"
+        )
+    if changed:
+        click.echo("paused" if paused else "resumed")
+    else:
+        say(f"{name!r} is already paused" if paused else f"{name!r} is not paused")
+
+
 async def _locks(url: str | None, *, as_json: bool) -> None:
     async with opened(url) as store:
         held, now = await store.locks(), await store.now()
@@ -143,7 +186,8 @@ async def _list(
             saved = await fleet.task_schedules(
                 prefix=prefix, after=after, limit=limit and limit + 1
             )
-    saved, has_more = saved[:limit], limit is not None and len(saved) > limit
+        saved, has_more = saved[:limit], limit is not None and len(saved) > limit
+        unknown = await (await TaskNames.read(store)).undeclared(each.task for each in saved)
     if as_json:
         others = {
             "periodic": [attrs.asdict(task) for task in tasks],
@@ -156,14 +200,20 @@ async def _list(
             show(schedules_sheet("", stored, now))
         if tasks:
             columns = [Column("name", long=True, wrap=True), Column("spec"), Column("next run")]
-            rows = [(task.name, task.spec, until(task.next_run_at, now)) for task in tasks]
+            rows = [(task.name, task.spec, _next_run(task, now)) for task in tasks]
             show(Sheet("Periodic tasks", columns, rows))
         if saved:
             show(_task_schedules_sheet(saved, now))
     else:
         say("there is no schedule")
+    for task in sorted(unknown):
+        say(f"no worker declares the task {task!r}, so its scheduled jobs will wait")
     if has_more:
         say(f"there are more task schedules; continue with --after {saved[-1].name!r}")
+
+
+def _next_run(schedule: PeriodicTask | TaskSchedule, now: int) -> str:
+    return "paused" if schedule.paused else until(schedule.next_run_at, now)
 
 
 def _task_schedules_sheet(saved: Sequence[TaskSchedule], now: int) -> Sheet:
@@ -173,7 +223,7 @@ def _task_schedules_sheet(saved: Sequence[TaskSchedule], now: int) -> Sheet:
         Column("spec"),
         Column("next run"),
     ]
-    rows = [(each.name, each.task, each.spec, until(each.next_run_at, now)) for each in saved]
+    rows = [(each.name, each.task, each.spec, _next_run(each, now)) for each in saved]
     return Sheet("Task schedules", columns, rows)
 
 
@@ -189,7 +239,13 @@ async def _add(
     as_json: bool,
 ) -> None:
     async with opened(url, create=create) as store:
+        await destination(store, queue)
         stored = await store.schedule(name, spec, queue, value, opts)
+        names = await TaskNames.read(store)
+        if names.defaults and queue not in names.declared and await names.undeclared([queue]):
+            workers = await Fleet(store).workers()
+            if all(served.name != queue for worker in workers for served in worker.queues):
+                say(f"no worker declares a task or handler {queue!r}, so its jobs may wait")
     if as_json:
         emit(schedule_fields(stored))
     else:

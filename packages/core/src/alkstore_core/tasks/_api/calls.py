@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.store import Store
+from alkstore_core.support.names import check_name
 from alkstore_core.support.shards import DEFAULT, public_id
 from alkstore_core.tasks._api.unawaited import log_if_dropped
-from alkstore_core.tasks._definition.definition import timetable_of
+from alkstore_core.tasks._definition.definition import check_flag, timetable_of
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.job_context import Child
@@ -81,30 +82,35 @@ class Call(Child[R_co]):
         *,
         cron: str | None = None,
         timezone: str | ZoneInfo | None = None,
-        every: float | timedelta | None = None,
+        every: float | timedelta | str | None = None,
         catch_up: int = 1,
+        overlap: bool = True,
         tx: object = None,
     ) -> TaskSchedule:
         """Have workers enqueue this call repeatedly, replacing any schedule with the same name.
 
         The schedule first runs at its next time from now. Saving it again with the same times
-        does not move its next run.
+        does not move its next run, and a paused schedule stays paused.
 
         Args:
             name: Identifies the schedule among those of all tasks.
             cron: A five-field cron expression.
             timezone: The time zone of `cron`. Default: the same as for the App's periodic tasks.
             every: Run at each multiple of this interval, instead of `cron`.
-            catch_up: The most missed runs to enqueue after downtime.
+            catch_up: The most missed runs to enqueue after downtime or a pause.
+            overlap: If false, skip a run while the previous one is pending or running.
             tx: The transaction to save the schedule in. Default: the one from `using(tx=...)`, if
                 any.
 
         Raises:
             ValueError: The run times are missing or invalid.
             InvalidName: The name is invalid.
+            InvalidArgument: The arguments exceed 1 MiB, or an option does not suit a schedule.
 
         """
-        new = self._schedule(name, cron=cron, timezone=timezone, every=every, catch_up=catch_up)
+        new = self._schedule(
+            name, cron=cron, timezone=timezone, every=every, catch_up=catch_up, overlap=overlap
+        )
         tx = self._options.get("tx") if tx is None else tx
         return await destination.save(self._source, tx, self._shard, new.write)
 
@@ -114,16 +120,21 @@ class Call(Child[R_co]):
         *,
         cron: str | None = None,
         timezone: str | ZoneInfo | None = None,
-        every: float | timedelta | None = None,
+        every: float | timedelta | str | None = None,
         catch_up: int = 1,
+        overlap: bool = True,
         tx: object = None,
     ) -> TaskSchedule:
         """Call `schedule` from synchronous code."""
-        new = self._schedule(name, cron=cron, timezone=timezone, every=every, catch_up=catch_up)
+        new = self._schedule(
+            name, cron=cron, timezone=timezone, every=every, catch_up=catch_up, overlap=overlap
+        )
         tx = self._options.get("tx") if tx is None else tx
         return destination.save_sync(self._source, tx, self._shard, new.write)
 
-    def _schedule(self, name: str, **times: object) -> NewSchedule:
+    def _schedule(self, name: str, *, overlap: bool, **times: object) -> NewSchedule:
+        check_name("schedule", name)
+        check_flag("overlap", overlap)
         given: Any = {key: value for key, value in times.items() if value is not None}
         try:
             timetable = timetable_of(self._app._in_default_zone(given))  # noqa: SLF001
@@ -131,7 +142,9 @@ class Call(Child[R_co]):
             raise ValueError(f"schedule {name!r}: {error}") from None
         if timetable is None:
             raise ValueError(f"schedule {name!r} has no run times; pass cron= or every=")
-        return NewSchedule(name, self._task, self._payload, self._options, timetable)
+        return NewSchedule(
+            name, self._task, self._payload, self._options, timetable, overlap=overlap
+        )
 
     @property
     def _shard(self) -> object:

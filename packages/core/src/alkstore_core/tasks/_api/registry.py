@@ -12,15 +12,16 @@ from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.task import Task, TaskDecorator
 from alkstore_core.tasks._definition.catalog import Catalog
 from alkstore_core.tasks._definition.definition import Definition, TaskOptions
+from alkstore_core.tasks._enqueuing.option_values import check_option_values
 from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
 from alkstore_core.tasks._enqueuing.sending import RemoteTask, encode_arguments
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._schedules.schedules import (
     TaskSchedule,
     delete_schedule,
-    key_of,
     list_schedules,
 )
+from alkstore_core.tasks._schedules.stored import key_of
 from alkstore_core.tasks._stores import destination, stores
 
 if TYPE_CHECKING:
@@ -190,7 +191,8 @@ class TaskRegistry(Catalog):
     ) -> bytes:
         check_option_names("send", options)
         self._source.named(options.get("shard"))
-        payload = encode_arguments(check_name("queue", name), arguments)
+        check_option_values(check_name("queue", name), options)
+        payload = encode_arguments(name, arguments)
         if name in self._tasks:
             self._tasks[name].signature.decode(payload)
         return payload

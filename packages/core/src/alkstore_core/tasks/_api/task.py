@@ -6,9 +6,9 @@ import functools
 from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, cast, overload
 
 from alkstore_core.payload import encode_stored
-from alkstore_core.support.validation import check_options
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
+from alkstore_core.tasks._enqueuing.option_values import check_option_values
 from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import direct_call
@@ -64,7 +64,7 @@ class Task(Generic[P, R, C]):
     def using(self, **options: Unpack[CallOptions]) -> Task[P, R, C]:
         """Return a copy of the task that enqueues with these `CallOptions`."""
         check_option_names("using", options)
-        check_options(timeout=options.get("timeout"))
+        check_option_values(self.name, options)
         self._task.engine_queue(options.get("queue"))
         if "shard" in options:
             self._app._source.named(options["shard"])  # noqa: SLF001 - the task's own App

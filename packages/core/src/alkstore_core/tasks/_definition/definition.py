@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is introspected
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any, Final, TypedDict
 
 from alkstore_core._policy.backoff import MAX_BACKOFF_S
 from alkstore_core._policy.options import OptionResolver
@@ -15,8 +15,9 @@ from alkstore_core._state.timetable import Timetable
 from alkstore_core.errors import InvalidArgument, InvalidName, ReservedName
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.support.decision import RetryPolicy
-from alkstore_core.support.durations import optional_seconds, whole_seconds
+from alkstore_core.support.durations import check_duration_text, optional_seconds, whole_seconds
 from alkstore_core.support.names import check_name, check_named_queue, task_queue
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.validation import check_options, checked_middlewares
 from alkstore_core.tasks._definition import callables
 from alkstore_core.tasks._definition.decorated import signature_for
@@ -40,9 +41,12 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._definition.signature import Signature
     from alkstore_core.tasks._running.around import Around
 
+MAX_CRON_LENGTH: Final = 1000
+MAX_CATCH_UP: Final = 1_000_000
+
 
 class TaskOptions(TypedDict, total=False):
-    """The keyword arguments of `App.task`. Durations are seconds or a `timedelta`."""
+    """The keyword arguments of `App.task`. Durations are seconds, a `timedelta` or text: `"5m"`."""
 
     name: str
     """The name of the task and of its own queue. Default: `module.function`."""
@@ -50,9 +54,9 @@ class TaskOptions(TypedDict, total=False):
     """The named queue for the task's jobs. Default: a queue of its own."""
     max_attempts: int
     """Attempts before the job is dead. Default: 3."""
-    backoff: float | timedelta
+    backoff: float | timedelta | str
     """The base of the exponential retry delay. Default: 5 s."""
-    max_backoff: float | timedelta
+    max_backoff: float | timedelta | str
     """The longest retry delay. Default: 1 hour."""
     retry_on: RetryOn | None
     """The exception classes to retry, or a function that returns whether to retry an exception.
@@ -67,13 +71,13 @@ class TaskOptions(TypedDict, total=False):
     """
     priority: int
     """Jobs with a higher priority run before the other jobs of their queue. Default: 0."""
-    timeout: float | timedelta | None
+    timeout: float | timedelta | str | None
     """The time limit of one attempt. Default: the App's."""
-    visibility_timeout: float | timedelta
+    visibility_timeout: float | timedelta | str
     """How long a job stays claimed after its worker stops sending heartbeats. Default: 60 s."""
-    keep_result: float | timedelta | None
+    keep_result: float | timedelta | str | None
     """How long to keep the return value. Default: it is not stored."""
-    keep_dead: float | timedelta | None
+    keep_dead: float | timedelta | str | None
     """How long to keep a dead job; `None` keeps it forever. Default: 30 days."""
     concurrency: int | None
     """The most jobs of this task that may run at once in one process. Default: the App's limit."""
@@ -85,10 +89,12 @@ class TaskOptions(TypedDict, total=False):
     """Enqueue the task at the times of this five-field cron expression."""
     timezone: str | ZoneInfo
     """The time zone of `cron`. Default: UTC."""
-    every: float | timedelta | None
+    every: float | timedelta | str | None
     """Enqueue the task at each multiple of this interval."""
     catch_up: int
-    """The most missed runs to enqueue after downtime. Default: 1."""
+    """The most missed runs to enqueue after downtime or a pause. Default: 1."""
+    overlap: bool
+    """If false, skip a periodic run while the previous one is pending or running. Default: true."""
     middlewares: Iterable[Middleware[JobHandle]]
     """Middlewares that wrap each attempt. They run inside the App's middlewares."""
     around: Iterable[Around]
@@ -168,6 +174,9 @@ class Definition:
         self.global_concurrency: int | None = _count(options, "global_concurrency")
         self.rate: Rate | None = parse_rate(options.get("rate_limit"))
         self.timetable: Timetable | None = timetable_of(options)
+        self.overlap: bool = check_flag("overlap", options.get("overlap", True))
+        if self.timetable is None and not self.overlap:
+            raise ValueError("overlap=False has no effect without cron or every; use a unique_key")
         self.middlewares: tuple[Middleware[JobHandle], ...] = tuple(
             checked_middlewares(options.get("middlewares", ()))
         )
@@ -177,9 +186,8 @@ class Definition:
             retry_predicate(options.get("retry_on")),
             _duration(options, "max_backoff") or MAX_BACKOFF_S,
         )
-        self.interrupt: bool = options.get("interrupt", False)
-        if type(self.interrupt) is not bool:
-            raise TypeError(f"interrupt must be True or False, not {self.interrupt!r}")
+        self.interrupt: bool = check_flag("interrupt", options.get("interrupt", False))
+        check_duration_text("backoff", options.get("backoff"))
         self.resolver: OptionResolver = OptionResolver(
             QueueOpts(
                 visibility_timeout_s=_duration(options, "visibility_timeout") or 60,
@@ -197,10 +205,18 @@ def round_up(value: Any) -> Any:
     return whole_seconds(value)
 
 
+def check_flag(name: str, value: object) -> bool:
+    """Return the value of the option `name`, or raise `TypeError` if it is not a bool."""
+    if not isinstance(value, bool):
+        raise TypeError(f"{name} must be True or False, not {quoted(value)}")
+    return value
+
+
 def _duration(options: TaskOptions, name: str, default: object = None) -> int | None:
     value = options.get(name, default)
     if isinstance(value, bool):
         raise TypeError(f"{name} is a duration, such as timedelta(days=1), not {value}")
+    check_duration_text(name, value)
     return None if value is None else check_duration(name, round_up(value))
 
 
@@ -219,9 +235,15 @@ def timetable_of(options: TaskOptions) -> Timetable | None:
     if cron is not None and every is not None:
         raise ValueError("cron and every are mutually exclusive")
     if cron is None and "timezone" in options:
-        raise ValueError(f"timezone {options['timezone']!r} has no effect without cron")
+        raise ValueError(f"timezone {quoted(options['timezone'])} has no effect without cron")
     when = every if cron is None else str(cron)
     if when is None:
         return None
+    if isinstance(when, str) and len(when) > MAX_CRON_LENGTH:
+        raise ValueError(
+            f"cron {quoted(when)} has {len(when):,} characters and the limit is {MAX_CRON_LENGTH:,}"
+        )
     catch_up = _count(options, "catch_up", 0)
+    if catch_up is not None and catch_up > MAX_CATCH_UP:
+        raise ValueError(f"catch_up must be at most {MAX_CATCH_UP:,}, not {catch_up:,}")
     return Timetable(when, str(options.get("timezone", "UTC")), 1 if catch_up is None else catch_up)

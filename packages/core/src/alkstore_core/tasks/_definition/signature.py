@@ -22,6 +22,8 @@ CALL_KEY: Final = "*"
 _SCALARS = frozenset({str, int, float, bool})
 _NAMED = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
 
+MAX_RESULT_BYTES: Final = 64 * 2**20
+
 
 class Signature:
     """Encodes and decodes a task function's calls as JSON objects of arguments by name."""
@@ -78,11 +80,17 @@ class Signature:
     def encode_result(self, value: object) -> str:
         """Convert a return value to JSON text."""
         try:
-            return self._result.encode(value)
+            text = self._result.encode(value)
         except (CodecError, InvalidArgument) as error:
             raise CodecError(
                 f"task {self._name!r} ran, but its result is invalid: {error}"
             ) from None
+        if (size := len(text if text.isascii() else text.encode())) > MAX_RESULT_BYTES:
+            raise CodecError(
+                f"task {self._name!r} ran, but its result is {size:,} bytes of JSON and the limit "
+                f"of keep_result is {MAX_RESULT_BYTES:,}; store the data and return its key"
+            )
+        return text
 
     def decode_result(self, stored: object) -> Any:
         """Convert a stored result to the annotated return type."""

@@ -46,6 +46,11 @@ def hooked_headers(
     return {**headers, **reserved}
 
 
+def late_headers(task: Definition, given: dict[str, str]) -> dict[str, str]:
+    """Run the hooks for a job that was enqueued without an App. The `given` headers prevail."""
+    return {**hooked_headers(task, given, unattended=True), **given}
+
+
 def _check_headers(hook: object, headers: dict[Any, Any]) -> None:
     for name, value in headers.items():
         if not (isinstance(name, str) and isinstance(value, str)):

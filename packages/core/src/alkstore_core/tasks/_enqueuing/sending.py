@@ -15,12 +15,14 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._records import PAGE, record, segment
 from alkstore_core._state import keys
+from alkstore_core._state.schedule_notices import change_notice
 from alkstore_core._state.task_names import DAY, KEEP_S, TASKS
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored, to_json
 from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import check_named_queue
+from alkstore_core.support.quoting import quoted
 from alkstore_core.tasks._definition.definition import Definition
 
 if TYPE_CHECKING:
@@ -47,7 +49,11 @@ async def publish_options(records: Records, tasks: Iterable[Definition]) -> None
     values = {task.name: _options_of(task) for task in tasks}
     writes = [record(keys.OPTIONS + segment(name), values[name], KEEP_S) for name in sorted(values)]
     for start in range(0, len(writes), PAGE):
-        await (await records.writer()).put_records(writes[start : start + PAGE])
+        page = {write.key: write for write in writes[start : start + PAGE]}
+        before = await records.reader().get_records(list(page))
+        # A schedule that is broken with the old options may work with the new ones.
+        notice = [change_notice()] if any(page[s.key].value != s.value for s in before) else []
+        await (await records.writer()).put_records([*page.values(), *notice])
     await records.store.sleep_until(mark + DAY)
 
 
@@ -110,7 +116,7 @@ def encode_arguments(task: str, arguments: Mapping[str, object] | None) -> bytes
     if not isinstance(arguments, Mapping | None):
         raise InvalidCall(
             f"task {task!r}: arguments must be a dict of values by parameter name, not "
-            f"{arguments!r}"
+            f"{quoted(arguments)}"
         )
     plain = {}
     for key, value in (arguments or {}).items():

@@ -1,37 +1,37 @@
-"""Store the schedules that an application makes at run time.
-
-Each schedule has one record for its state, and a second record that serves as an index. The index
-record's key starts with the next run time, so workers can find the due schedules without reading
-the others. That key ends with the version of the state record, and the two records always change in
-one transaction.
-"""
+"""Save, list and delete the schedules that an application makes at run time."""
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, record
+from alkstore_core._records import record
 from alkstore_core._state import keys
+from alkstore_core._state.schedule_notices import clock_reading
 from alkstore_core._state.timetable import spec_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.durations import to_seconds
-from alkstore_core.support.names import check_name
 from alkstore_core.support.released_names import released_in
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
-from alkstore_core.tasks._enqueuing.producer import NewJob
-from alkstore_core.tasks._enqueuing.sending import RemoteTask
+from alkstore_core.tasks._schedules.control import delete_index, replace, scan_schedules
+from alkstore_core.tasks._schedules.stored import (
+    Schedule,
+    key_of,
+    key_prefix,
+    no_overlap,
+    schedule_in,
+)
 
 if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core._state.timetable import Timetable
-    from alkstore_core.clock import Clock
-    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions
+
+MAX_ARGUMENT_BYTES: Final = 2**20
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -53,6 +53,9 @@ class TaskSchedule:
     """The next run time. It can be in the past if no worker is enqueuing scheduled jobs."""
     last_run_at: int | None
     """The scheduled time of the latest run that was enqueued, or `None` if none was."""
+    overlap: bool = True
+    """False if a run is skipped while the previous one is pending or running."""
+    paused: bool = False
 
     @property
     def spec(self) -> str:
@@ -64,20 +67,34 @@ class NewSchedule:
     """A validated schedule. Creating one calls the App's `on_enqueue` hooks."""
 
     def __init__(
-        self, name: str, task: Definition, payload: bytes, options: CallOptions, times: Timetable
+        self,
+        name: str,
+        task: Definition,
+        payload: bytes,
+        options: CallOptions,
+        times: Timetable,
+        *,
+        overlap: bool,
     ) -> None:
         self._key = key_of(name)
         self._times = times
         if (run_at := options.get("run_at")) is not None:
             raise InvalidArgument(f"schedule {name!r} cannot use run_at={run_at!r}; remove it")
+        if len(payload) > MAX_ARGUMENT_BYTES:
+            raise InvalidArgument(
+                f"schedule {name!r}: the arguments are {len(payload):,} bytes of JSON and the "
+                f"limit is {MAX_ARGUMENT_BYTES:,}; store the data and pass its key"
+            )
         kept: Any = {key: value for key, value in options.items() if key not in {"tx", "shard"}}
+        if not overlap:
+            if kept.get("unique_until") == "started":
+                raise InvalidArgument(
+                    f"schedule {name!r} cannot use both overlap=False and unique_until='started'; "
+                    "remove one"
+                )
+            if kept.get("unique_key") is None:
+                kept |= no_overlap(self._key)
         kept["headers"] = hooked_headers(task, options.get("headers") or {})
-        # Validate the job now, so that an error reaches the caller and not a worker.
-        NewJob(task, payload, _at_time(kept, 2**63), hooks="skip")
-        for key, value in kept.items():
-            if value is not None:
-                is_name = key in {"unique_key", "lock", "group"}
-                kept[key] = str(value) if is_name else to_seconds(value)
         self._state = {
             "task": task.name,
             "when": times.when,
@@ -86,25 +103,38 @@ class NewSchedule:
             "options": kept,
             "payload": payload.decode(),
         }
+        # Validate the job now, so that an error reaches the caller and not a worker.
+        Schedule(self._key, self._state, None).job_at(2**63, task, None)
+        for key, value in kept.items():
+            if value is not None and key in {"unique_key", "lock", "group"}:
+                kept[key] = str(value)
+            elif key in {"delay", "expires", "timeout"}:
+                kept[key] = to_seconds(value)
 
     async def write(self, session: Session) -> TaskSchedule:
         """Create or replace the schedule in the session's transaction."""
+        flag = keys.PAUSED + self._key
         while True:
             stored = await _current(session, self._key)
-            old, now = state_of(stored), stored.read_at
-            state = {"last": now, "ran": None, **(old or {}), **self._state}
-            if old is None or spec_of(old["when"], old["timezone"]) != self._times.spec:
-                state["last"] = max(state["last"], now)
-                state["next"] = self._times.next_after(state["last"])
-            if state == old:
-                return _describe(self._key, state)
-            write, due = writes_of(self._key, state)
-            if await session.swap_record(write, stored.version):
-                await session.put_records((due,))
-                if old is not None:
-                    await session.delete_record(keys.due(old["next"], stored.version), None)
+            now, paused = stored.read_at, bool(await session.get_records((flag,)))
+            old = schedule_in(self._key, stored, paused=paused)
+            if old.exists:
+                new = old.changed(**self._state).corrected()
+            else:
+                new = Schedule(self._key, {"last": now, "ran": None, **self._state}, stored)
+            if not (old.exists and old.has_runs_of(self._times, now)):
+                last = max(new.position, now)
+                new = new.changed(last=last, next=self._times.next_after(last))
+            elif new.spec != old.spec:
+                new = new.changed(next=self._times.next_after(new.position))
+            if new.state == old.state:
+                return _describe(new)
+            if await replace(session, new):
+                if paused and not new.paused:  # Release 0.3 deleted a paused schedule of this name.
+                    await session.delete_record(flag, None)
+                await session.put_records((clock_reading(now),))
                 await session.signal((keys.SCHEDULE_CHANNEL,))
-                return _describe(self._key, state)
+                return _describe(new)
 
 
 async def delete_schedule(session: Session, key: str) -> bool:
@@ -112,9 +142,9 @@ async def delete_schedule(session: Session, key: str) -> bool:
     while True:
         stored = await _current(session, key)
         if await session.delete_record(key, stored.version):
-            if (state := state_of(stored)) is not None:
-                await session.delete_record(keys.due(state["next"], stored.version), None)
-            return state is not None
+            await delete_index(session, stored)
+            await session.delete_record(keys.PAUSED + key, None)
+            return schedule_in(key, stored, paused=False).exists
 
 
 async def list_schedules(
@@ -125,81 +155,8 @@ async def list_schedules(
         if not isinstance(text, str):
             raise InvalidArgument(f"{label} must be a str, not {text!r}")
     wanted = 2**63 if limit is None else check_i64("limit", limit)
-    start, position = _key(prefix), _key(after)
-    found: list[TaskSchedule] = []
-    while (size := min(PAGE, wanted - len(found))) > 0:
-        page = await records.reader().scan_previews(start, position, size, PREVIEW_LENGTH)
-        found += [
-            _describe(stored.key, state)
-            async for stored in load_previews(records.reader, page)
-            if (state := state_of(stored)) is not None
-        ]
-        if len(page) < size:
-            break
-        position = page[-1].record.key
-    return found
-
-
-async def enqueue_extra(records: Records, name: str) -> int | None:
-    """Enqueue an extra run of a schedule without changing its next run time.
-
-    Return the job's id, or `None` if there is no such schedule.
-    """
-    stored = await records.get(key_of(name))
-    if stored is None or (state := state_of(stored)) is None:
-        return None
-    task = await RemoteTask.read(records, state["task"])
-    job = job_at(state, stored.read_at, task, records.runtime.engine.clock)
-    async with records.transaction() as session:
-        holder = await job.write(session)
-        found = await session.locate_jobs((holder,))
-    # If no job is found, nothing was enqueued because another job held the unique key, and that job
-    # has since finished. The key is now free, so try again.
-    return found[0].id if found else await enqueue_extra(records, name)
-
-
-def job_at(
-    state: dict[str, Any], time: int, task: Definition | RemoteTask, clock: Clock | None
-) -> NewJob:
-    """Build the job for the run of a schedule at `time`."""
-    options = _at_time(state["options"], time)
-    if isinstance(task, RemoteTask):
-        task, options = task.stand_in(options)
-    # Skip the `on_enqueue` hooks. They ran when the application saved the schedule.
-    return NewJob(task, state["payload"].encode(), options, clock, hooks="skip")
-
-
-def key_of(name: str) -> str:
-    """Validate a schedule's name, and return the key of its record."""
-    return _key(check_name("schedule", name))
-
-
-def name_of(key: str) -> str:
-    """Return the schedule name in a key that `key_of` built."""
-    return bytes.fromhex(key.removeprefix(keys.SCHEDULES)).decode()
-
-
-def state_of(stored: StoredRecord) -> dict[str, Any] | None:
-    """Parse a schedule's record. Return `None` if it is only the placeholder for a new schedule."""
-    state: dict[str, Any] | None = json.loads(stored.value)
-    return state
-
-
-def writes_of(key: str, state: dict[str, Any]) -> tuple[RecordWrite, RecordWrite]:
-    """Build the two records of a schedule: its new state, and the index entry for its next run."""
-    write = record(key, state)
-    return write, record(keys.due(state["next"], write.version), key)
-
-
-def _at_time(options: CallOptions, time: int) -> CallOptions:
-    """Return `options` with a header that gives the scheduled time of one run."""
-    headers = {**(options.get("headers") or {}), keys.SCHEDULED_HEADER: str(time)}
-    return {**options, "headers": headers}
-
-
-def _key(name: str) -> str:
-    # Keys must be ASCII. Hex keeps the sort order of the names, unlike percent-encoding.
-    return keys.SCHEDULES + name.encode(errors="surrogatepass").hex()
+    found = scan_schedules(records, key_prefix(prefix), key_prefix(after), wanted)
+    return [_describe(schedule) async for schedule in found]
 
 
 async def _current(session: Session, key: str) -> StoredRecord:
@@ -212,10 +169,11 @@ async def _current(session: Session, key: str) -> StoredRecord:
             return max(found, key=lambda each: each.version)
 
 
-def _describe(key: str, state: dict[str, Any]) -> TaskSchedule:
+def _describe(schedule: Schedule) -> TaskSchedule:
+    state = schedule.state
     is_cron = isinstance(state["when"], str)
     return TaskSchedule(
-        name=name_of(key),
+        name=schedule.name,
         task=state["task"],
         arguments=decode_payload(state["payload"].encode()),
         cron=state["when"] if is_cron else None,
@@ -224,4 +182,6 @@ def _describe(key: str, state: dict[str, Any]) -> TaskSchedule:
         catch_up=state["catch_up"],
         next_run_at=state["next"],
         last_run_at=state["ran"],
+        overlap=schedule.overlaps,
+        paused=schedule.paused,
     )

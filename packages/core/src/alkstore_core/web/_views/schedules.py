@@ -1,4 +1,4 @@
-"""The page for the task schedules that applications have saved at run time."""
+"""The page for task schedules, and the forms that pause and resume schedules."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.web._filters import url
@@ -14,18 +15,27 @@ from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from starlette.requests import Request
     from starlette.responses import Response
 
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._rendering import Pages
+    from alkstore_core.worker import TaskSchedule
 
 PAGE: Final = 50
 
 
+async def undeclared_tasks(store: Store, schedules: Sequence[TaskSchedule]) -> set[str]:
+    """Return the tasks of these schedules that no worker declares."""
+    tasks = [each.task for each in schedules]
+    return await (await TaskNames.read(store)).undeclared(tasks) if tasks else set()
+
+
 class SchedulePages:
-    """Lists, runs and deletes schedules. An action redirects back to the same page of the list."""
+    """Lists and controls schedules. An action redirects back to the list that it came from."""
 
     def __init__(self, store: Store, pages: Pages, access: Access) -> None:
         self._store = store
@@ -44,6 +54,7 @@ class SchedulePages:
             visit,
             now=await self._store.now(),
             schedules=found[:PAGE],
+            undeclared=await undeclared_tasks(self._store, found),
             following=found[PAGE - 1].name if len(found) > PAGE else None,
             prefix=prefix,
             after=after,
@@ -61,6 +72,25 @@ class SchedulePages:
         name = await self._name(request, visit)
         deleted = await Fleet(self._store).delete_task_schedule(name)
         return self._report(request, name, "unscheduled" if deleted else None)
+
+    async def pause(self, request: Request, visit: Visit) -> Response:
+        """Pause a task schedule or, with `kind=periodic`, a periodic task."""
+        return await self._set_paused(request, visit, paused=True)
+
+    async def resume(self, request: Request, visit: Visit) -> Response:
+        """Resume a task schedule or, with `kind=periodic`, a periodic task."""
+        return await self._set_paused(request, visit, paused=False)
+
+    async def _set_paused(self, request: Request, visit: Visit, *, paused: bool) -> Response:
+        name, fleet = await self._name(request, visit), Fleet(self._store)
+        change = fleet.pause_schedule if paused else fleet.resume_schedule
+        outcome = "schedule-paused" if paused else "schedule-resumed"
+        if request.query_params.get("kind") != "periodic":
+            exists = await change(name, kind="task_schedule") is not None
+            return self._report(request, name, outcome if exists else None)
+        if await change(name, kind="periodic") is None:
+            raise HTTPException(404, f"No periodic task is named {name!r}.")
+        return see_other(url("./", done=self._access.sign(outcome)))
 
     async def _name(self, request: Request, visit: Visit) -> str:
         await own_form(request, self._access, visit)

@@ -14,6 +14,7 @@ from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
+from alkstore_core.web._views.schedules import undeclared_tasks
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -61,6 +62,7 @@ class StorePages:
             history=charts,
             periodic=periodic,
             saved=saved,
+            undeclared=await undeclared_tasks(self._store, saved),
             done=self._pages.outcome(request),
         )
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import logging
@@ -23,19 +22,15 @@ from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
-from alkstore_core.worker._tasks.scheduling.periodic import enqueue_due, retire_schedules
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator, Sequence
 
-    from alkstore_core._state.timetable import Timetable
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._tasks.worker import TaskWorker
 
 CHECK_S: Final = 5
 CLEAN_S: Final = 60
-RESYNC_S: Final = 60
-"""The longest sleep between schedule checks, because the store's clock may be adjusted."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -65,19 +60,11 @@ class Coordinator(Runner):
     async def _work(self) -> None:
         for chore in (self._deliver_cancellations, self._recover_locks, self._clean, self._declare):
             self._start_helper(self._repeat(chore))
-        for task in self._scheduled or ():
-            if task.timetable is not None:
-                self._start_helper(
-                    self._repeat(functools.partial(self._enqueue, task, task.timetable))
-                )
         tasks = self._worker.tasks().values()
         self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
-        if self._scheduled:
-            self._start_helper(self._repeat(functools.partial(self._retire, self._scheduled)))
         if self._scheduled is not None:
-            self._start_helper(
-                self._repeat(ScheduleRunner(self._records, tasks, self._leasing).run)
-            )
+            runner = ScheduleRunner(self._records, tasks, self._leasing, periodic=self._scheduled)
+            self._start_helper(self._repeat(runner.run))
         while not self._leaving and (not self._stopping or self._enqueuing):
             await self._alarm.wait()
 
@@ -104,19 +91,6 @@ class Coordinator(Runner):
         finally:
             self._enqueuing -= 1
             self._alarm.ring()
-
-    async def _enqueue(self, task: Definition, timetable: Timetable) -> None:
-        with self._leasing():
-            mark, now = self._store.mark(), await self._records.runtime.engine.precise_now()
-            upcoming = await enqueue_due(self._records, task, timetable, int(now))
-        if upcoming <= now:
-            await asyncio.sleep(0.2)
-        await self._store.sleep_until(mark + min(upcoming - now, RESYNC_S))
-
-    async def _retire(self, scheduled: Sequence[Definition]) -> None:
-        mark = self._store.mark()
-        await retire_schedules(self._records, scheduled)
-        await self._store.sleep_until(mark + RESYNC_S)
 
     async def _deliver_cancellations(self) -> None:
         records = self._records

@@ -1,38 +1,40 @@
-"""Enqueue the jobs of the schedules that `Call.schedule` has saved, once per run time.
+"""Enqueue the jobs of periodic tasks and task schedules, once per run time.
 
 To *fire* a schedule is to enqueue its due jobs and store its next run time. Any number of workers
-can do this, and each fires the schedules of every task, including tasks that it does not run. A
-worker never waits for an application's transaction: if one has locked a schedule, the worker tries
-that schedule again shortly.
+can do this. Each fires the periodic tasks that it declares and the task schedules of every task,
+including tasks that it does not run. A worker never waits for an application's transaction: if one
+has locked a schedule, the worker tries that schedule again shortly.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import json
 import logging
-from typing import TYPE_CHECKING, Final, NamedTuple
+import math
+from typing import TYPE_CHECKING, Final
 
 from alkstore_core._state import keys
-from alkstore_core._state.timetable import Timetable
+from alkstore_core._state.schedule_notices import Notices, change_notice
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import RESERVED_PREFIX
-from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
-from alkstore_core.tasks._schedules import schedules
+from alkstore_core.tasks._schedules.stored import SMALL_CORRECTION_S, periodic_key, read_schedules
 from alkstore_core.worker._loop.runner import wakes_ended
-from alkstore_core.worker._tasks.scheduling.periodic import leased
+from alkstore_core.worker._tasks.scheduling.committing import Firing, commit, leased, set_aside
+from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core.spi import RecordWrite, Session, StoredRecord, Subscription
+    from alkstore_core.spi import Session, StoredRecord, Subscription
     from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._enqueuing.producer import NewJob
+    from alkstore_core.tasks._schedules.stored import Schedule
 
 BATCH: Final = 50
 """The most schedules whose jobs are enqueued in one transaction.
@@ -45,26 +47,23 @@ RECHECK_S: Final = 30
 RETRY_S: Final = 0.2
 
 _LEASE: Final = f"{RESERVED_PREFIX}task-schedules"
+_PERIODIC_LEASE: Final = f"{RESERVED_PREFIX}periodic:"
+_AFTER_BROKEN: Final = keys.due(keys.BROKEN_TIME + 1, "")
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-class _Firing(NamedTuple):
-    """The due jobs of one schedule, and the writes that advance it to its next run time.
-
-    They are valid only while the schedule's record still equals `stored`.
-    """
-
-    stored: StoredRecord
-    due: StoredRecord
-    writes: tuple[RecordWrite, RecordWrite]
-    jobs: list[NewJob]
-
-
 class ScheduleRunner:
-    """Enqueues the jobs of schedules saved by `Call.schedule` when they are due.
+    """Fires schedules when they are due.
 
-    The context manager that `writing()` returns is entered around each transaction.
+    An idle check reads the notices and the first index record, however many schedules there are.
+
+    Args:
+        records: The worker's store.
+        tasks: The tasks that this process defines.
+        writing: Returns a context manager to enter around each transaction.
+        periodic: The tasks whose decorators to follow, including those without a schedule.
+
     """
 
     def __init__(
@@ -72,13 +71,23 @@ class ScheduleRunner:
         records: Records,
         tasks: Iterable[Definition] = (),
         writing: Callable[[], contextlib.AbstractContextManager[object]] = contextlib.nullcontext,
+        *,
+        periodic: Iterable[Definition] = (),
     ) -> None:
         self._records = records
         self._tasks = {task.name: task for task in tasks}
         self._remote: dict[str, RemoteTask] = {}
         self._writing = writing
-        self._broken: set[str] = set()
-        """The keys of due schedules whose jobs could not be built, so each error is logged once."""
+        self._periodic = {periodic_key(task.name): task for task in periodic}
+        self._periodic_lease = _PERIODIC_LEASE + keys.digest(repr(sorted(self._periodic)))
+        self._reads = dict.fromkeys(self._periodic, 0)
+        """When to read each periodic task's record next. Without an entry, only after a notice."""
+        self._now = 0
+        self._notice = ""
+        """The version of the change notice that this worker has acted on."""
+        self._retries_broken = True
+        self._logged: set[str] = set()
+        """The record versions of the broken schedules that have been logged."""
 
     async def run(self) -> None:
         """Enqueue the jobs of schedules as they become due, until cancelled."""
@@ -94,26 +103,152 @@ class ScheduleRunner:
                     await self._sleep(wakes, mark + wait)
 
     async def fire_due(self, now: int) -> int | None:
-        """Enqueue the jobs of all due schedules, and return the earliest next run time.
+        """Enqueue the jobs of all due schedules, and return the time at which to call again.
 
-        Return `None` if no run is scheduled. Return `now` if some due schedules could not be
-        handled yet, so that the caller tries again.
+        Return `None` if no run is scheduled. The time is `now` if some due schedules
+        could not be handled yet.
         """
-        scan = self._scan
-        if not (first := await scan("", 1)) or keys.due_time(first[0].key) > now:
-            return keys.due_time(first[0].key) if first else None
-        self._remote.clear()
-        after, is_complete = "", True
-        while due := [each for each in await scan(after, BATCH) if keys.due_time(each.key) <= now]:
-            after = due[-1].key
-            left = await self._fire(due, now)
-            if left is None:
+        notices = await Notices.read(self._records)
+        if now < self._now or _version(notices.change) != self._notice:
+            self._reads, self._retries_broken = dict.fromkeys(self._periodic, 0), True
+        self._now, self._notice = now, _version(notices.change)
+        await self._fire_periodic(now)
+        times = [await self._fire_saved(now, notices), *self._reads.values()]
+        return min((max(time, now) for time in times if time is not None), default=None)
+
+    async def _fire_periodic(self, now: int) -> None:
+        due = sorted(key for key, time in self._reads.items() if time <= now)
+        for start in range(0, len(due), BATCH):
+            for schedule in await self._fire_declared(due[start : start + BATCH], now):
+                del self._reads[schedule.key]
+                if (time := next_read(schedule, now)) is not None:
+                    self._reads[schedule.key] = time
+        if all(time > now for time in self._reads.values()):
+            for task in self._periodic.values():
+                if task.timetable is not None:
+                    task.timetable.checked_at = now
+
+    async def _fire_declared(self, wanted: Sequence[str], now: int) -> list[Schedule]:
+        """Store and fire a batch of periodic tasks. Return those that are now up to date."""
+        current, firings, has_news = [], [], False
+        for old in await read_schedules(self._records, wanted):
+            task = self._periodic[old.key]
+            new = declared(old, task, now)
+            firing = self._firing(new, None, task, now) if task.timetable else Firing(new, None)
+            if firing.schedule.state == old.state:
+                current.append(old)
+            else:
+                firings.append(firing)
+                has_news |= new.exists != old.exists or (new.exists and new.spec != old.spec)
+        if not firings:
+            return current
+        async with self._transaction(self._periodic_lease) as session:
+            done = [] if session is None else await commit(session, firings, now)
+        if done and has_news:
+            await self._announce()
+        return current + [each.schedule for each in done]
+
+    async def _fire_saved(self, now: int, notices: Notices) -> int | None:
+        after = "" if self._retries_broken else _AFTER_BROKEN
+        # After the clock was set back, any schedule may be due later than it should be.
+        until = math.inf if notices.is_ahead(SMALL_CORRECTION_S) else now
+        first = await self._scan(after, 1)
+        if first:
+            await notices.renew(self._records, now)
+        if first and keys.due_time(first[0].key) <= until:
+            self._remote.clear()
+            is_complete = True
+            while due := [
+                e for e in await self._scan(after, BATCH) if keys.due_time(e.key) <= until
+            ]:
+                after = due[-1].key
+                left = await self._fire(due, now)
+                if left is None:
+                    return now
+                is_complete &= not left
+                if len(due) == BATCH:  # A long backlog must not make periodic tasks late.
+                    await self._fire_periodic(await self._records.store.now())
+            if not is_complete:
                 return now
-            is_complete &= not left
-        if not is_complete:
-            return now
-        later = await scan(keys.due(now + 1, ""), 1)
-        return keys.due_time(later[0].key) if later else None
+            first = await self._scan(_AFTER_BROKEN, 1)
+        self._retries_broken = False
+        await notices.trim(self._records, keep_latest=until == now)
+        return keys.due_time(first[0].key) if first else None
+
+    async def _fire(self, due: Sequence[StoredRecord], now: int) -> int | None:
+        """Fire a batch of task schedules, and return how many were locked or changed meanwhile.
+
+        Return `None` if another worker holds the lease for firing them.
+        """
+        wanted = sorted({json.loads(each.value) for each in due})
+        current = {_version(s.stored): s for s in await read_schedules(self._records, wanted)}
+        firings, broken, outdated = [], [], []
+        for index in due:
+            if (schedule := current.get(index.key.rpartition("/")[2])) is None:
+                outdated.append(index)
+            elif (firing := await self._prepare(schedule, index, now)) is None:
+                broken += [index] if index.key >= _AFTER_BROKEN else []
+            elif keys.due_time(index.key) <= now or firing.schedule.state != schedule.state:
+                firings.append(firing)
+        if not (firings or broken or outdated):
+            return 0
+        async with self._transaction(_LEASE) as session:
+            if session is None:
+                return None
+            done = await commit(session, firings, now)
+            await set_aside(session, broken, outdated)
+        if broken:  # Another worker may be able to fire them.
+            await self._announce()
+        return len(firings) - len(done)
+
+    async def _prepare(self, schedule: Schedule, index: StoredRecord, now: int) -> Firing | None:
+        name = schedule.task
+        if name not in self._tasks and name not in self._remote:
+            self._remote[name] = await RemoteTask.read(self._records, name)
+        try:
+            task = self._tasks.get(name) or self._remote[name]
+            return self._firing(schedule.corrected(), index, task, now)
+        except (AlkstoreError, ValueError) as error:
+            # The schedule may use a named queue that was removed, or a time zone that this host
+            # lacks.
+            if (version := _version(schedule.stored)) not in self._logged:
+                self._logged.add(version)
+                extra = event("tasks.schedule_failed", queue=name)
+                _log.error("cannot fire schedule %r: %s", schedule.name, error, extra=extra)
+            return None
+
+    def _firing(
+        self,
+        schedule: Schedule,
+        index: StoredRecord | None,
+        task: Definition | RemoteTask,
+        now: int,
+    ) -> Firing:
+        schedule, times = schedule.advanced(now)
+        if not times:
+            return Firing(schedule, index)
+        clock = self._records.runtime.engine.clock
+        sample = schedule.job_at(times[0], task, clock, hooks=False)
+
+        def jobs() -> list[NewJob]:
+            refs = {times[0]: sample.ref}  # The sample has reserved the unique key for its ref.
+            return [schedule.job_at(time, task, clock, ref=refs.get(time, "")) for time in times]
+
+        return Firing(schedule, index, times, sample, jobs)
+
+    @contextlib.asynccontextmanager
+    async def _transaction(self, lease: str) -> AsyncGenerator[Session | None]:
+        with self._writing():
+            async with leased(self._records, lease) as session:
+                yield session
+
+    async def _announce(self) -> None:
+        """Store a change notice, which this worker ignores unless it replaces an unseen one."""
+        write, session = change_notice(), await self._records.writer()
+        if await session.swap_record(write, self._notice) or await session.add_records((write,)):
+            self._notice = write.version
+        else:
+            await session.put_records((write,))
 
     async def _scan(self, after: str, limit: int) -> list[StoredRecord]:
         return await self._records.reader().scan_records(keys.DUE, after, limit)
@@ -130,81 +265,6 @@ class ScheduleRunner:
         if fired is Fired.CLOSED:
             raise wakes_ended("task schedules")
 
-    async def _fire(self, due: Sequence[StoredRecord], now: int) -> int | None:
-        """Enqueue the jobs of a batch of due schedules.
 
-        Return how many schedules were skipped because they were locked or changed meanwhile. Return
-        `None` if another worker holds the lease for firing schedules.
-        """
-        records = self._records
-        wanted = sorted({json.loads(each.value) for each in due})
-        current = {stored.version: stored async for stored in records.get_many(wanted)}
-        firings = [
-            firing
-            for each in due
-            if (stored := current.get(each.key.rpartition("/")[2]))
-            and (firing := await self._prepare(stored, each, now))
-        ]
-        if not firings:
-            return 0
-        with self._writing():
-            async with leased(records, _LEASE) as session:
-                return None if session is None else len(firings) - await _write(session, firings)
-
-    async def _prepare(self, stored: StoredRecord, due: StoredRecord, now: int) -> _Firing | None:
-        state = schedules.state_of(stored) or {}
-        task = state["task"]
-        if task not in self._tasks and task not in self._remote:
-            self._remote[task] = await RemoteTask.read(self._records, task)
-        try:
-            rule = (state["when"], state["timezone"], state["catch_up"])
-            times, upcoming = _occurrences(rule, state["last"], now)
-            known, clock = (
-                self._tasks.get(task) or self._remote[task],
-                self._records.runtime.engine.clock,
-            )
-            jobs = [schedules.job_at(state, time, known, clock) for time in times]
-        except (AlkstoreError, ValueError) as error:
-            # The schedule may use a named queue that was removed, or a time zone that this host
-            # lacks.
-            if due.key not in self._broken:
-                self._broken.add(due.key)
-                name = schedules.name_of(stored.key)
-                extra = event("tasks.schedule_failed", queue=task)
-                _log.error("cannot fire schedule %r: %s", name, error, extra=extra)
-            return None
-        state |= {"last": now, "next": upcoming, "ran": times[-1] if times else state["ran"]}
-        return _Firing(stored, due, schedules.writes_of(stored.key, state), jobs)
-
-
-async def _write(session: Session, firings: Sequence[_Firing]) -> int:
-    """Enqueue the jobs of each schedule in `firings`, and return the number of schedules done.
-
-    Skip a schedule if another transaction has locked it, or if it has changed since it was read.
-    """
-    free = [each for each in firings if not each.jobs or await each.jobs[0].reserve_key(session)]
-    if not free:
-        return 0
-    # Lock the schedules by deleting them, because `discard_records` is the only call that locks
-    # many records without waiting. It skips locked or changed records, so read back which ones it
-    # deleted. Other writers delete a schedule together with its `due/` record, so if the schedule
-    # is gone but its `due/` record remains, this transaction deleted it.
-    await session.discard_records([(each.stored.key, each.stored.version) for each in free])
-    wanted = [key for each in free for key in (each.stored.key, each.due.key)]
-    left = {preview.record.key for preview in await session.get_previews(wanted, 1)}
-    taken = [each for each in free if each.stored.key not in left and each.due.key in left]
-    if taken:
-        await session.put_records([write for each in taken for write in each.writes])
-        await session.discard_records([(each.due.key, each.due.version) for each in taken])
-        await write_many(session, [job for each in taken for job in each.jobs])
-    return len(taken)
-
-
-@functools.lru_cache(maxsize=256)
-def _occurrences(rule: tuple[str | int, str, int], last: int, now: int) -> tuple[list[int], int]:
-    """Return the run times to enqueue now, and the next run time.
-
-    The result is cached because many schedules have the same run times.
-    """
-    timetable = Timetable(*rule)
-    return timetable.due(last, now), timetable.next_after(now)
+def _version(stored: StoredRecord | None) -> str:
+    return "" if stored is None else stored.version

@@ -1,0 +1,64 @@
+"""The few records that spare idle workers from reading every schedule."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from alkstore_core._records import PAGE, new_id, record
+
+if TYPE_CHECKING:
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, StoredRecord
+
+_PREFIX: Final = "chore/schedules/"
+_CHANGED: Final = f"{_PREFIX}changed"
+_RENEW_S: Final = 300
+_KEEP_S: Final = 366 * 86_400
+
+
+def change_notice() -> RecordWrite:
+    """Build the record that makes workers reread their periodic tasks and the broken schedules."""
+    return record(_CHANGED, None, _KEEP_S)
+
+
+def clock_reading(now: int) -> RecordWrite:
+    """Build a record that says that task schedules have been saved or fired at about `now`.
+
+    A reading from the future shows that the clock has been set back. Each has its own key, so that
+    transactions do not wait for each other, and workers delete all but the latest.
+    """
+    return record(f"{_PREFIX}clock/{now:020d}/{new_id()}", now, _KEEP_S)
+
+
+class Notices(NamedTuple):
+    """The latest `change_notice`, if any, and every `clock_reading`, oldest first."""
+
+    change: StoredRecord | None
+    readings: list[StoredRecord]
+
+    @classmethod
+    async def read(cls, records: Records) -> Notices:
+        """Read both kinds of record."""
+        found = {stored.key: stored async for stored in records.scan(_PREFIX)}
+        return cls(found.pop(_CHANGED, None), list(found.values()))
+
+    def is_ahead(self, seconds: int) -> bool:
+        """Return whether a schedule may have been written more than `seconds` in the future."""
+        return any(_time(each) + _RENEW_S > each.read_at + seconds for each in self.readings[-1:])
+
+    async def renew(self, records: Records, now: int) -> None:
+        """Store a clock reading unless there is a recent one."""
+        if all(_time(each) + _RENEW_S <= now for each in self.readings[-1:]):
+            await (await records.writer()).put_records((clock_reading(now),))
+
+    async def trim(self, records: Records, *, keep_latest: bool) -> None:
+        """Delete these clock readings."""
+        versions = [
+            (each.key, each.version) for each in self.readings[: -1 if keep_latest else None]
+        ]
+        for start in range(0, len(versions), PAGE):
+            await (await records.writer()).discard_records(versions[start : start + PAGE])
+
+
+def _time(reading: StoredRecord) -> int:
+    return int(reading.value)

@@ -1,0 +1,69 @@
+"""Check the values that a caller passes to `Task.using` or `App.send`.
+
+Options that are already stored, such as those of a schedule, are not held to these limits.
+"""
+
+from __future__ import annotations
+
+import functools
+import json
+import logging
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.durations import check_duration_text
+from alkstore_core.support.logs import event
+from alkstore_core.support.quoting import quoted
+from alkstore_core.support.validation import check_options
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+MAX_KEY_LENGTH: Final = 65_536
+MAX_NAME_BYTES: Final = 2000
+"""The size of a lock or group name as JSON. Both must fit into a job's headers."""
+
+_SECONDS_END: Final = 10**11
+"""Unix time in the year 5138, or in 1973 if taken as milliseconds."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def check_option_values(task: str, options: Mapping[str, object]) -> None:
+    """Raise `InvalidArgument` for an overlong value or bad duration. Warn about an odd `run_at`."""
+    check_options(timeout=options.get("timeout"))
+    for name, value in options.items():
+        if value is None:
+            continue
+        if name in {"delay", "expires"}:
+            check_duration_text(name, value)
+        elif name == "unique_key" and len(text := str(value)) > MAX_KEY_LENGTH:
+            raise _too_long(name, text, f"{MAX_KEY_LENGTH:,} characters")
+        elif name in {"lock", "group"} and not _fits(text := str(value)):
+            raise _too_long(name, text, f"{MAX_NAME_BYTES:,} bytes")
+        elif name == "run_at" and _looks_like_milliseconds(value):
+            _warn_once(task)
+
+
+def _fits(name: str) -> bool:
+    text = json.dumps(name[: MAX_NAME_BYTES + 1], ensure_ascii=False)[1:-1]
+    return len(text.encode(errors="surrogatepass")) <= MAX_NAME_BYTES
+
+
+def _too_long(option: str, text: str, limit: str) -> InvalidArgument:
+    return InvalidArgument(
+        f"{option} {quoted(text)} is longer than the limit of {limit}; use an id or a hash"
+    )
+
+
+def _looks_like_milliseconds(value: object) -> bool:
+    return isinstance(value, int | float) and _SECONDS_END <= value < _SECONDS_END * 1000
+
+
+@functools.lru_cache(maxsize=1024)
+def _warn_once(task: str) -> None:
+    text = (
+        "task %r: run_at is thousands of years away and looks like milliseconds; pass Unix "
+        "seconds or a datetime"
+    )
+    _log.warning(text, task, extra=event("enqueue.distant_run_at", queue=task))
