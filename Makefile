@@ -57,7 +57,7 @@ tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null 
     --result-json .tox/results/$@.json $(1) $(if $(ARGS),-- $(ARGS))
 
 .DEFAULT_GOAL := help
-.PHONY: help demo dev check test test-all lint types docs bench bench-peers coverage wheels lock pythons clean
+.PHONY: help demo dev check test test-all simulate lint types docs bench bench-peers coverage wheels lock pythons clean
 
 help: ## List the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' $(MAKEFILE_LIST) | expand -t 20
@@ -83,6 +83,9 @@ test: $(VENV)/.dev ## Lint, check types, test every wheel and run the conformanc
 test-all: $(VENV)/.dev ## Run `make test`, conformance on SQLite and Postgres, slow and timing tests, other interpreters, oldest dependencies, mutants and docs
 	@rm -rf .tox/results
 	@$(call tox,-e $(ALL)); status=$$?; $(BIN)/python .ci/total.py && exit $$status
+
+simulate: $(VENV)/.dev ## Simulate random applications and faults for a minute, or as in ARGS="--seconds 600"
+	PYTHONPATH=packages/core/tests/integration $(BIN)/python -m simulator $(ARGS)
 
 lint: $(VENV)/.dev ## Check style, the lock and the import rules
 	$(BIN)/tox run -e lint,imports

@@ -1,0 +1,103 @@
+"""Run seeds until a count or a time is reached, and print a minimal scenario for each failure."""
+
+# ruff: noqa: T201 - this is a command.
+import argparse
+import ast
+import contextlib
+import itertools
+import os
+import pprint
+import secrets
+import sys
+from pathlib import Path
+
+from .databases import DATABASES
+from .determinism import real_time
+from .scenarios import FEATURES, generate
+from .shrinking import shrink
+from .simulation import simulate
+from .source import source_of
+
+
+def _arguments():
+    parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
+    add = parser.add_argument
+    add("--engine", choices=DATABASES, default="mem")
+    add("--seed", type=int, help="the first seed (default: a random one)")
+    add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
+    add("--seconds", type=float, help="how long to run (default: 60 without --seed or --count)")
+    add("--without", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
+    add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
+    add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
+    add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
+    add("--verbose", action="store_true", help="print the tasks' source and every run's log")
+    return parser.parse_args()
+
+
+def _scenarios(options):
+    if options.replay:
+        yield from (ast.literal_eval(path.read_text()) for path in options.replay)
+        return
+    count, seconds = options.count, options.seconds
+    if count is None and seconds is None:
+        count, seconds = (None, 60) if options.seed is None else (1, None)
+    first = secrets.randbelow(10**9) if options.seed is None else options.seed
+    print(f"{options.engine}: seeds from {first}")
+    began = real_time()
+    for seed in itertools.islice(itertools.count(first), count):
+        if seconds is not None and real_time() - began > seconds:
+            return
+        yield generate(seed, options.without)
+
+
+def _show(scenario, violations, log, *, with_source):
+    pprint.pp(scenario, width=100, compact=True)
+    for name, task in scenario["tasks"].items() if with_source else ():
+        print(*dict.fromkeys(source_of(name, task, version) for version in (1, 2)), sep="\n")
+    print(*log[:300], *(f"{promise}: {text}" for promise, text in violations[:5]), sep="\n")
+
+
+def _report(scenario, promise, runner, options):
+    def fails(candidate):
+        return any(broken == promise for broken, _ in simulate(candidate, runner)[0])
+
+    without = "".join(
+        f" {name}" for name in ["--without"] * bool(options.without) + options.without
+    )
+    arguments = f"--engine {options.engine} --seed {scenario['seed']}{without}"
+    print(f'To repeat it: make simulate ARGS="{arguments}"\nA minimal scenario, for --replay:')
+    scenario = shrink(scenario, fails)
+    _show(scenario, *simulate(scenario, runner), with_source=options.verbose)
+
+
+def main():
+    """Run the command, and return its exit status."""
+    options = _arguments()
+    began, count, failures, reported = real_time(), 0, 0, set()
+    with contextlib.ExitStack() as stack:
+        runner = DATABASES[options.engine](stack)
+        for scenario in _scenarios(options):
+            count += 1
+            violations, log = simulate(scenario, runner)
+            if options.verbose and (options.no_shrink or not violations):
+                _show(scenario, violations, log, with_source=True)
+            if not violations:
+                continue
+            failures += 1
+            for promise, text in dict(reversed(violations)).items():
+                print(f"seed {scenario['seed']} FAILED, {promise}: {text}")
+                if promise not in reported and not options.no_shrink:
+                    reported.add(promise)
+                    _report(scenario, promise, runner, options)
+            if not options.keep_going:
+                break
+    print(f"{count - failures} of {count} scenarios passed in {real_time() - began:.0f} s")
+    return int(failures > 0)
+
+
+if __name__ == "__main__":
+    # The order of a set of strings depends on this setting, which Python reads at start-up.
+    if os.environ.get("PYTHONHASHSEED") != "0":
+        os.execve(sys.executable, sys.orig_argv, os.environ | {"PYTHONHASHSEED": "0"})
+    sys.stdout.reconfigure(line_buffering=True)
+    sys.exit(main())

@@ -1,0 +1,195 @@
+"""The promises about each job: it is not lost, runs when it should, and ends once.
+
+Each check yields the name of a broken promise and a description.
+"""
+
+import itertools
+import math
+from collections import Counter
+
+from .model import RETRY_DELAY_S, Model, find, walk
+
+_LOST_CLAIM = ("max attempts exceeded", "ClaimLost", "claim")
+
+
+def check_jobs(history):
+    """Run this module's checks."""
+    for job in history.jobs.values():
+        for check in (_ending, _deaths, _repeats, _attempts, _times, _cancellation, _alerts):
+            yield from check(history, job)
+    yield from _ledger(history)
+    yield from _transactions(history)
+    yield from _pauses(history)
+
+
+def body_of(history, job):
+    """Return the nodes of a job's task."""
+    return history.scenario["tasks"][job.task].get("body", [])
+
+
+def relatives(history, job):
+    """Return the job's ancestors."""
+    return [each for each in history.jobs.values() if job.key.startswith(f"{each.key}/")]
+
+
+def may_be_cancelled(history, job, before=math.inf):
+    """Return whether anyone asked to cancel the job or an ancestor."""
+    family = [job, *relatives(history, job)]
+    return any(each.began < before for member in family for each in member.cancels)
+
+
+def _ending(history, job):
+    """A committed job ends in a way that its runs explain, and a rolled back one never runs."""
+    if job.enqueue and not job.enqueue.answer:
+        if job.runs or job.state != "unknown":
+            yield (
+                "rollback",
+                f"{job} was rolled back, but is {job.state} after {len(job.runs)} runs",
+            )
+        return
+    returned = [run.value for run in job.runs if run.ending == "returned"]
+    if job.state in {"dead", "live"} or may_be_cancelled(history, job):
+        return
+    if job.key != job.task and not job.enqueue and job.state == "unknown":
+        return  # A redrive of its parent replaces a dead child.
+    if job.state not in {"succeeded", "unknown"} or not returned:
+        yield "lost", f"{job} is {job.state}, and {len(returned)} runs returned"
+    elif (
+        job.enqueue and history.options(job).get("keep_result", True) and job.result not in returned
+    ):
+        yield "result", f"{job} has the result {job.result}, but returned {returned}"
+
+
+def _deaths(history, job):
+    """A job dies only of its own failure, of expiry, or of faults that used up its attempts."""
+    options = history.options(job)
+    deaths = [(each.began, each.answer) for each in job.redrives]
+    for at, error in deaths + [(math.inf, job.error)] * (job.state == "dead"):
+        runs = [run for run in job.runs if run.began < at]
+        is_scripted = any(text in error for text in ("scripted", "child", "sub-exception"))
+        is_troubled = any(each.began < at for each in history.troubles)
+        if not (
+            (is_scripted and any(run.ending == "raised" for run in runs))
+            or (is_troubled and any(text in error for text in _LOST_CLAIM))
+            or (is_troubled and "DatabaseError" in error and _uses_transactions(history, job))
+            or ("timeout" in options and ("time" in error or "max attempts" in error))
+            or ("expires" in options and "expired" in error)
+            or ("unique_key" in options and "unique" in error and job.redrives)
+        ):
+            yield "death", f"{job} died of {error!r}"
+
+
+def _uses_transactions(history, job):
+    return any(node["do"] in {"once", "transaction"} for node, _ in walk(body_of(history, job)))
+
+
+def _repeats(history, job):
+    """A job has one run at a time, and none after it has returned, unless it lost its claim."""
+    for run, later in itertools.combinations(job.runs, 2):
+        if run.is_disturbed or later.is_disturbed:
+            continue
+        if run.ending == "returned":
+            yield "runs after returning", f"{job} returned, and ran again"
+        elif later.began < run.ended:
+            yield "overlapping runs", f"{job} ran twice at once"
+
+
+def _attempts(history, job):
+    """Waits and short outages use no attempt, and a job gets exactly the attempts it is due."""
+    limit = history.options(job).get("max_attempts", 3)
+    for run, later in itertools.pairwise(job.runs):
+        if later.attempt > limit:
+            yield "attempts", f"{job} got attempt {later.attempt} of {limit}"
+        is_free = run.ending == "suspended" and not (run.is_disturbed or later.is_disturbed)
+        # A claim that commits without an answer uses an attempt too.
+        if is_free and later.attempt > run.attempt and history.is_calm(run.ended, later.began):
+            yield "attempts", f"{job} used an attempt by waiting"
+    if job.state == "dead" and job.runs and job.runs[-1].calls and "scripted" in job.error:
+        run, call = job.runs[-1], job.runs[-1].calls[-1]
+        is_work = find(body_of(history, job), call.name)["do"] in {"work", "once"}
+        if is_work and call.outcome in {"error", "retry"} and run.attempt < limit:
+            yield "attempts", f"{job} died at attempt {run.attempt} of {limit}"
+
+
+def _times(history, job):
+    """A job starts neither before its delay nor after its expiry, and a retry keeps its delay."""
+    if job.enqueue and job.runs and not (job.hurried or job.redrives):
+        due = job.enqueue.value + job.options.get("delay", 0)
+        if "delay" in job.options and job.runs[0].wall < due:
+            yield "early", f"{job} started {due - job.runs[0].wall:.1f} s before its delay ended"
+    if job.enqueue and "expires" in job.options and not history.jumps:
+        deadline = job.enqueue.ended + job.options["expires"] + 2
+        for run in job.runs:
+            if run.began > deadline and not (run.is_disturbed or job.was_redriven(0, run.began)):
+                yield "expiry", f"{job} started {run.began - deadline + 2:.1f} s after it expired"
+    if job.hurried or any(seconds < 0 for _, seconds in history.jumps):
+        return
+    for name in {call.name for call in job.calls}:
+        for call, later in itertools.pairwise(each for each in job.calls if each.name == name):
+            is_delayed = call.outcome in {"retry", "snooze"} and not call.run.is_disturbed
+            is_reset = job.was_redriven(call.began, later.began) or later.run.is_disturbed
+            if is_delayed and not is_reset and later.wall < call.wall + RETRY_DELAY_S:
+                yield "early", f"{job} retried {name} after {later.wall - call.wall:.1f} s"
+
+
+def _cancellation(history, job):
+    """A job that was cancelled does not start again."""
+    for cancel in job.cancels:
+        for run in job.runs if cancel.answer else ():
+            is_late = run.began > cancel.ended + 1 and history.is_calm(cancel.began, run.began)
+            if is_late and not job.was_redriven(cancel.began, run.began):
+                yield "cancellation", f"{job} started after it was cancelled"
+
+
+def _alerts(history, job):
+    """`on_dead` is enqueued once per death. A redrive may forestall it after a crash or expiry."""
+    if not (history.scenario.get("on_dead") and job.enqueue):
+        return
+    is_dead = job.state == "dead"
+    least = is_dead + sum("scripted" in each.answer for each in job.redrives)
+    most = is_dead + len(job.redrives)
+    if len(job.alerts) > most or len(job.alerts) < (least if not history.troubles else is_dead):
+        yield "on_dead", f"{job} died {most} times, and had {len(job.alerts)} alerts"
+
+
+def _ledger(history):
+    """`once` and `transaction` commit at most once, and `once` has if the job got past it."""
+    counts = Counter((ref, name) for ref, name, _ in history.ledger)
+    for (ref, name), count in counts.items():
+        if count > 1:
+            yield "exactly once", f"{name} of {history.jobs[ref]} committed {count} times"
+    for job in history.jobs.values():
+        for run in job.runs:
+            if run.ending == "returned":
+                (model := Model(run.seen, run.worker.version)).run(body_of(history, job))
+                for name in model.reached:
+                    if name.startswith("once") and not counts[job.id, name]:
+                        yield "exactly once", f"{name} of {job} never committed"
+
+
+def _transactions(history):
+    """A `transaction` gives the value that it committed, and fails only if it committed nothing."""
+    counts = Counter((ref, name) for ref, name, _ in history.ledger)
+    for job in history.jobs.values():
+        for run in job.runs:
+            for name, seen in run.seen.items():
+                if name.startswith("transaction"):
+                    is_booked = [job.id, name, seen.value] in history.ledger
+                    is_final = not job.was_redriven(seen.at, math.inf)
+                    if (counts[job.id, name] and is_final) if seen.failed else not is_booked:
+                        yield (
+                            "exactly once",
+                            f"{name} of {job} gave {seen.value}, unlike the ledger",
+                        )
+
+
+def _pauses(history):
+    """No job starts while its task or named queue is paused."""
+    for method, name, pause, resume in history.pauses:
+        for job in history.jobs.values() if method == "pause" else ():
+            # A schedule's options may have put its job in another queue.
+            queue = history.options(job).get("queue") if job.task != "report" else None
+            for run in job.runs if name in {job.task, queue} else ():
+                is_inside = pause.ended + 1 < run.began < resume.began
+                if is_inside and history.is_calm(pause.began, run.began):
+                    yield "pause", f"{job} started while {name} was paused"

@@ -1,0 +1,187 @@
+"""The promises between jobs: exclusion, limits, order and unique keys.
+
+A run that may have lost its claim is left out, because it can overlap with anything.
+"""
+
+import math
+from collections import defaultdict
+from typing import NamedTuple
+
+from .check_jobs import may_be_cancelled
+
+PROMPT_S = 12
+"""How long an idle worker may take to start a job that is free to run."""
+
+_RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
+
+
+class _Stay(NamedTuple):
+    """The time from a job's enqueue or redrive until it ends."""
+
+    job: object
+    entry: object
+    runs: list
+
+    @property
+    def sound_runs(self):
+        return [run for run in self.runs if not run.is_disturbed]
+
+
+def check_limits(history):
+    """Run this module's checks."""
+    stays = [stay for job in history.jobs.values() for stay in _stays(job)]
+    yield from _concurrency(history)
+    yield from _rates(history)
+    yield from _group_order(stays)
+    yield from _unique_keys(history, stays)
+    yield from _turns(history, stays)
+
+
+def _stays(job):
+    if job.enqueue and job.enqueue.answer:
+        entries = [job.enqueue, *job.redrives]
+        ends = [*(each.began for each in job.redrives), math.inf]
+        for entry, end in zip(entries, ends, strict=True):
+            yield _Stay(job, entry, [run for run in job.runs if entry.began < run.began < end])
+
+
+def _sound_runs(history):
+    for job in history.jobs.values():
+        for run in job.runs:
+            if not run.is_disturbed and run.began < history.ended:
+                yield run, history.options(job)
+
+
+def _concurrency(history):
+    scenario, shares = history.scenario, defaultdict(list)
+    for run, options in _sound_runs(history):
+        task, worker = run.job.task, run.worker
+        is_mail = options.get("queue") == "mail"
+        limits = {
+            f"concurrency of {worker}": scenario.get("concurrency"),
+            f"concurrency of {task} in {worker}": options.get("concurrency"),
+            f"limit of mail in {worker}": is_mail and scenario.get("mail_limit"),
+        }
+        shared_limits = {
+            f"global concurrency of {task}": options.get("global_concurrency"),
+            f"lock {options.get('lock')}": "lock" in options,
+            f"group {options.get('group')}": "group" in options and _group_limit(history, options),
+        }
+        # A shared limit also covers a step that is still running after the function has ended.
+        for each, ended in ((limits, run.ended), (shared_limits, run.busy_until)):
+            for name, limit in each.items():
+                if limit:
+                    shares[name, limit].append((run, ended))
+    for (name, limit), runs in shares.items():
+        for run, _ in runs:
+            inside = [str(each.job) for each, ended in runs if each.began <= run.began < ended]
+            if len(inside) > limit:
+                yield "exclusion", f"the {name} is {limit:d}, but {inside} ran at once"
+
+
+def _group_limit(history, options):
+    members = (job for job in history.jobs.values() if job.options.get("group") == options["group"])
+    return max(job.options.get("group_concurrency", 1) for job in members)
+
+
+def _rates(history):
+    starts = defaultdict(list)
+    for run, options in _sound_runs(history):
+        if "rate_limit" in options:
+            starts[run.job.task, options["rate_limit"]].append(run.began)
+        if "group_rate_limit" in options and "group" in options:
+            starts[options["group"], options["group_rate_limit"]].append(run.began)
+    for (name, rate), times in starts.items():
+        count, period = _RATES[rate]
+        times.sort()
+        for first, last in zip(times, times[count:], strict=False):
+            if last - first < period - 0.25 and history.is_calm(first, last):
+                yield "rate limit", f"{name} had {count + 1} starts in {last - first:.2f} s"
+
+
+def _group_order(stays):
+    """A job starts only when fewer jobs than the limit are ahead of it in its group."""
+    members = [stay for stay in stays if "group" in stay.job.options]
+    for stay in members:
+        group = [each for each in members if each.job.options["group"] == stay.job.options["group"]]
+        limit = max(each.job.options.get("group_concurrency", 1) for each in group)
+        for run in stay.sound_runs[:1]:
+            ahead = [
+                str(each.job)
+                for each in group
+                if each.entry.ended < stay.entry.began
+                and any(later.began > run.began for later in each.sound_runs)
+            ]
+            if len(ahead) >= limit:
+                yield "group order", f"{stay.job} started before {ahead} had ended"
+
+
+def _unique_keys(history, stays):
+    """A key has one pending or running job, and is free once that has ended."""
+    holders = [stay for stay in stays if "unique_key" in stay.job.options]
+    for stay in [each for each in holders if each.entry is each.job.enqueue]:
+        for holder in holders:
+            if holder.job.task != stay.job.task or holder.entry is not holder.job.enqueue:
+                continue
+            runs = holder.sound_runs
+            if holder.job.options.get("unique_until") == "started":
+                runs = [run for run in runs if run is holder.runs[0] and run.attempt == 1]
+                runs = [run for run in runs if history.is_calm(holder.entry.began, run.began)]
+            is_live = any(run.began > stay.entry.ended + 1 for run in runs)
+            if holder.entry.ended < stay.entry.began and is_live:
+                yield "unique key", f"{stay.job} was enqueued while {holder.job} held the key"
+    for request, ref in history.duplicates:
+        job = history.jobs.get(ref)
+        if job is None or job.task != request.answer or not job.enqueue.answer:
+            yield "unique key", f"an enqueue of {request.answer} was a duplicate of {job}"
+        elif any(
+            run.ending == "returned" and not run.is_disturbed and run.busy_until + 1 < request.began
+            for run in job.runs
+            if history.is_calm(run.began, request.began)
+        ):
+            yield "unique key", f"{job} held its key after it had succeeded"
+
+
+def _free_since(history, stay, stays):
+    """Return when nothing but a free slot was needed to start a job, or `None` if unknown."""
+    options = history.options(stay.job)
+    unknown = {"lock", "unique_key", "rate_limit", "global_concurrency", "group_rate_limit"}
+    if unknown & options.keys() or "delay" in options or options.get("group_concurrency", 1) > 1:
+        return None
+    since = stay.entry.ended
+    for other in stays if "group" in options else ():
+        is_member = other is not stay and other.job.options.get("group") == options["group"]
+        if is_member and other.entry.began < stay.runs[0].began:
+            if other.runs and other.runs[0].began > stay.runs[0].began:
+                continue
+            if (
+                not other.runs
+                or may_be_cancelled(history, other.job)
+                or "expires" in other.job.options
+            ):
+                return None
+            since = max(since, other.runs[-1].busy_until)
+    return since
+
+
+def _turns(history, stays):
+    """A job that is free to run starts soon, and before the newer jobs of its queue."""
+    runs = [run for job in history.jobs.values() for run in job.runs]
+    for stay in stays if not history.pauses else ():
+        if not stay.runs or (since := _free_since(history, stay, stays)) is None:
+            continue
+        job, began = stay.job, stay.runs[0].began
+        if not history.is_calm(0, began) or any(w.ended < began for w in {r.worker for r in runs}):
+            continue
+        if began - since > PROMPT_S and not any(
+            since < r.busy_until and r.began < began for r in runs
+        ):
+            yield "stalled", f"{job} started {began - since:.0f} s after it was free to run"
+        for other in stays:
+            is_alike = other.job.task == job.task and all(
+                other.job.options.get(name) == job.options.get(name)
+                for name in ("queue", "priority")
+            )
+            is_newer = is_alike and other.entry.began > stay.entry.ended + 2
+            if is_newer and other.runs and since + 1.2 < other.runs[0].began < began - 0.5:
+                yield "age", f"{job} was free to run, but the newer {other.job} started first"

@@ -1,0 +1,207 @@
+"""The engine of one simulated process. It delays, fails and forwards calls to a real engine.
+
+It has no injected clock, so workers take the same paths as in production.
+"""
+
+import asyncio
+import contextlib
+import contextvars
+import functools
+import re
+
+from alkstore_core import Closed, DatabaseError
+from alkstore_core.hub import Hub
+from alkstore_core.spi import Engine
+
+_READS = re.compile(r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds)")
+
+
+class Database:
+    """One real engine, with the write lock and the notifications that all processes share."""
+
+    def __init__(self, runner, real, history):
+        self.runner = runner
+        self.real = real
+        self.history = history
+        self.hubs = []
+        self.writer = None
+        """The open transaction that holds the write lock, if the engine has a single writer."""
+        self._waiters = []
+        self._fired = []
+
+    async def open(self):
+        await self.runner.call(self.real.open)
+        self.listen_to(self.real.auto)
+
+    def listen_to(self, session):
+        """Collect the notifications that a real session sends after its commits."""
+        session._fire = lambda topic, _mark: self._fired.append(topic)
+
+    async def call(self, function):
+        """Call the real engine, and pass on the notifications."""
+        try:
+            return await self.runner.call(function)
+        finally:
+            fired, self._fired = self._fired, []
+            for topic in fired:
+                for hub in self.hubs:
+                    hub.fire(topic)
+
+    async def wait_to_write(self):
+        if self.writer is None:
+            return
+        try:
+            async with asyncio.timeout(FaultyEngine.busy_timeout):
+                while self.writer is not None:
+                    self._waiters.append(waiter := asyncio.get_running_loop().create_future())
+                    await waiter
+        except TimeoutError:
+            raise DatabaseError("database is locked") from None
+
+    def unlock(self):
+        waiters, self._waiters, self.writer = self._waiters, [], None
+        for waiter in waiters:
+            if not waiter.done():
+                waiter.set_result(None)
+
+
+class FaultyEngine(Engine):
+    """Gives a process access to a `Database`."""
+
+    busy_timeout = 5.0
+    notify_limit = None
+    clock = None
+
+    def __init__(self, database, latency):
+        self.database = database
+        self.single_writer = database.real.single_writer
+        self.signals = Hub()
+        self.auto = _Session(self, database.real.auto)
+        self.is_closed = False
+        self.down_until = 0
+        self.traps = []
+        """Lists of the writes to let pass, `"before"` or `"after"`, and a function to call then."""
+        self.transactions = []
+        self._latency = latency
+        self._loop = asyncio.get_running_loop()
+
+    async def open(self):
+        self.database.hubs.append(self.signals)
+
+    async def close(self):
+        self.is_closed = True
+        self.signals.close()
+
+    async def now(self):
+        return self._loop.now()
+
+    async def precise_now(self):
+        return self._loop.wall()
+
+    async def begin(self):
+        transaction = _Transaction(self)
+        await self.send(transaction.begin, locks=True)
+        return transaction
+
+    def disconnect(self):
+        """Roll back the open transactions, as the database does when a process dies."""
+
+        async def roll_back():
+            await asyncio.sleep(0.001)
+            for transaction in tuple(self.transactions):
+                await transaction.rollback()
+
+        self._loop.create_task(roll_back(), context=contextvars.Context())
+
+    async def send(self, function, *, locks=False, commits=False):
+        """Make one call, with the latency and the faults that are due."""
+        await asyncio.sleep(self._latency())
+        if self.is_closed:
+            raise Closed("the store is closed")
+        if self._loop.elapsed < self.down_until:
+            raise DatabaseError("the database is down")
+        due = self._due_traps() if commits else {}
+        if "before" in due:
+            due["before"]()
+            await asyncio.sleep(0)
+        if locks:
+            await self.database.wait_to_write()
+        value = await function()
+        if "after" in due:
+            due["after"]()
+        if commits:
+            await asyncio.sleep(self._latency())
+        return value
+
+    def _due_traps(self):
+        for trap in self.traps:
+            trap[0] -= 1
+        return {when: action for left, when, action in self.traps if left == -1}
+
+
+class _Session:
+    def __init__(self, engine, real):
+        self._engine = engine
+        self._real = real
+
+    def __getattr__(self, name):
+        found = getattr(self._real, name)
+        if callable(found):
+            found = functools.partial(self._forward, found, not _READS.match(name))
+            setattr(self, name, found)
+        return found
+
+    def _forward(self, method, writes, /, *args, **kwargs):
+        call = functools.partial(self._engine.database.call, lambda: method(*args, **kwargs))
+        commits = writes and self is self._engine.auto
+        return self._engine.send(call, locks=commits, commits=commits)
+
+
+class _Transaction(_Session):
+    def __init__(self, engine):
+        super().__init__(engine, None)
+        self._database = engine.database
+        self._began = None
+
+    async def begin(self):
+        database = self._database
+        if self._engine.single_writer:
+            database.writer = self
+        # Register the transaction even if the process is halted before it gets the answer.
+        self._real = await database.call(self._begin)
+
+    async def _begin(self):
+        self._real = await self._database.real.begin()
+        self._database.listen_to(self._real)
+        self._database.runner.open_transactions += 1
+        self._began = self._database.history.now()
+        self._engine.transactions.append(self)
+        return self._real
+
+    def on_loss(self, _callback):
+        pass
+
+    async def commit(self):
+        await self._engine.send(lambda: self._end(self._real.commit), commits=True)
+
+    async def rollback(self):
+        with contextlib.suppress(DatabaseError):
+            await self._end(self._real.rollback)
+
+    async def _end(self, method):
+        if self not in self._engine.transactions:
+            return
+        self._engine.transactions.remove(self)
+        loop = asyncio.get_running_loop()
+        # The database ends the transaction even if the process is halted meanwhile.
+        await asyncio.shield(loop.create_task(self._finish(method), context=contextvars.Context()))
+
+    async def _finish(self, method):
+        database = self._database
+        try:
+            await database.call(method)
+        finally:
+            database.runner.open_transactions -= 1
+            database.history.transaction_ended(self._began, blocks_all=database.writer is self)
+            if database.writer is self:
+                database.unlock()

@@ -1,0 +1,324 @@
+"""Apply a scenario's events: what the application, the operator and the machines do."""
+
+import asyncio
+import contextlib
+import contextvars
+import json
+import math
+
+from alkstore_core import CopyRefused, DatabaseError, copy_store
+from alkstore_core.fleet import Fleet
+from alkstore_core.headers import REF_HEADER
+
+from .databases import read_table
+from .history import Job, Request
+from .probe import LEDGER
+
+
+class _RollbackError(Exception):
+    pass
+
+
+async def stored_jobs(world, table="jobs"):
+    """Return the rows of the live or dead jobs by ref."""
+    rows = await stored_rows(world, table)
+    return {json.loads(row["headers"])[REF_HEADER]: row for row in rows if row["queue"] != LEDGER}
+
+
+async def stored_rows(world, table):
+    """Return the rows of a table."""
+    database = world.client.engine.database
+    return await database.call(lambda: read_table(database.real, table))
+
+
+class Events:
+    """Has a method for each kind of event."""
+
+    def __init__(self, world):
+        self._world = world
+        self._history = world.history
+
+    async def apply(self, event):
+        """Wait until the event is due, and make it happen."""
+        await asyncio.sleep(event.get("after", 0))
+        work = getattr(self, event["do"])(event)
+        if event.get("hold") and event.get("tx"):
+            self._world.in_background(work)
+        else:
+            await work
+
+    async def request(self, text, work, **fields):
+        """Call the store until it is not locked, and return the `Request`."""
+        began = self._history.now()
+        while True:
+            with contextlib.suppress(DatabaseError):
+                answer = await work()
+                break
+            await asyncio.sleep(0.1)
+            if self._history.now() > began + 120:
+                answer = await work()
+                break
+        self._history.note(f"client: {text} -> {getattr(answer, 'id', answer)}")
+        return Request(began, self._history.now(), answer, **fields)
+
+    async def _write(self, event, work):
+        """Return `work(tx)`, in the event's transaction if it has one."""
+        if "tx" not in event:
+            return await work(None)
+        store, hold = self._world.client.store, event.get("hold", 0)
+        with contextlib.suppress(_RollbackError):
+            async with store.transaction() as tx:
+                answer = await work(tx)
+                await asyncio.sleep(
+                    min(hold, 3) if self._world.client.engine.single_writer else hold
+                )
+                if event["tx"] == "rollback":
+                    raise _RollbackError
+        return answer
+
+    def _job(self, event):
+        key, jobs = event.get("job"), self._history.jobs.values()
+        children = [job for job in jobs if job.key.startswith(f"{key}/")]
+        if "child" in event and children:
+            return children[event["child"] % len(children)]
+        return next((job for job in jobs if job.key == key and job.enqueue), None)
+
+    def _workers(self, event):
+        workers = self._world.workers
+        return [workers[event.get("worker", 0) % len(workers)]] if workers else []
+
+    @property
+    def _fleet(self):
+        return Fleet(self._world.client.store)
+
+    # -- the application ------------------------------------------------------------------
+
+    async def enqueue(self, event):
+        client, history = self._world.client, self._history
+        key, name, options = event["job"], event["task"], event.get("options", {})
+        if name not in client.tasks:
+            return
+
+        async def work(tx):
+            if event.get("via") == "many":
+                call = client.tasks[name].using(**options).bind(key)
+                return (await client.app.enqueue_many([call], tx=tx))[0]
+            return await client.tasks[name].using(tx=tx, **options).enqueue(key)
+
+        text, wall = f"enqueue {key} {event.get('tx', '')}", self._world.loop.wall()
+        done = await self.request(text, lambda: self._write(event, work), value=wall)
+        if (ref := done.answer).duplicate:
+            history.duplicates.append((done._replace(answer=name, value=options), ref.id))
+        else:
+            job = history.jobs.setdefault(ref.id, Job(ref.id, key, name))
+            job.options, job.enqueue = options, done._replace(answer=event.get("tx") != "rollback")
+
+    async def signal(self, event):
+        if job := self._job(event):
+            await self.send_signal(job, event.get("signal", "unknown"), event)
+
+    async def send_signal(self, job, name, event):
+        """Send a value that no other signal has."""
+        ref, value = self._world.client.app.ref(job.id), len(self._history.log)
+        done = await self.request(
+            f"signal {name} to {job} {event.get('tx', '')}",
+            lambda: self._write(event, lambda tx: ref.signal(name, value, tx=tx)),
+            name=name,
+            value=value,
+        )
+        job.signals.append(done._replace(answer=None) if event.get("tx") == "rollback" else done)
+
+    async def schedule(self, event):
+        if (task := self._world.client.tasks.get("report")) is None:
+            return
+        call = task.using(**event.get("options", {})).bind()
+        timetable = timetable_of(event.get("timetable", {}))
+
+        def work():
+            return self._write(event, lambda tx: call.schedule("report", tx=tx, **timetable))
+
+        done = await self.request(f"schedule {timetable} {event.get('tx', '')}", work)
+        if event.get("tx") != "rollback":
+            self._history.schedules.append(done._replace(value=timetable))
+
+    async def unschedule(self, _event):
+        app = self._world.client.app
+        self._history.schedules.append(
+            await self.request("unschedule", lambda: app.unschedule("report"))
+        )
+
+    # -- the operator ---------------------------------------------------------------------
+
+    async def cancel(self, event):
+        if job := self._job(event):
+            ref = self._world.client.app.ref(job.id)
+            job.cancels.append(await self.request(f"cancel {job}", ref.cancel))
+
+    async def redrive(self, _event):
+        for ref, row in (await stored_jobs(self._world, "dead_jobs")).items():
+            if (job := self._history.jobs.get(ref)) and job.enqueue:
+                await self.redrive_job(job, row)
+
+    async def redrive_job(self, job, row):
+        """Repair the services that a dead job needs, and redrive it."""
+        self._world.repaired.add(job.key)
+        queue = self._world.client.store.queue(row["queue"])
+        text = f"redrive {job}, dead of {row['last_error']!r}"
+        done = await self.request(text, lambda: queue.redrive(row["id"]))
+        if done.answer is not None:
+            job.redrives.append(done._replace(answer=row["last_error"]))
+
+    async def run_now(self, event):
+        job = self._job(event)
+        if job and (row := (await stored_jobs(self._world)).get(job.id)):
+            job.hurried.append(self._history.now())
+            await self.request(
+                f"run {job} now", lambda: self._fleet.run_now(row["queue"], row["id"])
+            )
+
+    async def run_schedule(self, event):
+        fleet, name = self._fleet, event.get("target", "tick")
+        run = fleet.run_periodic if name == "tick" else fleet.run_task_schedule
+        self._history.extra_runs.append(
+            await self.request(f"run {name}", lambda: run(name), name=name)
+        )
+
+    async def pause(self, event):
+        await self._pause(event, "pause", "resume")
+
+    async def pause_schedule(self, event):
+        await self._pause(event, "pause_schedule", "resume_schedule")
+
+    async def _pause(self, event, pause, resume):
+        name = event.get("target", "t0")
+        done = await self.request(f"{pause} {name}", lambda: getattr(self._fleet, pause)(name))
+
+        async def later():
+            await asyncio.sleep(event.get("seconds", 2))
+            end = await self.request(f"{resume} {name}", lambda: getattr(self._fleet, resume)(name))
+            self._history.pauses.append((pause, name, done, end))
+
+        if done.answer:
+            self._world.in_background(later())
+
+    async def start(self, _event):
+        self._world.start_worker({})
+
+    async def stop(self, event):
+        for worker in self._workers(event):
+            self._world.in_background(worker.stop())
+            await asyncio.sleep(0)
+            self._world.start_worker(worker.options)
+
+    async def deploy(self, event):
+        world = self._world
+        old, world.version = world.workers, 2
+        for worker in old:
+            world.start_worker(worker.options)
+        await asyncio.sleep(event.get("overlap", 0))
+        for worker in [worker for worker in old if worker.is_serving]:
+            worker.kill() if event.get("ending") == "kill" else world.in_background(worker.stop())
+        await asyncio.sleep(0)
+
+    async def copy(self, _event):
+        world = self._world
+        await self.calm_down()
+        workers = world.workers
+        await asyncio.gather(*(worker.stop() for worker in workers))
+        target = await world.new_client()
+        for _ in range(100):
+            with contextlib.suppress(CopyRefused):
+                await copy_store(world.client.store, target.store)
+                break
+            world.jump(1000 if any(by < 0 for _, by in self._history.jumps) else 10)
+        else:
+            self._history.violate("copy", "it is still refused after all claims have expired")
+        self._history.note("the store is copied")
+        world.client = target
+        for worker in workers:
+            world.start_worker(worker.options)
+
+    async def calm_down(self):
+        """Disarm the traps, and wait until all faults and background events have ended."""
+        world, history = self._world, self._history
+        for process in world.processes:
+            process.engine.traps.clear()
+        while world.background:
+            await world.background.pop()
+        await asyncio.sleep(max((t.ended for t in history.troubles), default=0) - history.now())
+
+    # -- the machines ---------------------------------------------------------------------
+
+    async def kill(self, event):
+        for worker in self._workers(event):
+            self._crash(worker)
+
+    def _crash(self, worker):
+        is_replaced = worker.is_serving
+        worker.kill()
+        if is_replaced:
+            contextvars.Context().run(self._world.start_worker, worker.options)
+
+    async def freeze(self, event):
+        for worker in self._workers(event):
+            worker.freeze(event.get("seconds", 2))
+
+    async def outage(self, event):
+        for worker in self._workers(event) if "worker" in event else self._world.workers:
+            worker.cut_off(event.get("seconds", 1))
+
+    async def trap(self, event):
+        """Make a fault happen just before or after one of a worker's next commits."""
+        when, effect = event.get("when", "before"), event.get("effect", "error")
+
+        def spring(worker):
+            self._history.note(f"{worker}: {effect} {when} a commit")
+            if effect == "kill":
+                self._crash(worker)
+            elif effect == "freeze":
+                worker.freeze(event.get("seconds", 2))
+            else:
+                worker.cut_off(event.get("seconds", 2) if effect == "outage" else 0)
+                raise DatabaseError("the connection was lost")
+
+        for worker in self._workers(event):
+            worker.engine.traps.append([event.get("writes", 0), when, lambda w=worker: spring(w)])
+
+    async def jump(self, event):
+        self._world.jump(event.get("seconds", 5))
+
+    async def jump_back(self, event):
+        """Let the clock run ahead for a while, and then correct it."""
+        self._world.jump(seconds := event.get("seconds", 7))
+        await asyncio.sleep(event.get("lasts", 4))
+        self._world.jump(-seconds)
+
+    async def idle(self, _event):
+        """Let an hour and more pass, and check that the records of idle jobs are not rewritten."""
+        world, history = self._world, self._history
+        await self.calm_down()
+        await asyncio.sleep(3)
+        began, before = history.now(), await stored_rows(world, "records")
+        world.jump(4000)
+        await self._restart_workers()
+        after = {row["key"]: row for row in await stored_rows(world, "records")}
+        for row in before:
+            job = history.jobs.get(row["owner"])
+            if job and job.runs and after.get(row["key"], row) != row:
+                is_idle = max(run.busy_until for run in job.runs) < began - 2
+                if is_idle and history.is_calm(-math.inf, began) and "expires" not in job.options:
+                    history.violate("idle writes", f"{row['key']} of the idle {job} was rewritten")
+
+    async def _restart_workers(self):
+        for worker in self._world.workers:
+            await worker.stop()
+            self._world.start_worker(worker.options)
+        await asyncio.sleep(2)
+
+
+def timetable_of(options):
+    """Return the options that say when a schedule runs."""
+    timetable = {
+        key: options[key] for key in ("every", "cron", "catch_up", "overlap") if key in options
+    }
+    return timetable if "cron" in timetable else {"every": 3} | timetable

@@ -1,0 +1,112 @@
+"""An event loop in virtual time, on which all simulated processes run."""
+
+import asyncio
+import heapq
+import itertools
+from contextvars import ContextVar
+
+from .threads import Thread
+
+PROCESS = ContextVar("process", default=None)
+"""The simulated process to which a callback, task or thread belongs."""
+
+EPOCH = 1_700_000_000
+MAX_ITERATIONS = 400_000
+
+
+class StuckError(Exception):
+    """The simulation makes no progress."""
+
+
+class _Future(asyncio.Future):
+    def __hash__(self):
+        return self.number
+
+
+class _Task(asyncio.Task):
+    def __init__(self, coro, *, loop, **options):
+        self.number = next(loop.numbers)
+        super().__init__(coro, loop=loop, **options)
+
+    def __hash__(self):
+        return self.number
+
+
+class VirtualLoop(asyncio.BaseEventLoop):
+    """Jumps to the next timer when nothing is ready, and holds back halted processes.
+
+    Futures and tasks hash by their number, so that sets of them have a reproducible order.
+    """
+
+    def __init__(self):
+        super().__init__()
+        self.elapsed = 1000.0
+        self.offset = EPOCH
+        """What the wall clock is ahead of the monotonic clock. Changing it makes the clock jump."""
+        self.iterations = 0
+        self.numbers = itertools.count()
+        self.threads = []
+        self.set_task_factory(lambda loop, coro, **options: _Task(coro, loop=loop, **options))
+
+    def time(self):
+        """Return the monotonic time. No two calls return the same, so it also orders events."""
+        self.elapsed += 1e-7
+        return self.elapsed
+
+    def wall(self):
+        """Return the Unix time of the hosts and the database."""
+        return self.elapsed + self.offset
+
+    def now(self):
+        """Serve as the real engine's clock."""
+        return int(self.wall())
+
+    def create_future(self):
+        future = _Future(loop=self)
+        future.number = next(self.numbers)
+        return future
+
+    def spawn(self, function):
+        """Call a function in a thread that takes turns with the loop."""
+        self.threads.append(Thread(self, function))
+
+    def run_in_executor(self, _executor, function, *args):
+        future = self.create_future()
+
+        def run():
+            try:
+                finish, value = future.set_result, function(*args)
+            except BaseException as error:  # noqa: BLE001 - raised by the future.
+                finish, value = future.set_exception, error
+            self.call_soon(lambda: future.done() or finish(value))
+
+        self.spawn(run)
+        return future
+
+    def release(self, process):
+        """Let a halted process continue."""
+        process.is_halted = False
+        self._ready.extend(process.backlog)
+        process.backlog.clear()
+
+    def _write_to_self(self):
+        """Do nothing: the loop never blocks, so no thread has to wake it."""
+
+    def _run_once(self):
+        ready, timers = self._ready, self._scheduled
+        self.iterations += 1
+        if self.iterations > MAX_ITERATIONS or not (ready or timers):
+            raise StuckError("a process is in a busy loop" if ready or timers else "deadlock")
+        if not ready and not timers[0].cancelled():
+            self.elapsed = max(self.elapsed, timers[0].when())
+        while timers and (timers[0]._when <= self.elapsed or timers[0]._cancelled):
+            ready.append(heapq.heappop(timers))
+        for _ in range(len(ready)):
+            handle = ready.popleft()
+            if handle._cancelled:
+                continue
+            process = handle._context.get(PROCESS)
+            if process is not None and process.is_halted:
+                process.backlog.append(handle)
+            else:
+                handle._run()

@@ -1,0 +1,128 @@
+"""What a workflow means if it is never suspended. It uses nothing of alkstore.
+
+A task's body is a list of nodes. Each is a dict with a kind in `do` and a unique `name`.
+"""
+
+from typing import NamedTuple
+
+RETRY_DELAY_S = 3
+LONG_S = 7200
+"""A sleep or delay that only a jump of the clock ends."""
+
+_BLOCKS = ("body", "handler", "then", "otherwise")
+
+
+def in_version(nodes, version):
+    """Return the nodes that one version of the code has."""
+    return [node for node in nodes if node.get("only", version) == version]
+
+
+def walk(nodes, path=()):
+    """Yield each node with its path, which lists the enclosing nodes and the blocks it is in."""
+    for node in nodes:
+        yield node, path
+        for block in _BLOCKS:
+            yield from walk(node.get(block, []), (*path, (node, block)))
+        for branch in node.get("branches", []):
+            yield from walk(branch, (*path, (node, "branches")))
+
+
+def locate(nodes, name):
+    """Return the node and path of a checkpoint. In a loop, its name ends with the indexes."""
+    base = name.partition("-")[0].partition(":")[0]
+    return next(found for found in walk(nodes) if found[0]["name"] == base)
+
+
+def find(nodes, name):
+    """Return the node of a checkpoint."""
+    return locate(nodes, name)[0]
+
+
+def enclosing(nodes, name, block):
+    """Yield each `try` node with the checkpoint in `block`, its name, and the rest of the path."""
+    path, indexes = locate(nodes, name)[1], name.partition(":")[0].split("-")[1:]
+    for depth, (node, inside) in enumerate(path):
+        if node["do"] == "try" and inside == block:
+            loops = sum(outer["do"] == "loop" for outer, _ in path[:depth])
+            yield node, "-".join([node["name"], *indexes[:loops]]), path[depth + 1 :]
+
+
+def signal_of(node, name):
+    """Return the name of the signal that a wait takes."""
+    return node.get("signal", name)
+
+
+class Verdict(NamedTuple):
+    """How a list of nodes ends: `returned` with its values, `raised`, or still `waiting`."""
+
+    ending: str
+    values: tuple = ()
+
+
+class Model:
+    """Evaluates a body, given the one outcome that each checkpoint has.
+
+    Args:
+        outcomes: Maps names to objects with `failed` and `value`.
+        version: The version of the code.
+
+    """
+
+    def __init__(self, outcomes, version):
+        self.reached = set()
+        """The checkpoints that may have had an effect."""
+        self._outcomes = outcomes
+        self._version = version
+
+    def run(self, nodes, at=""):
+        """Evaluate nodes in sequence."""
+        values = []
+        for node in in_version(nodes, self._version):
+            evaluate = getattr(self, f"_{node['do']}", self._checkpoint)
+            if (verdict := evaluate(node, at)).ending != "returned":
+                return verdict
+            values += verdict.values
+        return Verdict("returned", tuple(values))
+
+    def _work(self, node, at):
+        self.reached.add(node["name"] + at)
+        return Verdict("returned")
+
+    _once = _work
+
+    def _checkpoint(self, node, at):
+        self.reached.add(name := node["name"] + at)
+        if (outcome := self._outcomes.get(name)) is None:
+            return Verdict("waiting")
+        return Verdict("raised") if outcome.failed else Verdict("returned", (outcome.value,))
+
+    def _wait(self, node, at):
+        first = self._checkpoint(node, at)
+        if first.ending == "waiting":
+            return first
+        rest = self.run(node.get("then" if first.ending == "returned" else "otherwise", []), at)
+        return rest._replace(values=first.values + rest.values)
+
+    def _loop(self, node, at):
+        values = ()
+        for n in range(node.get("times", 1)):
+            if (verdict := self.run(node.get("body", []), f"{at}-{n}")).ending != "returned":
+                return verdict
+            values += verdict.values
+        return Verdict("returned", values)
+
+    def _parallel(self, node, at):
+        verdicts = [self.run(branch, at) for branch in node.get("branches", [])]
+        for ending in ("raised", "waiting"):
+            if any(verdict.ending == ending for verdict in verdicts):
+                return Verdict(ending)
+        return Verdict("returned", sum((verdict.values for verdict in verdicts), ()))
+
+    def _try(self, node, at):
+        if (verdict := self.run(node.get("body", []), at)).ending != "raised":
+            return verdict
+        if (verdict := self.run(node.get("handler", []), at)).ending != "returned":
+            return verdict
+        if node.get("reraise"):
+            return Verdict("raised")
+        return Verdict("returned", (f"caught {node['name']}{at}", *verdict.values))

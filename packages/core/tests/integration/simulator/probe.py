@@ -1,0 +1,254 @@
+"""The outside world of a simulated task. It does what the scenario says, and records it."""
+
+import asyncio
+import contextlib
+import time
+from contextvars import ContextVar
+from datetime import UTC, datetime
+from decimal import Decimal
+from uuid import UUID
+
+from alkstore_core.worker import Fail, Retry, Snooze, current_job
+
+from .history import Call, Job, Run, Seen
+from .loop import PROCESS
+from .model import RETRY_DELAY_S, find
+
+LEDGER = "ledger"
+TENANT = ContextVar("tenant", default=None)
+
+_VALUES = {
+    "int": (int, int),
+    "time": (datetime, lambda n: datetime.fromtimestamp(n, UTC)),
+    "id": (UUID, lambda n: UUID(int=n)),
+    "money": (Decimal, Decimal),
+    "pair": (tuple[int, int], lambda n: (n, n)),
+}
+
+
+class ServiceError(Exception):
+    """The error of a service that a task calls."""
+
+
+_ERRORS = {
+    "error": ServiceError,
+    "other": LookupError,
+    "fail": Fail,
+    "retry": lambda text: Retry(text, delay=RETRY_DELAY_S),
+    "snooze": lambda _: Snooze(RETRY_DELAY_S),
+}
+
+
+def add_tenant(_task, headers):
+    """Serve as the App's `on_enqueue` function."""
+    headers["tenant"] = "acme"
+
+
+@contextlib.contextmanager
+def as_tenant(job):
+    """Serve as the App's `around` function."""
+    token = TENANT.set(job.id)
+    try:
+        yield
+    finally:
+        with contextlib.suppress(ValueError):
+            TENANT.reset(token)
+
+
+@contextlib.asynccontextmanager
+async def as_tenant_async(job):
+    """Serve as an asynchronous `around` function."""
+    with as_tenant(job):
+        await asyncio.sleep(0.01)
+        yield
+
+
+def describe(value):
+    """Return what code could find out about a checkpoint's value or exception, as JSON."""
+    if isinstance(value, BaseExceptionGroup):
+        return min(describe(each) for each in value.exceptions)
+    if isinstance(value, BaseException):
+        kind, cause = getattr(value, "error_type", None), type(value.__cause__).__name__
+        return f"{type(value).__name__}: {value} [type {kind}, cause {cause}]"
+    if isinstance(value, list):
+        return [describe(each) for each in value]
+    if hasattr(value, "signal"):
+        return f"ref {value.id}"
+    return value if value is None or isinstance(value, int | str) else repr(value)
+
+
+class Probe:
+    """Records one run of a task's function."""
+
+    def __init__(self, task, key):
+        self._worker = worker = PROCESS.get()
+        self._world, self.app = worker.world, worker.app
+        self._history = history = worker.world.history
+        self._body = history.scenario["tasks"][task].get("body", [])
+        self._current = current = current_job()
+        job = history.jobs.setdefault(current.id, Job(current.id, key or task, task))
+        if current.scheduled_at is not None:
+            job.scheduled_at = int(current.scheduled_at.timestamp())
+        self._run = Run(job, worker, current.attempt, history.now(), history.wall())
+
+    def __enter__(self):
+        self._run.job.runs.append(self._run)
+        self._note(f"starts, attempt {self._run.attempt}")
+        self._check_context()
+        if self._history.scenario.get("around") and "tenant" not in self._current.headers:
+            self._history.violate("on_enqueue", f"{self._run.job} lacks the hook's header")
+        return self
+
+    def __exit__(self, kind, error, _traceback):
+        run = self._run
+        run.ended = self._history.now()
+        if isinstance(error, Exception):
+            run.ending, run.value = "raised", describe(error)
+        elif error is not None and "Suspended" in repr(error):
+            run.ending = "suspended"
+        self._note(f"{run.ending} {run.value if kind is None or run.value else run.waits}")
+
+    def returned(self, value):
+        """Record the function's result."""
+        self._run.ending, self._run.value = "returned", value
+        return value
+
+    @contextlib.contextmanager
+    def checkpoint(self, name):
+        """Record that the function enters a checkpoint, and any failure that it gets."""
+        self._run.entered[name] = self._history.now(), self._history.wall()
+        try:
+            yield
+        except Exception as error:
+            self.got(name, error)
+            raise
+
+    def got(self, name, value):
+        """Record what a checkpoint gave to the function, and return that as JSON."""
+        failed, history = isinstance(value, Exception), self._history
+        seen = Seen(history.now(), history.wall(), failed, describe(value))
+        if not any(name in run.seen and run.seen[name][2:] == seen[2:] for run in self._runs):
+            self._note(f"gets {name}: {seen.value}")
+        self._run.seen[name] = seen
+        return seen.value
+
+    def caught(self, name, error):
+        """Record which failure an `except` clause has caught."""
+        self.got(name, error)
+        return f"caught {name}"
+
+    def handled(self, name):
+        """Record that the function continues after an `except` clause."""
+        self.got(f"{name}:handled", None)
+
+    def children(self, name):
+        """Return the calls of a `gather`."""
+        node, tasks = find(self._body, name), self._worker.tasks
+        return [
+            tasks[task].using(**node.get("options", {})).bind(f"{self._run.job.key}/{name}/{n}")
+            for n, task in enumerate(node.get("tasks", []))
+        ]
+
+    def function(self, name, *, plain):
+        """Return the function of a step."""
+        node, follow_up = find(self._body, name), self._worker.tasks.get("follow_up")
+        kind, make = _VALUES.get(node.get("value", "int"), (None, None))
+
+        def step_sync():
+            with self._call(name) as call:
+                time.sleep(node.get("takes", 0))
+                self._fail(call)
+                return self._made(call, make(call.value) if make else follow_up.enqueue_sync())
+
+        async def step():
+            with self._call(name) as call:
+                await asyncio.sleep(node.get("takes", 0))
+                self._fail(call)
+                return self._made(call, make(call.value) if make else await follow_up.enqueue())
+
+        function = step_sync if plain else step
+        if kind is not None and not node.get("untyped"):
+            function.__annotations__["return"] = kind
+        return function
+
+    async def work(self, name):
+        """Do the work of an ordinary task."""
+        await self._current.progress(0.5) if find(self._body, name).get("progress") else None
+        await self.function(name, plain=False)()
+
+    def work_sync(self, name):
+        """Call `work` from a plain function."""
+        self._current.progress_sync(0.5) if find(self._body, name).get("progress") else None
+        self.function(name, plain=True)()
+
+    async def book(self, tx, name) -> int:
+        """Make a change in a transaction."""
+        with self._call(name) as call:
+            await tx.enqueue_tx(LEDGER, [self._run.job.id, name, call.value])
+            self._fail(call)
+            return call.value
+
+    def book_sync(self, tx, name) -> int:
+        """Call `book` from a plain function."""
+        with self._call(name) as call:
+            tx.enqueue_tx(LEDGER, [self._run.job.id, name, call.value])
+            self._fail(call)
+            return call.value
+
+    async def once(self, name):
+        """Make a change that `once` guards."""
+        async with self._current.store.transaction() as tx:
+            if await self._current.once(tx, name):
+                await self.book(tx, name)
+
+    def once_sync(self, name):
+        """Call `once` from a plain function."""
+        with self.app.store.transaction() as tx:
+            if self._current.once_sync(tx, name):
+                self.book_sync(tx, name)
+
+    @property
+    def _runs(self):
+        return self._run.job.runs
+
+    def _note(self, text):
+        self._history.note(f"{self._worker}: {self._run.job} {text}")
+
+    def _check_context(self):
+        if self._history.scenario.get("around") and TENANT.get() != self._current.id:
+            self._history.violate("around", f"{self._run.job} runs outside its context")
+
+    def _made(self, call, value):
+        call.value = describe(value)
+        return value
+
+    @contextlib.contextmanager
+    def _call(self, name):
+        history = self._history
+        self._check_context()
+        call = Call(name, self._run, history.now(), history.wall(), value=len(history.log))
+        self._run.calls.append(call)
+        self._note(f"calls {name}")
+        try:
+            yield call
+            call.outcome = "ok"
+        except Exception:
+            if call.outcome == "interrupted":
+                call.outcome = "database"
+            raise
+        finally:
+            call.ended = history.now()
+            self._note(f"ends {name}: {call.outcome}")
+
+    def _fail(self, call):
+        """Raise if the service is scripted to fail. A redrive repairs a broken service."""
+        node, job = find(self._body, call.name), self._run.job
+        fails, error = node.get("fails"), node.get("error", "error")
+        if fails == "once" or (fails and error == "snooze"):
+            is_due = not any(each.name == call.name and each.outcome == error for each in job.calls)
+        else:
+            is_repaired = job.key.partition("/")[0] in self._world.repaired
+            is_due = fails == "always" or (fails == "broken" and not is_repaired)
+        if is_due:
+            call.outcome = error
+            raise _ERRORS[error](f"scripted failure of {call.name}")

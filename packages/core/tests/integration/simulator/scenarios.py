@@ -1,0 +1,196 @@
+"""Generate a scenario from a seed.
+
+Each seed turns on a few features and uses those heavily, which makes rare combinations likely.
+Every key of a scenario has a default, and an event that refers to something missing does nothing,
+so that any part can be removed from it.
+"""
+
+import random
+
+from .model import LONG_S, signal_of, walk
+from .programs import Programs
+
+FEATURES = {
+    # The application
+    **dict.fromkeys(["workflows", "failures"], 0.7),
+    **dict.fromkeys(["parallel", "catching", "waits", "sleeps", "redrive"], 0.5),
+    **dict.fromkeys(["plain", "children", "loops", "transactions", "groups", "on_dead"], 0.3),
+    **dict.fromkeys(["queues", "locks", "limits", "unique", "delays", "around", "commits"], 0.2),
+    **dict.fromkeys(["schedules", "timeouts", "expiry", "values", "backlog", "priority"], 0.12),
+    **dict.fromkeys(["signal_names", "overlap", "schedule_pause"], 0.4),
+    # The events
+    **dict.fromkeys(["cancel", "stop", "kill", "outage", "traps", "deploy"], 0.2),
+    **dict.fromkeys(["freeze", "pause", "run_now", "jump", "copy"], 0.12),
+    **dict.fromkeys(["jump_back", "idle"], 0.05),
+}
+"""The share of the seeds that use each feature."""
+
+
+def generate(seed, without=()):
+    """Return the scenario of a seed, leaving out the features named in `without`."""
+    rng = random.Random(seed)
+    features = {name for name, share in FEATURES.items() if rng.random() < share} - set(without)
+    return {"seed": seed, **_Generator(rng, features).scenario()}
+
+
+class _Generator(Programs):
+    def scenario(self):
+        rng = self.rng
+        self.jobs = {}
+        self.groups = {
+            name: {"group": name}
+            | self.maybe("groups", 0.25, group_concurrency=2)
+            | self.maybe("limits", 0.3, group_rate_limit="2/3s")
+            for name in ("g1", "g2")
+        }
+        for number in range(rng.randint(1, 3)):
+            self.tasks[f"t{number}"] = self.task()
+        targets = list(self.tasks)
+        if self.has("schedules", 0.7):
+            self.tasks["tick"] = self.task(is_workflow=False)
+            self.tasks["tick"]["options"] |= self._timetable()
+        events = [self._enqueue(targets[-1])]
+        for _ in range(rng.randint(2, 12)):
+            events += self._events(targets)
+        for feature in ("deploy", "copy", "jump_back", "idle"):
+            if feature in self.features:
+                event = self._pause() | getattr(self, f"_{feature}")()
+                events.insert(rng.randint(len(events) // 2, len(events)), event)
+        workers = [{} for _ in range(rng.choice([1, 1, 2, 2, 3]))]
+        if self.has("queues", 0.6):
+            workers[:2] = [{"exclude_queues": ["mail"]}, {"queues": ["mail"]}]
+        return {
+            "latency": rng.choice([0, 0, 0.002, 0.02]),
+            "concurrency": 1 if self.has("backlog", 0.7) else rng.choice([1, 2, 10, 10]),
+            "grace": rng.choice([1, 10]),
+            **self.maybe("around", 1, around=rng.choice(["sync", "async"])),
+            **self.maybe("on_dead", 1, on_dead=True),
+            **self.maybe("queues", 0.4, mail_limit=1),
+            "workers": workers,
+            "tasks": self.tasks,
+            "events": events,
+        }
+
+    def _pause(self):
+        return {"after": self.rng.choice([0, 0, 0.01, 0.1, 0.3, 0.5, 1, 1, 2, 3])}
+
+    def _events(self, targets):
+        rng = self.rng
+        kinds = ["cancel", "redrive", "stop", "kill", "outage", "traps", "traps", "freeze"]
+        kinds += ["pause", "run_now", "jump", "waits", "waits", "schedules", "schedules"]
+        kind = rng.choice(["enqueue", *(kind for kind in kinds if kind in self.features)])
+        if kind != "enqueue" and rng.random() < 0.7:
+            return [self._pause() | getattr(self, f"_{kind}_event")()]
+        task = rng.choice(targets)
+        count = rng.randint(2, 4) if self.has("backlog", 0.7) else 1
+        return [self._pause() | self._enqueue(task) for _ in range(count)]
+
+    def _transaction(self):
+        ending = self.rng.choice(["commit", "commit", "rollback"])
+        return self.maybe("commits", 0.6, tx=ending, hold=self.rng.choice([0, 0, 1, 3, 20]))
+
+    def _enqueue(self, task):
+        rng = self.rng
+        self.jobs[key := f"j{len(self.jobs)}"] = task
+        unique = {"unique_key": "u", **self.maybe("unique", 0.3, unique_until="started")}
+        options = {
+            **(self.groups[rng.choice(["g1", "g1", "g2"])] if self.has("groups", 0.7) else {}),
+            **self.maybe("locks", 0.7, lock=rng.choice(["l1", "l1", "l2"])),
+            **self.maybe("unique", 0.7, **unique),
+            **self.maybe("queues", 0.4, queue=rng.choice(["mail", "bulk"])),
+            **self.maybe("expiry", 0.4, expires=rng.choice([3, 8])),
+            **self.maybe("priority", 0.5, priority=rng.randint(1, 2)),
+        }
+        if "group" not in options and "expires" not in options:
+            options |= self.maybe("delays", 0.5, delay=rng.choice([2, 5, LONG_S]))
+        event = {"do": "enqueue", "job": key, "task": task, "options": options}
+        return event | {"via": rng.choice(["enqueue"] * 4 + ["many"])} | self._transaction()
+
+    def _job(self):
+        return {"job": self.rng.choice(list(self.jobs))} | self.maybe(
+            "children", 0.5, child=self.rng.randrange(3)
+        )
+
+    def _worker(self):
+        return {"worker": self.rng.randrange(3)}
+
+    def _waits_event(self):
+        job = self.rng.choice(list(self.jobs))
+        names = []
+        for node, path in walk(self.tasks[self.jobs[job]]["body"]):
+            if node["do"] == "wait":
+                at = "".join("-0" for outer, _ in path if outer["do"] == "loop")
+                names.append(signal_of(node, node["name"] + at))
+        name = self.rng.choice([*names, *names, *names, "unknown"])
+        return {"do": "signal", "job": job, "signal": name} | self._transaction()
+
+    def _cancel_event(self):
+        return {"do": "cancel", **self._job()}
+
+    def _redrive_event(self):
+        return {"do": "redrive"}
+
+    def _run_now_event(self):
+        return {"do": "run_now", **self._job()}
+
+    def _pause_event(self):
+        name = self.rng.choice([*self.tasks, *(["mail"] if "queues" in self.features else [])])
+        return {"do": "pause", "target": name, "seconds": self.rng.choice([2, 8])}
+
+    def _stop_event(self):
+        return {"do": self.rng.choice(["stop", "stop", "start"]), **self._worker()}
+
+    def _kill_event(self):
+        return {"do": "kill", **self._worker()}
+
+    def _freeze_event(self):
+        return {"do": "freeze", "seconds": self.rng.choice([2, 9]), **self._worker()}
+
+    def _outage_event(self):
+        event = {"do": "outage", "seconds": self.rng.choice([1, 2, 2, 9])}
+        return event | (self._worker() if self.rng.random() < 0.5 else {})
+
+    def _traps_event(self):
+        effects = ["error", *(each for each in ("kill", "freeze", "outage") if self.has(each, 1))]
+        return {
+            "do": "trap",
+            "writes": self.rng.randrange(8),
+            "when": self.rng.choice(["before", "after"]),
+            "effect": self.rng.choice(effects),
+            "seconds": self.rng.choice([2, 9]),
+            **self._worker(),
+        }
+
+    def _jump_event(self):
+        return {"do": "jump", "seconds": self.rng.choice([5, 40, 4000])}
+
+    def _timetable(self):
+        times = {"cron": "* * * * *"} if self.rng.random() < 0.15 else {"every": 3}
+        catch_up = self.maybe("schedules", 0.4, catch_up=self.rng.choice([0, 3]))
+        return times | catch_up | self.maybe("overlap", 0.7, overlap=False)
+
+    def _schedules_event(self):
+        rng = self.rng
+        if "report" not in self.tasks:
+            self.tasks["report"] = self.task(is_workflow=False)
+        elif rng.random() < 0.7:
+            name = rng.choice(["tick", "report"])
+            if self.has("schedule_pause", 0.6):
+                return {"do": "pause_schedule", "target": name, "seconds": rng.choice([4, 10])}
+            return {"do": rng.choice(["run_schedule", "unschedule"]), "target": name}
+        options = self.maybe("queues", 0.5, queue="mail")
+        event = {"do": "schedule", "timetable": self._timetable(), "options": options}
+        return event | self._transaction() | {"hold": 0}
+
+    def _deploy(self):
+        ending = "kill" if self.has("kill", 0.5) else "stop"
+        return {"do": "deploy", "overlap": self.rng.choice([0, 0, 3]), "ending": ending}
+
+    def _copy(self):
+        return {"do": "copy"}
+
+    def _jump_back(self):
+        return {"do": "jump_back", "seconds": self.rng.choice([7, 40_000]), "lasts": 4}
+
+    def _idle(self):
+        return {"do": "idle"}

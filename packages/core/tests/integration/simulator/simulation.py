@@ -1,0 +1,83 @@
+"""Run one scenario and check its history."""
+
+import asyncio
+import contextlib
+import logging
+import tempfile
+import traceback
+from pathlib import Path
+
+from . import source
+from .check_jobs import check_jobs
+from .check_limits import check_limits
+from .check_schedules import check_schedules
+from .check_workflows import check_workflows
+from .determinism import deterministic
+from .ending import check_leftovers, finish
+from .events import Events
+from .loop import StuckError, VirtualLoop
+from .world import World
+
+
+def simulate(scenario, runner):
+    """Run a scenario on the engines of `runner`. Return the violations and the log."""
+    loop = VirtualLoop()
+    # Warnings and errors are expected, and formatting them would take most of the time.
+    logging.disable()
+    with deterministic(loop, scenario.get("seed", 0)), tempfile.TemporaryDirectory() as folder:
+        world = World(loop, runner, Path(folder), scenario)
+        history = world.history
+        try:
+            loop.run_until_complete(_run(world))
+        except StuckError as error:
+            history.violate("progress", str(error))
+        except Exception as error:  # noqa: BLE001 - reported with the scenario that caused it.
+            history.violate(type(error).__name__, traceback.format_exc())
+        found = list(dict.fromkeys(history.violations)), list(history.log)
+        _tear_down(world)
+    return found
+
+
+async def _run(world):
+    history, events = world.history, Events(world)
+    world.client = await world.new_client()
+    for options in world.scenario.get("workers") or [{}]:
+        world.start_worker(options)
+    for event in world.scenario.get("events", []):
+        await events.apply(event)
+    await finish(world, events)
+    history.finish()
+    checks = [check_workflows, check_jobs, check_limits, check_schedules]
+    for check in checks if not history.violations else ():
+        history.violations += check(history)
+    if not history.violations:
+        await check_leftovers(world)
+
+
+def _tear_down(world):
+    """End what killed processes have left behind, so that a long run does not grow."""
+    loop = world.loop
+
+    async def cancel_all():
+        for process in world.processes:
+            process.engine.is_closed = True
+            process.engine.disconnect()
+        await asyncio.sleep(0.01)
+        for process in world.processes:
+            loop.release(process)
+        for _ in range(20):
+            if not (tasks := asyncio.all_tasks() - {asyncio.current_task()}):
+                break
+            for task in tasks:
+                task.cancel()
+            await asyncio.wait(tasks, timeout=3)
+        for database in world.databases:
+            await database.call(database.real.close)
+
+    loop.iterations = 0
+    with contextlib.suppress(StuckError):
+        loop.run_until_complete(cancel_all())
+    for thread in loop.threads:
+        thread.abort()
+    loop.close()
+    source.unload()

@@ -1,0 +1,223 @@
+"""The processes of a simulation: the workers, and a client that never fails."""
+
+import asyncio
+import contextvars
+import random
+
+from alkstore_core import StopToken, Store
+from alkstore_core.support.native_threads import SPAWN
+from alkstore_core.worker import App, DeadJob, current_job
+
+from . import probe, source
+from .engine import Database, FaultyEngine
+from .history import VISIBILITY_S, History, Trouble
+from .loop import PROCESS
+
+KEEP_S = 20 * 86_400
+
+_AROUND = {"sync": probe.as_tenant, "async": probe.as_tenant_async}
+
+
+class World:
+    """A database, the processes that use it, and their history."""
+
+    def __init__(self, loop, runner, folder, scenario):
+        self.loop = loop
+        self.scenario = scenario
+        self.history = History(loop, scenario)
+        self.version = 1
+        self.processes = []
+        self.databases = []
+        self.repaired = set()
+        """The keys of the jobs whose broken services work again."""
+        self.background = []
+        self.client = None
+        self._runner = runner
+        self._folder = folder
+        self._rng = random.Random(scenario.get("seed", 0))
+        self._functions = {}
+        loop.offset += self._rng.random()
+
+    @property
+    def workers(self):
+        """The workers that have been neither killed nor told to stop."""
+        return [each for each in self.processes if each.is_serving]
+
+    async def new_client(self):
+        """Create an empty database, and return a client of it."""
+        real = self._runner.new_engine(self.loop, len(self.databases))
+        self.databases.append(database := Database(self._runner, real, self.history))
+        await database.open()
+        client = Process(self, database, latency=0)
+        await client.store.open()
+        return client
+
+    def start_worker(self, options):
+        """Start a worker with the current version of the code."""
+        worker = Process(self, self.client.engine.database, self.scenario.get("latency", 0))
+        worker.start(options)
+        return worker
+
+    def latency(self, most):
+        """Draw the time that a request or an answer takes."""
+        return most and most * self._rng.random()
+
+    def function(self, name):
+        """Return a task's function in the current version of the code."""
+        if (key := (name, self.version)) not in self._functions:
+            text = source.source_of(name, self.scenario["tasks"][name], self.version)
+            self._functions[key] = source.load(self._folder, name, text)
+        return self._functions[key]
+
+    def in_background(self, coroutine):
+        """Finish an event while the later ones happen."""
+        self.background.append(self.loop.create_task(coroutine))
+
+    def trouble(self, worker, seconds=0, *, is_fatal=False):
+        """Record a fault that begins now."""
+        now = self.history.now()
+        self.history.troubles.append(Trouble(worker, now, now + seconds, is_fatal))
+
+    def jump(self, seconds):
+        """Set the wall clock forward or back."""
+        history = self.history
+        history.wall()
+        history.note(f"the clock jumps by {seconds:.0f} s")
+        history.jumps.append((history.now(), seconds))
+        self.trouble(None, is_fatal=True)
+        self.loop.offset += seconds
+
+
+class Process:
+    """One process, with its own store and App."""
+
+    def __init__(self, world, database, latency):
+        self.world = world
+        self.version = world.version
+        self.engine = FaultyEngine(database, lambda: world.latency(latency))
+        self.store = Store(self.engine)
+        self.is_halted = self.is_serving = self.is_killed = False
+        self.backlog = []
+        """The callbacks that the loop has held back while the process was halted."""
+        self.options, self.task = {}, None
+        self.began = self.ended = float("inf")
+        self._stop = StopToken()
+        self._number = len(world.processes)
+        world.processes.append(self)
+        self._define(world.scenario)
+
+    def __str__(self):
+        return f"worker {self._number}"
+
+    def _define(self, scenario):
+        around, jobs = scenario.get("around"), self.world.history.jobs
+        self.app = app = App(
+            self.store,
+            concurrency=scenario.get("concurrency", 10),
+            grace=scenario.get("grace", 10),
+            queues={"mail": scenario.get("mail_limit"), "bulk": None}
+            if _names_queue(scenario)
+            else (),
+            around=[_AROUND[around]] if around else [],
+            on_enqueue=[probe.add_tenant] if around else [],
+        )
+
+        async def alert(dead: DeadJob) -> None:
+            if dead.id in jobs:
+                jobs[dead.id].alerts.add(current_job().id)
+                self.world.history.note(f"{self}: on_dead for {jobs[dead.id]}")
+
+        async def follow_up() -> None:
+            pass
+
+        self.tasks = {}
+        sturdy = {"max_attempts": 50, "visibility_timeout": 6}
+        if scenario.get("on_dead"):
+            app.on_dead = app.task(name="alert", **sturdy)(alert)
+        if "'ref'" in repr(scenario["tasks"]):
+            self.tasks["follow_up"] = app.task(name="follow_up", **sturdy)(follow_up)
+        for name, task in scenario["tasks"].items():
+            options = {"keep_result": KEEP_S, "visibility_timeout": VISIBILITY_S}
+            options |= task.get("options", {})
+            if options.pop("retry_on", False):
+                options["retry_on"] = (probe.ServiceError,)
+            self.tasks[name] = app.task(name=name, **options)(self.world.function(name))
+
+    def start(self, options):
+        """Run the worker."""
+        world = self.world
+        self.options, self.is_serving, self.began = options, True, world.history.now()
+        world.history.note(f"{self} starts with version {self.version} {options or ''}")
+
+        async def run():
+            PROCESS.set(self)
+            SPAWN.set(world.loop.spawn)
+            try:
+                async with self.store:
+                    await self.app.run(stop=self._stop, signals=False, **options)
+            except Exception as error:  # noqa: BLE001 - reported as a violation.
+                world.history.violate("worker survives", f"{self} ended with {error!r}")
+
+        context = contextvars.Context()
+        context.run(PROCESS.set, self)
+        self.task = world.loop.create_task(run(), context=context)
+
+    def serves(self, queue):
+        """Return whether the worker takes jobs from a named queue, or from a task's own."""
+        return queue in self.options.get("queues", [queue]) and queue not in self.options.get(
+            "exclude_queues", []
+        )
+
+    async def stop(self):
+        """Ask the worker to stop, and wait until its process has exited."""
+        world = self.world
+        world.history.note(f"{self} is told to stop")
+        self.is_serving, self.ended = False, world.history.now()
+        world.history.stops.append(self.ended)
+        self._stop.stop()
+        await asyncio.wait([self.task], timeout=world.scenario.get("grace", 10) - 0.01)
+        if not self.task.done():
+            world.trouble(self, is_fatal=True)
+            await asyncio.wait([self.task], timeout=30)
+        if not (self.task.done() or self.is_killed):
+            world.history.violate("worker stops", f"{self} did not stop")
+        self._halt()
+
+    def kill(self):
+        """End the process at once."""
+        self.world.history.note(f"{self} is killed")
+        self.world.trouble(self, is_fatal=True)
+        self.is_serving, self.ended = False, min(self.ended, self.world.history.now())
+        self._halt()
+
+    def _halt(self):
+        self.is_halted = self.is_killed = True
+        self.engine.disconnect()
+        now = self.world.history.now()
+        for job in self.world.history.jobs.values():
+            for run in job.runs:
+                for each in (run, *run.calls) if run.worker is self else ():
+                    each.ended = min(each.ended, now)
+
+    def freeze(self, seconds):
+        """Stop running the process for a while. Its transactions stay open."""
+
+        def thaw():
+            if not self.is_killed:
+                self.world.loop.release(self)
+
+        if not self.is_halted:
+            self.world.history.note(f"{self} freezes for {seconds} s")
+            self.world.trouble(self, seconds)
+            self.is_halted = True
+            self.world.loop.call_later(seconds, thaw, context=contextvars.Context())
+
+    def cut_off(self, seconds):
+        """Make the process's database calls fail for a while."""
+        self.world.history.note(f"{self} loses the database for {seconds} s")
+        self.world.trouble(self, seconds)
+        self.engine.down_until = max(self.engine.down_until, self.world.history.now() + seconds)
+
+
+def _names_queue(scenario):
+    return any(name in repr(scenario) for name in ("'mail'", "'bulk'"))
