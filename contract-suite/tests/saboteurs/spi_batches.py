@@ -223,6 +223,11 @@ _PATCHES = {
     "spi.promote_to": primitive("promote_to", _future_stays_delayed),
     "spi.records.previews": primitive("get_previews", _size_in_characters),
     "spi.scan_prefixes": result("scan_prefixes", lambda pages: [page for page in pages if page]),
+    "spi.waits.busy": result("reserve_jobs", lambda busy: {*busy, 1}),
+    "spi.waits.end": arguments(
+        "end_waits", lambda ends: ([each._replace(run_at=None) for each in ends],)
+    ),
+    "spi.waits.stored": _settlements(lambda each: each._replace(delay=int(each.delay))),
     "spi.settle.actions": _settlements(
         lambda each: each._replace(delay=0) if each.action == "release" else each
     ),

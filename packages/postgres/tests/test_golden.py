@@ -28,6 +28,7 @@ MODULES = (
     "alkstore_core.sql.ops.streams",
     "alkstore_core.sql.ops.transfer",
     "alkstore_core.sql.ops.upkeep",
+    "alkstore_core.sql.ops.waits",
     "alkstore_postgres._notify.catch_up",
     "alkstore_postgres._ops.eviction",
     "alkstore_postgres._notify.notifier",

@@ -7,7 +7,7 @@ import pytest
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.ops import job_control, record_previews, record_pruning, records
+from alkstore_core.sql.ops import job_control, record_previews, record_pruning, records, waits
 from alkstore_postgres._ops import (
     dead_letters,
     hot_records,
@@ -30,6 +30,9 @@ ARGUMENTS = {
     "refs": f'["{REF}"]',
     "writes": '[["k7", "1", "v", null, null]]',
     "jobs": '[["q", 7], ["q", 9]]',
+    "ends": '[["q", 7, 0], ["q", 9, 0]]',
+    "times": "{}",
+    "ids": "[7, 9]",
     "ranges": '[["k", "l"], ["k1", "k2"]]',
     "ref": REF,
     "versions": '[["k7", "v"], ["k8", "w"]]',
@@ -60,7 +63,15 @@ SETTLING = {
     "SWEEP_UNCLAIMED": dead_letters.SWEEP_UNCLAIMED,
     **{
         name: getattr(settling, name)
-        for name in ("ACK", "ACK_ALIKE", "ACK_AND_PUT", "ACK_AND_DELETE", "SETTLE", "EXTEND")
+        for name in (
+            "ACK",
+            "ACK_ALIKE",
+            "ACK_AND_PUT",
+            "ACK_AND_DELETE",
+            "SETTLE",
+            "WAIT",
+            "EXTEND",
+        )
     },
 }
 STATEMENTS = {
@@ -73,6 +84,9 @@ STATEMENTS = {
     "FIND_JOBS": job_control.FIND_JOBS,
     "LOCATE_JOBS": job_control.LOCATE_JOBS,
     "PROMOTE_MANY": job_control.PROMOTE_MANY,
+    "LOCATE_WAITS": waits.LOCATE_WAITS,
+    "END_WAITS": waits.END_WAITS,
+    "BUSY_JOBS": waits.BUSY_JOBS,
     "SCAN_PREFIXES": prefixes.SCAN_PREFIXES,
     "GET_PREVIEWS": record_previews.GET,
     "SCAN_PREVIEWS": record_previews.SCAN,

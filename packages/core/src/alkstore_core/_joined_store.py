@@ -99,6 +99,8 @@ class JoinedStore(Store):
 
 
 class _JoinedRuntime(Runtime):
+    is_joined = True
+
     def __init__(self, view: JoinedStore) -> None:
         original = view._tx._runtime
         super().__init__(original.engine)

@@ -5,7 +5,10 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
+from alkstore_core._ids import ref_of
 from alkstore_core._runtime.claim import claim
+from alkstore_core._runtime.transaction import atomically
+from alkstore_core._watches import delete, group_of, redrive
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
@@ -181,8 +184,11 @@ class JobSource:
         This does not notify its worker. For a task's job, use `TaskRef.cancel` or `Fleet.cancel`.
         """
         number = check_i64("job_id", job_id)
+        job = await self._runtime.session().get_job(self._name, number)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("cancel")
+        if job is not None and ref_of(job):
+            return await atomically(self._runtime, lambda session: delete(session, job))
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:
@@ -245,11 +251,15 @@ class JobSource:
     async def redrive(self, job_id: int) -> int | None:
         """Enqueue a dead job again and return its new id, or `None` if it is not found.
 
-        The new job replaces the dead one, is ready immediately and does not expire.
+        The new job replaces the dead one, is ready immediately and does not expire. If it is in a
+        group, it starts after the jobs that are already in that group.
         """
         number = check_i64("job_id", job_id)
+        job = await self._runtime.session().get_job(self._name, number)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("redrive")
+        if job is not None and group_of(job.headers):
+            return await atomically(self._runtime, lambda session: redrive(session, job))
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
     async def purge_dead(self, before: int | datetime | None = None) -> int:

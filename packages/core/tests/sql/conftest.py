@@ -9,7 +9,7 @@ from alkstore_core.jobspec import JobSpec
 from alkstore_core.sql.drivers.connections import run_on
 from alkstore_core.sql.ops.claims import claim
 from alkstore_core.sql.ops.queues import insert_jobs
-from alkstore_core.sql.tables import metadata
+from alkstore_core.sql.tables import ddl
 
 
 class Database:
@@ -32,7 +32,8 @@ def db(tmp_path):
     """An empty database with our tables."""
     engine = create_engine(f"sqlite:///{tmp_path}/ops.db")
     with engine.connect() as connection:
-        metadata.create_all(connection)
+        for statement in ddl(connection.dialect):
+            connection.exec_driver_sql(statement)
         yield Database(connection)
     engine.dispose()
 

@@ -12,7 +12,7 @@ from sqlalchemy import CompoundSelect, Delete, Insert, Select, Update
 from sqlalchemy.dialects import sqlite
 from sqlalchemy.schema import CreateIndex, CreateTable
 
-from alkstore_core.sql.tables import metadata
+from alkstore_core.sql.tables import ddl, metadata
 
 GOLDEN = Path(__file__).parents[1] / "golden" / "sqlite"
 NOUNS = (
@@ -34,6 +34,7 @@ NOUNS = (
     "streams",
     "transfer",
     "upkeep",
+    "waits",
 )
 
 
@@ -82,6 +83,7 @@ def test_schema():
         for index in sorted(table.indexes, key=lambda index: str(index.name)):
             content += text(CreateIndex(index).compile(dialect=dialect))
         content += "\n"
+    content += "".join(text(each) for each in ddl(dialect) if each.startswith("ALTER"))
     check("tables", content)
 
 

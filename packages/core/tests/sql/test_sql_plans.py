@@ -21,6 +21,7 @@ from alkstore_core.sql.ops import (
     settling,
     signals,
     streams,
+    waits,
 )
 
 READY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_ready (queue=?)"
@@ -43,6 +44,9 @@ PLANS = {
         job_control.LOCATE_JOBS,
         {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")},
     ),
+    "locate waits": (waits.LOCATE_WAITS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
+    "end waits": (waits.END_WAITS, {BY_ID}),
+    "settle: WAIT": (settling.WAIT, {BY_ID}),
     "promote to": (job_control.PROMOTE_TO, {BY_ID}),
     **{
         f"settle: {name}": (getattr(settling, name), {BY_ID})

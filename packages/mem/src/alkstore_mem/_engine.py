@@ -77,6 +77,7 @@ class MemEngine(Engine):
     single_writer = True
     busy_timeout = BUSY_TIMEOUT
     notify_limit = None
+    stores_waits = True
 
     def __init__(self, database: MemDatabase | None, clock: Clock | None) -> None:
         """Configure the engine, with a private database unless one is given."""

@@ -15,6 +15,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.op import Mode, Op
+from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_postgres._adapters import adapt
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.driver import AutoDriver
@@ -241,6 +242,7 @@ class PostgresEngine(SqlEngine):
             engine, opts.schema, migrate=opts.migrate, time_limit=time_limit
         )
         self._records_gate, self._revision = records_gate(opts.schema, revision), int(revision)
+        self.stores_waits = self._revision >= WAITS_REVISION
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
         if opts.migrate and self._records_gate is None:
             await self._start_index_build(revision)

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.sql.op import Driver, Mode, Op
 from alkstore_core.sql.ops import (
+    bulk,
     dead_letters,
     inspection,
     job_control,
@@ -16,6 +17,7 @@ from alkstore_core.sql.ops import (
     schedules,
     transfer,
     upkeep,
+    waits,
 )
 from alkstore_core.sql.ops import streams as core_streams
 from alkstore_core.sql.session import SqlTxSession
@@ -36,7 +38,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Claim, Entry, FollowUp, ScheduleEntry, Settlement, Topic
+    from alkstore_core.spi import Claim, Entry, FollowUp, ScheduleEntry, Settlement, Topic, WaitEnd
     from alkstore_core.values import Schedule
     from alkstore_postgres._notify.gate import Defer
 
@@ -46,6 +48,7 @@ _release_lock = notifying(locks.release_lock)
 _promote = notifying(job_control.promote)
 _promote_to = notifying(job_control.promote_to)
 _promote_many = notifying(job_control.promote_many)
+_end_waits = notifying(waits.end_waits)
 _put_schedule = notifying(schedules.put_schedule)
 _delete_schedule = notifying(schedules.delete_schedule)
 
@@ -86,6 +89,8 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         inspection.dead_errors,
         inspection.search_dead,
         inspection.search_retries,
+        _end_waits,
+        waits.locate_waits,
         _promote,
         _promote_many,
         _promote_to,
@@ -198,6 +203,8 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def insert_many(
         self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
+        if self._stores_waits and bulk.has_waits(jobs):
+            return await self._write(wake, my_queues.insert_many_as_json, jobs, self._stores_waits)
         return await self._write(wake, self._insert_many, jobs)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
@@ -239,7 +246,8 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         if not settlements:
             return 0
         await self._check_records(settlements)
-        return await self._write(wake, settling.settle, settlements, self._arrays_as_text)
+        arguments = (settlements, self._arrays_as_text, self._stores_waits)
+        return await self._write(wake, settling.settle, *arguments)
 
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
         if not claims:
@@ -255,6 +263,12 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         self, jobs: Sequence[tuple[str, int]], *, wake: Sequence[Topic] = ()
     ) -> int:
         return await self._write(wake, _promote_many, jobs)
+
+    async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
+        return await self._write(wake, _end_waits, ends, self._stores_waits)
+
+    async def reserve_jobs(self, ids: Sequence[int]) -> set[int]:
+        return await self._driver.run(Mode.WRITE, waits.reserve_jobs, ids)
 
     async def sweep_unclaimed(self, queue: str, limit: int) -> int:
         return await self._driver.run(Mode.WRITE, my_dead_letters.sweep_unclaimed, queue, limit)

@@ -55,6 +55,7 @@ class _Unreachable:
 class _JoinOnlyEngine(SqlEngine):
     single_writer = True
     notify_limit = None
+    stores_waits = True
 
     def __init__(self, clock: Clock | None) -> None:
         self.clock = clock

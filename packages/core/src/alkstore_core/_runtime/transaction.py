@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import DatabaseError, NotSupported
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
     from types import TracebackType
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.errors import AlkstoreError
     from alkstore_core.slot import Lease
     from alkstore_core.spi import Session, TxSession
+
+T = TypeVar("T")
 
 
 class OpenTx:
@@ -206,3 +209,18 @@ async def _begin(runtime: Runtime, lease: Lease | None, began: list[OpenTx]) -> 
 def ended_error(how: str) -> tuple[type[AlkstoreError], str]:
     """Return the error class and message for calls on a transaction that has ended."""
     return DatabaseError, f"this transaction was {how}; begin another one"
+
+
+async def atomically(runtime: Runtime, work: Callable[[Session], Awaitable[T]]) -> T:
+    """Run `work` in a transaction, which is the application's own if the runtime has joined one."""
+    if getattr(runtime, "is_joined", False):
+        return await work(runtime.session())
+    transaction = await begin(runtime)
+    try:
+        async with transaction as session:
+            result = await work(session)
+    except BaseException:
+        await quietly(transaction.rollback())
+        raise
+    await transaction.commit()
+    return result

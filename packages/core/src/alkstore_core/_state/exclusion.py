@@ -2,8 +2,8 @@
 
 A lock's record names a job, and the lock is held until that job's claim ends or expires. A job may
 have to wait for a lock, or for a unique key that an open transaction has written. This module calls
-either one a *gate*. The waiting job is delayed, and is listed in a *waiter* record with the key
-`waiter/GATE/QUEUE/REF`.
+either one a *gate*. The waiting job (see `waits.py`) is listed in a *waiter* record with the
+key `waiter/GATE/QUEUE/REF`.
 
 When the lock or key becomes free, only the first waiting job of each queue is made ready, at its
 old position in the queue. The work per job therefore does not depend on how many jobs wait.
@@ -18,20 +18,26 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 from alkstore_core._records import PAGE, new_id, record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.unique import busy_keys
-from alkstore_core.spi import RecordWrite, Settlement, Topic
+from alkstore_core._state.waits import (
+    PLACEHOLDERS,
+    end_waits,
+    held_back,
+    identity,
+    locate_waits,
+    waiter_key,
+)
+from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Collection, Iterable, Mapping, Sequence
 
     from alkstore_core._records import Records
+    from alkstore_core._state.waits import Reason
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.spi import StoredRecord
+    from alkstore_core.spi import Settlement, StoredRecord
     from alkstore_core.values import Job
 
 T = TypeVar("T")
-
-PARK_S: Final = 86_400
-"""The delay in seconds of a job that waits for a lock. `promote_waiters` normally ends it early."""
 
 WAITERS_PER_READ: Final = 32
 
@@ -85,16 +91,16 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -
 
 
 def parked(handle: JobHandle, gate: str, unique_key: str | None = None) -> Settlement:
-    """Return the settlement that delays a job until a lock or unique key is free.
+    """Return the settlement that makes a job wait until a lock or unique key is free.
 
-    `gate` is the digest of that lock or key. The wait does not use up an attempt.
+    `gate` is the digest of that lock or key.
     """
     job = handle.job
-    ref, until = ref_of(job), (job.claimed_at or 0) + PARK_S
-    key = f"{keys.WAITERS}{gate}/{keys.digest(job.queue)}/{ref}"
-    value = {"run_at": job.run_at, "until": until, "key": unique_key}
-    waiter = record(key, value, keys.STATUS_TTL, ref)
-    return Settlement(job.queue, handle.claim, "release", PARK_S, records=(waiter,))
+    reason: Reason = "unique_key" if unique_key else "lock"
+    until = (job.claimed_at or 0) + PLACEHOLDERS[reason]
+    value = {"run_at": job.run_at, "until": until, "key": unique_key, **identity(job)}
+    waiter = record(waiter_key(gate, job), value, keys.STATUS_TTL, ref_of(job))
+    return held_back(handle, reason, waiter)
 
 
 async def has_waiters(records: Records) -> bool:
@@ -105,9 +111,9 @@ async def has_waiters(records: Records) -> bool:
 async def promote_waiters(records: Records, gates: Collection[str] | None = None) -> set[str]:
     """For each free lock or unique key, make the first waiting job of each queue ready.
 
-    If `gates` is given, check only the locks and keys with those digests. Return the digests of the
-    unique keys that an open transaction still has locked. The caller must poll those keys, because
-    no notification is sent when that transaction ends.
+    If `gates` is given, check only the locks and keys with those digests. Return the digests of
+    those whose key or first waiting job an open transaction has locked. The caller must poll these,
+    because no notification is sent when that transaction ends.
     """
     blocked: set[str] = set()
     while gates is None or gates:
@@ -156,7 +162,7 @@ async def _first_waiters(records: Records, gates: Collection[str] | None) -> lis
 async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str]) -> set[str]:
     """Make the waiting jobs in `heads` ready if their lock or unique key is free.
 
-    If an open transaction has locked a unique key, add the key's digest to `blocked`. Return the
+    If an open transaction has locked a key or a job, add the digest to `blocked`. Return the
     digests of the locks and keys whose job in `heads` had already stopped waiting, so that the
     caller tries the next waiting job for each.
     """
@@ -170,30 +176,25 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
     heads = [w for w in heads if _gate(w) not in blocked and _LOCKS + _gate(w) not in held]
     if not heads:
         return set()
-    found = await records.reader().locate_jobs(list({waiter.owner or "" for waiter in heads}))
-    jobs, obsolete = {ref_of(job): job for job in found}, set()
-
-    async def promote(waiter: StoredRecord) -> None:
-        job, value = jobs.get(waiter.owner or ""), values[waiter.key]
-        if job and not value and job.standing(waiter.read_at) == "processing":
+    found = await locate_waits(records, (waiter.owner or "" for waiter in heads))
+    waiting, done, obsolete = {}, [], set()
+    for waiter in heads:
+        each, now = found.get(ref := waiter.owner or ""), waiter.read_at
+        if each and not values[waiter.key] and each.job.standing(now) == "processing":
             # A 0.2 worker writes the waiter record before it delays the job, and has not delayed
             # this job yet. Keep the record.
-            return
-        # Make the job ready only if it still has the delay that this record describes. If the job
-        # has run since then, its delay is a retry backoff, which must not be cut short.
-        if (
-            job
-            and job.standing(waiter.read_at) == "delayed"
-            and job.run_at >= value.get("until", 0)
-        ):
-            place, wake = value.get("run_at", job.created_at), (Topic("queue", job.queue),)
-            await (await records.writer()).promote_to(job.queue, job.id, place, wake=wake)
+            continue
+        done.append(waiter)
+        if each and (wait := each.wait(now, waiter)) and wait.reason in {"lock", "unique_key"}:
+            waiting[ref] = each.job, wait
         else:
             obsolete.add(_gate(waiter))
-        await (await records.writer()).delete_record(waiter.key, waiter.version)
-
-    await run_all(map(promote, heads))
-    return obsolete
+    busy = await end_waits(records, list(waiting.values()))
+    blocked.update(_gate(waiter) for waiter in done if waiter.owner in busy)
+    if versions := [(each.key, each.version) for each in done if each.owner not in busy]:
+        skipped = await (await records.writer()).discard_records(versions)
+        blocked.update(key.split("/")[1] for key, _ in skipped)
+    return obsolete - blocked
 
 
 async def _held(records: Records, locks: Sequence[StoredRecord]) -> set[str]:

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
+from alkstore_core._watches import announce_deleted
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
@@ -220,7 +220,7 @@ async def _cancel(records: Records, job: Job, ttl: int) -> bool | None:
     ref = ref_of(job)
     async with records.transaction() as session:
         if await session.delete_unclaimed(job.queue, job.id):
-            await layout.announce(session, layout.subjects_of(job))
+            await announce_deleted(session, (job,))
             # If an outcome already exists, the job had finished and its worker crashed before
             # acknowledging it, so return `None`.
             return await record_cancelled(session, (job,), ttl) == 1 or None

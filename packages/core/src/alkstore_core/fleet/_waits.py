@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import ref_of
-from alkstore_core._state.flows import layout
+from attrs import asdict, frozen
+
+from alkstore_core._records import Records, ref_of
+from alkstore_core._state.waits import has_due_time, is_placeholder, locate_waits, read_waits
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._fleet import Fleet
-from alkstore_core.fleet._workflows import is_waiting
+from alkstore_core.values import Job
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from alkstore_core.fleet._values import WorkflowDetails
     from alkstore_core.store import Store
-    from alkstore_core.values import Job
 
 _WORDS: Final = {
     "sleep": ("the end of sleep", "due"),
@@ -24,24 +27,57 @@ _WORDS: Final = {
 }
 
 
+_EVENTS: Final = {
+    "lock": "its lock",
+    "unique_key": "its unique key",
+    "group": "its group",
+    "signal": "a signal",
+    "children": "its children",
+}
+
+
+@frozen(kw_only=True)
+class _WaitingJob(Job):
+    """A job that waits without a time limit, so that its `run_at` is a placeholder."""
+
+    event: str
+    since: int
+
+
+async def with_waits(store: Store, jobs: Sequence[Job], now: int) -> list[Job]:
+    """Return `jobs` in a form from which `event_of` can tell what each is waiting for."""
+    records, shown = Records(store), list(jobs)
+    delayed = {
+        ref: n for n, j in enumerate(jobs) if j.standing(now) == "delayed" and (ref := ref_of(j))
+    }
+    with contextlib.suppress(NotSupported):
+        found = await locate_waits(records, delayed)
+        # Pair each wait with the job as it was listed, in case it has been resumed since.
+        listed = [each._replace(job=jobs[delayed[ref]]) for ref, each in found.items()]
+        for ref, wait in (await read_waits(records, listed, now)).items():
+            if is_placeholder(wait):
+                fields = asdict(jobs[delayed[ref]], recurse=False)
+                event = _EVENTS.get(wait.reason, "an event")
+                shown[delayed[ref]] = _WaitingJob(**fields, event=event, since=wait.since)
+    return shown
+
+
 def event_of(job: Job, now: int) -> str | None:
-    """Describe what a job waits for if that is its group, a signal or children; else return `None`.
-
-    The description is vague because it is derived from the job's row alone, without further
-    queries.
-    """
-    if not is_waiting(job, now):
-        return None
-    return "its group" if layout.is_in_line(job, now) else "a signal or children"
+    """Describe what a job from `with_waits` is waiting for, unless it has a due time."""
+    return job.event if isinstance(job, _WaitingJob) and job.run_at > now else None
 
 
-def has_due_time(job: Job, now: int) -> bool:
-    """Return whether a job's `run_at` is a real time, rather than a placeholder.
+def ready_time(job: Job, now: int) -> int | None:
+    """Return the `run_at` of a job from `with_waits`, or `None` if that is a placeholder."""
+    return job.run_at if has_due_time(job, now) and not event_of(job, now) else None
 
-    A job that waits without a time limit has a `run_at` far in the future. It keeps that
-    placeholder even if it expires while waiting.
-    """
-    return not ref_of(job) or job.run_at - now <= layout.FOREVER_S // 2
+
+def job_values(job: Job, now: int) -> dict[str, Any]:
+    """Return a job's fields. A placeholder `run_at` is replaced by the start of the wait."""
+    values = asdict(job)
+    values.pop("event", None)
+    since = values.pop("since", job.created_at)
+    return values if ready_time(job, now) is not None else values | {"run_at": since}
 
 
 def waits_of(flow: WorkflowDetails | None) -> list[tuple[str, str, int | None]]:

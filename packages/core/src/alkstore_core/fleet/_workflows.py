@@ -12,17 +12,16 @@ import re
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core._records import PAGE, ref_of
+from alkstore_core._records import PAGE
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.waits import PLACEHOLDERS, is_placeholder, locate_waits, read_waits
 from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core.values import Job
 
 COUNTED: Final = 1000
 """The maximum number of children to read when counting their states. More are sampled."""
@@ -52,28 +51,26 @@ class _FanOut(NamedTuple):
     value_key: str
 
 
-def is_waiting(job: Job, now: int) -> bool:
-    """Return whether a job waits for its group, a signal or children, rather than for `run_at`."""
-    return layout.is_parked(job, now) and bool(ref_of(job))
-
-
 async def read_workflow(
     records: Records, ref: str, offset: int, limit: int
 ) -> WorkflowDetails | None:
     """Return the details, or `None` for a job without checkpoints, a parent or a group."""
-    job, now = await records.locate_job(ref), await records.store.now()
+    located, now = (await locate_waits(records, (ref,))).get(ref), await records.store.now()
+    job = located.job if located else None
     found = await _read_checkpoints(records, ref)
+    stored = await records.get(layout.wait(ref))
+    current = located.wait(now, stored) if located else None
     parked: set[str] = set()
-    if stored := await records.get(layout.wait(ref)):
+    if stored:
         wait = json.loads(stored.value)
         # The record of what the job waits for is not deleted when the wait ends, so check that the
         # job is still waiting.
-        if job and layout.still_waits(job, wait, now):
+        if current and current.reason not in PLACEHOLDERS:
             parked = {name for _, name in wait["for"]}
         for kind, name in wait["for"]:
             found[keys.digest(name)]["wait"] = {"name": name, "kind": kind}
     ordered = sorted(found.values(), key=_position)
-    due = job.run_at if job and not is_waiting(job, now) else None
+    due = current.until if current and not is_placeholder(current) else None
     steps = tuple(_step(parts, parked, now, due) for parts in ordered)
     parent = layout.parent_of(job) if job else None
     group = (job.headers or {}).get(layout.GROUP_HEADER) if job else None
@@ -90,7 +87,7 @@ async def read_workflow(
         steps=steps,
         parent=parent,
         group=group,
-        in_line=bool(job and group is not None and layout.is_in_line(job, now)),
+        in_line=current is not None and current.reason == "group",
         child_count=total,
         child_states=dict(Counter(children[n].state for n in sample).most_common()),
         children=tuple(children[n] for n in page),
@@ -181,7 +178,9 @@ async def _read_children(
     # When a child finishes, its state moves from its job to a result record, and later into the
     # parent's checkpoint. Read the three places in that order, so that a child whose state moves
     # meanwhile is still found.
-    jobs = await locate(records, places)
+    located = await locate_waits(records, places)
+    jobs = {ref: each.job for ref, each in located.items()}
+    waits = await read_waits(records, located.values(), now)
     gone = [ref for ref in places if ref not in jobs]
     results = await _read_starts(records, [layout.CHILDREN + ref for ref in gone], 1)
     outcomes = await _read_starts(records, [keys.job(ref, "outcome") for ref in gone], 1000)
@@ -191,7 +190,7 @@ async def _read_children(
         job, outcome = jobs.get(ref), outcomes.get(keys.job(ref, "outcome"), {})
         state: str
         if job is not None:
-            state = "waiting" if is_waiting(job, now) else job.standing(now)
+            state = "waiting" if ref in waits and is_placeholder(waits[ref]) else job.standing(now)
         elif layout.CHILDREN + ref in results:
             state = "succeeded"
         else:

@@ -30,6 +30,7 @@ from alkstore_core.spi._session import Record, RecordKind, Scalar, Session, TxSe
 from alkstore_core.spi._signals import Fired, Signals, Subscription, Topic, TopicKind
 from alkstore_core.spi._streams import Entry, Progress
 from alkstore_core.spi._upkeep import NameKind
+from alkstore_core.spi._waits import Wait, WaitDelay, WaitEnd
 
 # Release 0.3 had these base classes of `Session`, which an engine's mixins may extend.
 BatchSession = _claims.ClaimSession
@@ -64,4 +65,7 @@ __all__ = [
     "Topic",
     "TopicKind",
     "TxSession",
+    "Wait",
+    "WaitDelay",
+    "WaitEnd",
 ]

@@ -12,6 +12,7 @@ from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._jobs import FollowUp, JobSession
 from alkstore_core.spi._records import RecordSession, RecordWrite
 from alkstore_core.spi._signals import SignalSession, Topic
+from alkstore_core.spi._waits import WaitSession
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
@@ -80,7 +81,7 @@ class Settlement(NamedTuple):
     jobs: Sequence[FollowUp] = ()
 
 
-class ClaimSession(JobSession, RecordSession, SignalSession):
+class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession):
     """The `Session` methods that take, extend and end claims.
 
     Those that serve many queues at once have defaults, which call the others.

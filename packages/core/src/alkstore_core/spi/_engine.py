@@ -38,6 +38,9 @@ class Engine(ABC):
     path: str = ""
     """A path to the database file, or an empty string if the database is not a file."""
 
+    stores_waits: bool = False
+    """Whether the sessions store the `Wait` that a `WaitDelay` describes. Read after `open`."""
+
     auto: Session
     """The auto-commit session. Used between `open` and `close`."""
 

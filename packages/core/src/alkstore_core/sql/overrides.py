@@ -13,6 +13,8 @@ _BUILT_ON: Final = {
     "extend_many": ("extend",),
     "promote_to": ("promote",),
     "promote_many": ("promote",),
+    "end_waits": ("promote", "promote_to", "promote_many"),
+    "locate_waits": ("find_jobs", "locate_jobs"),
     "swap_records": ("swap_record",),
     "scan_prefixes": ("scan_records",),
     "sweep_unclaimed": ("sweep",),

@@ -23,10 +23,12 @@ from alkstore_core.sql.ops import (
     streams,
     transfer,
     upkeep,
+    waits,
 )
 from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
 from alkstore_core.sql.overrides import respect_overrides
+from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
@@ -50,6 +52,8 @@ if TYPE_CHECKING:
         StoredRecord,
         Topic,
         TopicKind,
+        Wait,
+        WaitEnd,
     )
     from alkstore_core.sql.op import Driver, Op
     from alkstore_core.sql.ops.signals import Marks
@@ -108,6 +112,10 @@ class SqlSession(Session):
         """Write notifications for other processes, in the transaction that made the change."""
         return signals.notify(topics)
 
+    @property
+    def _stores_waits(self) -> bool:
+        return self.schema_revision >= WAITS_REVISION
+
     def _woke(self, topic: Topic, mark: int | None) -> None:
         """Wake this process's receivers after a commit."""
         self._fire(topic, mark)
@@ -164,13 +172,13 @@ class SqlSession(Session):
     async def insert_many(
         self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        return await self._change(wake, bulk.insert_many, jobs)
+        return await self._change(wake, bulk.insert_many, jobs, self._stores_waits)
 
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         if not settlements:
             return 0
         await self._check_records(settlements)
-        return await self._change(wake, settling.settle, settlements)
+        return await self._change(wake, settling.settle, settlements, self._stores_waits)
 
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
         if not claims:
@@ -186,6 +194,14 @@ class SqlSession(Session):
         self, jobs: Sequence[tuple[str, int]], *, wake: Sequence[Topic] = ()
     ) -> int:
         return await self._change(wake, job_control.promote_many, jobs)
+
+    async def locate_waits(self, refs: Sequence[str]) -> list[tuple[Job, Wait | None]]:
+        if not self._stores_waits:
+            return await super().locate_waits(refs)
+        return await self._reads.run(Mode.READ, waits.locate_waits, refs)
+
+    async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
+        return await self._change(wake, waits.end_waits, ends, self._stores_waits)
 
     async def sweep_unclaimed(self, queue: str, limit: int) -> int:
         return await self._driver.run(Mode.WRITE, dead_letters.sweep_unclaimed, queue, limit)

@@ -44,6 +44,9 @@ SCHEMA_VERSION = 1
 SCHEMA_REVISION = 3
 """The revision of the tables that `ddl` creates."""
 
+WAITS_REVISION = 3
+"""The revision that added the columns of `waiting_jobs`."""
+
 PREFIX = "__alkstore_"
 
 READY: ColumnElement[str] = literal_column("'ready'", Text)

@@ -12,7 +12,7 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core.fleet._waits import event_of, has_due_time, waits_of
+from alkstore_core.fleet._waits import event_of, ready_time, waits_of
 from alkstore_core.support.formatting import percent, run_time, since
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -141,7 +141,7 @@ def _environment() -> Environment:
         url=shown.url,
         version=__version__,
         event_of=event_of,
-        has_due_time=has_due_time,
+        ready_time=ready_time,
         waits_of=waits_of,
     )
     return environment

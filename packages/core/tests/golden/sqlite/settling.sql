@@ -45,6 +45,10 @@ FROM json_each(:ids) AS ids);
 UPDATE __alkstore_jobs SET attempts=(__alkstore_jobs.attempts - 1), last_error=coalesce(:last_error, __alkstore_jobs.last_error) WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids);
 
+-- WAIT
+UPDATE __alkstore_jobs SET state='delayed', run_at=CASE WHEN (:delay > 9223372036854775807 - (:now)) THEN 9223372036854775807 ELSE (:now) + :delay END, attempts=(__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL, last_error=coalesce(:last_error, __alkstore_jobs.last_error), wait_reason=:reason, wait_since=coalesce(:since, (:now)), wait_until=CASE WHEN (:delay > 9223372036854775807 - (:now)) THEN 9223372036854775807 ELSE (:now) + :delay END WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
+FROM json_each(:ids) AS ids);
+
 -- PUT_RECORD
 INSERT INTO __alkstore_records ("key", value, version, expires_at, owner) VALUES (:key, :value, :version, CASE WHEN (:ttl > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + :ttl END, :owner) ON CONFLICT ("key") DO UPDATE SET value = excluded.value, version = excluded.version, expires_at = excluded.expires_at, owner = excluded.owner;
 

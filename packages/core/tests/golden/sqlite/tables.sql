@@ -121,3 +121,9 @@ CREATE TABLE __alkstore_sequences (
 )
  WITHOUT ROWID;
 
+ALTER TABLE __alkstore_jobs ADD COLUMN wait_reason TEXT;
+ALTER TABLE __alkstore_jobs ADD COLUMN wait_since INTEGER;
+ALTER TABLE __alkstore_jobs ADD COLUMN wait_until INTEGER;
+ALTER TABLE __alkstore_jobs ADD COLUMN pinned_ref TEXT;
+ALTER TABLE __alkstore_dead_jobs ADD COLUMN pinned_ref TEXT;
+ALTER TABLE __alkstore_dead_jobs ADD COLUMN reported INTEGER;

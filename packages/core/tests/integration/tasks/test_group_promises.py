@@ -276,8 +276,8 @@ class TestInMemory(OnEveryEngine):
             assert all(time >= 100 * (n // 11) for n, time in enumerate(each))
 
     @pytest.mark.parametrize("how", ["deleted", "ended"])
-    async def test_check_every_five_seconds(self, app, store, clock, hold, started, how):
-        """A group continues within five seconds of each ending that no worker has seen."""
+    async def test_endings_outside_workers(self, app, store, clock, hold, started, how):
+        """A group continues at once after `Queue.cancel`, and at its next audit after `ack`."""
         remote, queue = App(store).task(lambda: None, name="remote"), store.queue("remote")
         refs = []
         for number in range(3):
@@ -287,7 +287,7 @@ class TestInMemory(OnEveryEngine):
             for number, ref in enumerate(refs):
                 claim = await until(lambda: queue.claim_one("other"))
                 await (queue.cancel(claim.job.id) if how == "deleted" else claim.ack())
-                await clock.advance(5)
+                await clock.advance(0 if how == "deleted" else 60)
                 await until(lambda number=number: number in started)
                 await ref.signal("end")
 

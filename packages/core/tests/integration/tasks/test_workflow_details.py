@@ -132,7 +132,7 @@ class TestDetails(OnEveryEngine):
             assert "its turn in group '<b>g'" in await text(f"/job?ref={second.id}")
             shown = await text("/queue?queue=parent")
             assert "waiting for its group" in shown
-            assert "waiting for a signal or children" in shown
+            assert "waiting for its children" in shown
             assert "parent" in await text("/")
             number = (await stored_job(store, second)).id
             refused = await client.post(f"/run-now?queue=parent&id={number}", data={"x": ""})

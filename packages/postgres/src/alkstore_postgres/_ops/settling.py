@@ -39,8 +39,17 @@ from alkstore_core.sql.dialect import NOW, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import queues
 from alkstore_core.sql.ops.dead_letters import as_dead
-from alkstore_core.sql.ops.settling import distinct_rounds, plain_acks, uses_records
-from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs, records
+from alkstore_core.sql.ops.settling import distinct_rounds, plain_acks, uses_records, wait_of
+from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.tables import (
+    DELAYED,
+    PROCESSING,
+    READY,
+    dead_jobs,
+    jobs,
+    records,
+    waiting_jobs,
+)
 from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
 from alkstore_postgres._ops.expressions import among, locked, materialized
 from alkstore_postgres._ops.fence import time_of
@@ -57,12 +66,15 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_postgres._notify.gate import Wake
 
-_TEXTS = frozenset({"queue", "action", "error", "key", "value", "version", "owner", "headers"})
+_TEXTS = frozenset(
+    {"queue", "action", "reason", "error", "key", "value", "version", "owner", "headers"}
+)
 
 # The statement's parameters are groups of parallel arrays, and these are each group's fields. `job`
 # is the id of the claimed job that the record or follow-up job belongs to.
 _CLAIM = ("id", "attempt", "time", "queue")
 _ENDING = ("action", "delay", "error")
+_WAIT = ("reason", "since")
 _RECORD = ("key", "value", "version", "ttl", "owner", "job")
 _DELETION = ("key", "version", "job")
 _FOLLOW_UP = ("queue", "payload", *SPEC_FIELDS, "job")
@@ -81,6 +93,7 @@ class Shape(NamedTuple):
     notify: Select[Any] | None = None
     as_text: bool = False
     """Send arrays as text: an application's connection may be set up to send lists as JSON."""
+    waits: bool = False
 
 
 class _Builder:
@@ -126,7 +139,7 @@ class _Builder:
         columns = (func.unnest(self.array(group, field)).label(field) for field in fields)
         return select(*columns).subquery(f"given_{group}")
 
-    def endings(self) -> list[CTE]:
+    def endings(self, *, waits: bool) -> list[CTE]:
         action, delay, error = (self.item("ending", field) for field in _ENDING)
         ack, dead, retry, refund = (
             action == literal_column(f"'{name}'", Text)
@@ -145,11 +158,22 @@ class _Builder:
             "last_error": case((retry, error), else_=func.coalesce(error, jobs.c.last_error)),
             **{name: case((refund, jobs.c[name]), else_=null()) for name in unclaimed},
         }
+        changed = update(jobs).where(self.is_live, ~ack, ~dead).values(changes)
+        if waits:
+            changed = changed.where(self.item("wait", "reason").is_(None))
         return [
             delete(jobs).where(self.is_live, ack).cte("acked"),
             insert(dead_jobs).from_select(list(buried), select(*buried.values())).cte("buried"),
-            update(jobs).where(self.is_live, ~ack, ~dead).values(changes).cte("changed"),
+            changed.cte("changed"),
         ]
+
+    def waits(self) -> CTE:
+        c = waiting_jobs.c
+        delay, error = (self.item("ending", field, c.id) for field in ("delay", "error"))
+        reason, since = (self.item("wait", field, c.id) for field in _WAIT)
+        changes = {"attempts": c.attempts - ONE, "last_error": func.coalesce(error, c.last_error)}
+        chosen = update(waiting_jobs).where(among(c.id, self.live), reason.is_not(None))
+        return chosen.values(changes | unclaimed | as_waiting(delay, reason, since)).cte("waiting")
 
     def records(self) -> CTE:
         given = self.rows("record", _RECORD).c
@@ -189,7 +213,9 @@ def statement(shape: Shape) -> Select[Any] | Delete:
     ack = delete(jobs).where(build.is_live)
     if shape == Shape(as_text=shape.as_text):
         return ack
-    writes = build.endings() if shape.endings else [ack.cte("acked")]
+    writes = build.endings(waits=shape.waits) if shape.endings else [ack.cte("acked")]
+    if shape.waits:
+        writes.append(build.waits())
     if shape.records:
         writes.append(build.records())
     if shape.deletions:
@@ -214,12 +240,15 @@ ACK_ALIKE = delete(jobs).where(_Builder(alike=True).is_live)
 ACK = statement(Shape())
 ACK_AND_PUT = statement(Shape(records=True, notify=NOTIFY_ALL))
 ACK_AND_DELETE = statement(Shape(deletions=True))
+WAIT = statement(Shape(endings=True, records=True, notify=TRY_NOTIFY_ALL, waits=True))
 SETTLE = statement(
     Shape(endings=True, records=True, deletions=True, follow_ups=True, notify=TRY_NOTIFY_ALL)
 )
 
 
-def settle(wake: Wake, settlements: Sequence[Settlement], as_text: bool) -> Op[int]:
+def settle(
+    wake: Wake, settlements: Sequence[Settlement], as_text: bool, stores_waits: bool
+) -> Op[int]:
     """Save the outcomes of claimed jobs, together with their records and follow-up jobs.
 
     Nothing is written for a claim that is no longer valid. Return the number of valid claims.
@@ -234,6 +263,9 @@ def settle(wake: Wake, settlements: Sequence[Settlement], as_text: bool) -> Op[i
     given = _claims(ordered)
     if endings := any(each.action != "ack" for each in ordered):
         given |= _arrays("ending", _ENDING, [_ending(each) for each in ordered])
+    waits = [wait_of(each) for each in ordered] if endings and stores_waits else []
+    if has_waits := any(reason is not None for reason, _ in waits):
+        given |= _arrays("wait", _WAIT, waits)
     if uses_records(ordered):
         writes = [(*write, each.claim.id) for each in ordered for write in each.records]
         given |= _arrays("record", _RECORD, sorted(writes, key=itemgetter(0)))
@@ -252,7 +284,7 @@ def settle(wake: Wake, settlements: Sequence[Settlement], as_text: bool) -> Op[i
         notify = NOTIFY_ALL if defer is None else TRY_NOTIFY_ALL
         given["channels"] = as_json(channels)
     parts = ("record_key" in given, "deletion_key" in given, bool(follow_ups))
-    result = yield statement(Shape(endings, *parts, notify, as_text)), given
+    result = yield statement(Shape(endings, *parts, notify, as_text, has_waits)), given
     if not result.rows:
         return result.count
     ((count, xid),) = result.rows
@@ -280,7 +312,8 @@ def _claims(ordered: Sequence[tuple[str, Claim]] | Sequence[Settlement]) -> dict
 
 
 def _ending(each: Settlement) -> tuple[str, int, str | None]:
-    return each.action, each.delay, (each.error or "") if each.action == "dead" else each.error
+    error = (each.error or "") if each.action == "dead" else each.error
+    return each.action, int(each.delay), error
 
 
 def _arrays(group: str, fields: Sequence[str], rows: Sequence[Sequence[Any]]) -> dict[str, Any]:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._watches import announce_deleted
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import JobState
 
@@ -21,12 +22,17 @@ BATCH: Final = 100
 """The most children that one transaction cancels."""
 
 
-async def cancel_children(records: Records, refs: Sequence[str]) -> list[str]:
+async def cancel_children(
+    records: Records, refs: Sequence[str], busy: set[str] | None = None
+) -> list[str]:
     """Cancel one batch of the children of the jobs in `refs`.
 
     Return the refs to pass to the next call, or an empty list once all descendants are cancelled.
     Children are cancelled from last to first. Each batch lowers the parent's stored count of
     children in the same transaction, so after a crash any worker can see which children remain.
+
+    If `busy` is given, never wait for another transaction. A job whose children cannot be cancelled
+    without waiting is added to `busy`, and is not returned.
     """
     prefixes = [layout.fan_outs(ref) for ref in refs[:PAGE]]
     found = await records.reader().scan_prefixes(prefixes, 1) if refs else []
@@ -43,6 +49,9 @@ async def cancel_children(records: Records, refs: Sequence[str]) -> list[str]:
     jobs = await records.reader().locate_jobs(children) if children else []
     live = sorted((job for job in jobs if job.state is not JobState.DEAD), key=lambda job: job.id)
     async with records.transaction() as session:
+        if busy is not None and (blocked := await _blocked(session, list(counts), live)):
+            busy |= blocked
+            return [ref for ref in (*left, *refs[PAGE:]) if ref not in blocked]
         deleted = await _cancel(session, live)
         for fan_out, rest in counts.items():
             if rest:
@@ -53,11 +62,26 @@ async def cancel_children(records: Records, refs: Sequence[str]) -> list[str]:
     return [*map(ref_of, deleted), *left, *refs[PAGE:]]
 
 
+async def _blocked(
+    session: Session, fan_outs: Sequence[StoredRecord], children: Sequence[Job]
+) -> set[str]:
+    """Return the refs of the parents whose records or children another transaction has locked."""
+    parents = {each.version: each.key.split("/")[3] for each in fan_outs}
+    keyed = {each.key: parents[each.version] for each in fan_outs}
+    running = (ref_of(job) for job in children if job.state is JobState.PROCESSING)
+    keyed |= {keys.CANCELS + ref: parents[layout.base_of(ref)] for ref in running}
+    busy_ids = await session.reserve_jobs([job.id for job in children]) if children else set()
+    _, busy_keys = await session.peek_records(list(keyed))
+    return {keyed[key] for key in busy_keys} | {
+        parents[layout.base_of(ref_of(job))] for job in children if job.id in busy_ids
+    }
+
+
 async def _cancel(session: Session, jobs: Sequence[Job]) -> list[Job]:
     """Delete and return the unclaimed jobs. For each running job, ask its worker to stop it."""
     deleted = [job for job in jobs if await session.delete_unclaimed(job.queue, job.id)]
     if deleted:
-        await layout.announce(session, filter(None, (layout.group_of(j.headers) for j in deleted)))
+        await announce_deleted(session, deleted)
         await record_cancelled(session, deleted, keys.STATUS_TTL)
     if others := list({*map(ref_of, jobs)} - {*map(ref_of, deleted)}):
         running = [job for job in await session.locate_jobs(others) if job.died_at is None]

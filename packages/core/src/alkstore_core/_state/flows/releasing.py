@@ -18,14 +18,16 @@ from attrs import Factory, define
 from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
-from alkstore_core._state.limits import Limiter
+from alkstore_core._state.limits import RECHECK_S, Limiter
 from alkstore_core._state.status import is_sent
-from alkstore_core.spi import Topic
+from alkstore_core._state.waits import end_waits, locate_waits
+from alkstore_core.spi import Wait
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
 
     from alkstore_core._records import Records
+    from alkstore_core._state.flows.rechecks import Progress
     from alkstore_core.spi import StoredRecord
     from alkstore_core.values import Job
 
@@ -89,10 +91,7 @@ async def locate(records: Records, refs: Iterable[str]) -> dict[str, Job]:
 
 async def promote(records: Records, jobs: Sequence[Job]) -> None:
     """Make delayed jobs due now, and wake their queues."""
-    for start in range(0, len(jobs), PAGE):
-        some = [(job.queue, job.id) for job in jobs[start : start + PAGE]]
-        wake = [Topic("queue", queue) for queue in sorted({queue for queue, _ in some})]
-        await (await records.writer()).promote_many(some, wake=wake)
+    await end_waits(records, [(job, Wait("sleep", 0, job.run_at)) for job in jobs])
 
 
 def _lasting_id(job: Job) -> int:
@@ -136,26 +135,15 @@ class _Group:
         return all(len(self.after) < limit for _, limit in self.after.values())
 
 
-@define
-class Progress:
-    """The work that remains after one call of `release`."""
-
-    again: set[str] = Factory(set)
-    """The groups that must be checked again at once."""
-    later: dict[str, float] = Factory(dict)
-    """For each rate-limited group, the store's time at which its next job may start."""
-    obsolete: list[tuple[str, str]] = Factory(list)
-    """The keys and versions of the records to delete."""
-
-
 async def release(
     records: Records,
     subjects: Collection[str],
     depth: int,
     released_ids: ReleasedIds,
+    progress: Progress,
     *,
     rates: bool,
-) -> Progress:
+) -> None:
     """Make the next jobs of some groups ready, as far as the groups' limits allow.
 
     Args:
@@ -163,6 +151,7 @@ async def release(
         subjects: The groups to check, each as `group/DIGEST`.
         depth: How many waiting jobs of each group to read.
         released_ids: Remembers the jobs that are made ready.
+        progress: Receives the work that remains.
         rates: Whether to observe rate limits.
 
     """
@@ -175,18 +164,18 @@ async def release(
         _Group(subject, states.get(subject), released_in(states.get(subject)), front)
         for subject, front in zip(subjects, fronts, strict=True)
     ]
-    progress = Progress()
     if not (read := [*found, *(place for front in fronts for place in front)]):
-        return progress
+        return
     refs = [ref for group in groups for ref in group.before]
-    jobs = await locate(records, refs + [place.owner or "" for f in fronts for place in f])
+    located = await locate_waits(records, refs + [p.owner or "" for f in fronts for p in f])
+    jobs = {ref: each.job for ref, each in located.items()}
     # `now` is from before the jobs were read, which is safe: at worst, a job seems to be running or
     # unexpired for a little longer.
     now = max(each.read_at for each in read)
     for group in groups:
         group.decide(jobs, now)
-    progress.again = await _save(records, groups)
-    due: list[Job] = []
+    progress.again |= await _save(records, groups)
+    due: list[tuple[Job, Wait]] = []
     for group in groups:
         if group.subject in progress.again:
             continue
@@ -195,17 +184,18 @@ async def release(
         elif group.state and not group.after:
             progress.obsolete.append((group.state.key, group.state.version))
         progress.obsolete += [(place.key, place.version) for place in group.passed]
-        own = [jobs[ref] for ref in group.after]
-        waiting = [job for job in own if layout.is_in_line(job, now)]
-        if waiting and rates and (limits := rate_of(waiting[0])):
+        progress.expect_expiry(group.subject, (jobs[ref] for ref in group.after), now)
+        own = [located[ref] for ref in group.after]
+        waiting = [(e.job, wait) for e in own if (wait := e.wait(now)) and wait.reason == "group"]
+        if waiting and rates and (limits := rate_of(waiting[0][0])):
             free, until = await Limiter(records, limits).free_starts()
-            waiting = waiting[: max(free - sum(job.standing(now) == "ready" for job in own), 0)]
             if until is not None:
-                progress.later[group.subject] = until
+                progress.postpone(group.subject, until - records.store.mark(), now, waiting[-1][0])
+            waiting = waiting[: max(free - sum(e.job.standing(now) == "ready" for e in own), 0)]
         due += waiting
-    released_ids.add(due)
-    await promote(records, due)
-    return progress
+    released_ids.add(job for job, _ in due)
+    for ref in await end_waits(records, due):
+        progress.postpone(layout.group_of(jobs[ref].headers) or "", RECHECK_S, now)
 
 
 async def _save(records: Records, groups: Sequence[_Group]) -> set[str]:

@@ -8,12 +8,16 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._records import PAGE
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children
-from alkstore_core._state.flows.releasing import locate, promote
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.limits import RECHECK_S
+from alkstore_core._state.waits import end_waits, locate_waits
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
 
     from alkstore_core._records import Records
+    from alkstore_core._state.flows.rechecks import Progress
+    from alkstore_core.values import Job
 
 FIRST_PROBE: Final = 4
 """How many children the first query reads. If any is unfinished, the rest need not be read."""
@@ -22,34 +26,44 @@ REMEMBERED: Final = 10_000
 """The most `gather` calls for which a worker remembers the index of an unfinished child."""
 
 
-async def resume(records: Records, refs: Collection[str], hints: dict[str, int]) -> list[str]:
+async def resume(
+    records: Records, refs: Collection[str], hints: dict[str, int], progress: Progress
+) -> None:
     """Resume the jobs in `refs` that can continue, and cancel the children of deleted ones.
 
     Args:
         records: The store's records.
         refs: The refs of the workflow jobs to check.
         hints: Where to start looking for an unfinished child of each `gather`; see `unfinished`.
-
-    Returns:
-        The refs of the deleted jobs that may have more children to cancel.
+        progress: Receives the work that remains.
 
     """
-    jobs = await locate(records, refs)
-    waits, now = {}, 0
-    async for stored in records.get_many([layout.wait(ref) for ref in jobs]):
-        job, wait, now = jobs[stored.owner or ""], json.loads(stored.value), stored.read_at
-        if layout.still_waits(job, wait, now):
-            waits[stored.owner or ""] = wait
-    keys = [layout.step(ref, name, "signal") for ref in waits for name in waits[ref]["signals"]]
+    found = await locate_waits(records, refs)
+    waiting, events, now = {}, {}, 0
+    async for listed in records.get_many([layout.wait(ref) for ref in found]):
+        each, now = found[ref := listed.owner or ""], listed.read_at
+        if (wait := each.wait(now, listed)) and wait.reason in {"signal", "children"}:
+            waiting[ref], events[ref] = (each.job, wait), json.loads(listed.value)
+    keys = [layout.step(ref, name, "signal") for ref in events for name in events[ref]["signals"]]
     due = set()
     for start in range(0, len(keys), PAGE):
         for preview in await records.reader().get_previews(keys[start : start + PAGE], 1):
             due.add(preview.record.owner or "")
-    counts = {base: count for wait in waits.values() for base, count in wait["children"].items()}
-    running = await unfinished(records, counts, now, hints)
-    due.update(ref for ref, wait in waits.items() if wait["children"].keys() - running)
-    await promote(records, [jobs[ref] for ref in due])
-    return await cancel_children(records, [ref for ref in refs if ref not in jobs])
+    counts = {base: count for each in events.values() for base, count in each["children"].items()}
+    running = await _first_unfinished(records, counts, now, hints)
+    for ref, event in events.items():
+        if event["children"].keys() - running.keys():
+            due.add(ref)
+        else:
+            progress.expect_expiry(
+                layout.JOB + ref, map(running.__getitem__, event["children"]), now
+            )
+    busy = await end_waits(records, [waiting[ref] for ref in due])
+    gone = await cancel_children(records, [ref for ref in refs if ref not in found], busy)
+    progress.again.update(layout.JOB + ref for ref in gone)
+    now = now or (await records.store.now() if busy else 0)
+    for ref in busy:
+        progress.postpone(layout.JOB + ref, RECHECK_S, now)
 
 
 async def unfinished(
@@ -69,9 +83,15 @@ async def unfinished(
             function updates it.
 
     """
+    return set(await _first_unfinished(records, counts, now, hints))
+
+
+async def _first_unfinished(
+    records: Records, counts: Mapping[str, int], now: int, hints: dict[str, int]
+) -> dict[str, Job]:
     if len(hints) > REMEMBERED:
         hints.clear()
-    running: set[str] = set()
+    running: dict[str, Job] = {}
     checked, size = 0, FIRST_PROBE
     while pending := [base for base in counts if counts[base] > checked and base not in running]:
         probes = {
@@ -82,7 +102,7 @@ async def unfinished(
         jobs = await locate(records, probes)
         for ref, (base, index) in probes.items():
             if base not in running and not layout.has_ended(jobs.get(ref), now):
-                running.add(base)
+                running[base] = jobs[ref]
                 hints[base] = index
         checked, size = checked + size, min(size * 8, PAGE)
     return running

@@ -31,7 +31,7 @@ from alkstore_core.cli._render.workflows import workflow_fields, workflow_json, 
 from alkstore_core.cli._snapshots import live
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import event_of, has_due_time, workflow_of
+from alkstore_core.fleet._waits import event_of, ready_time, with_waits, workflow_of
 from alkstore_core.support.formatting import since
 
 if TYPE_CHECKING:
@@ -139,6 +139,7 @@ async def show_page(
             counts = f"{live(stats)} live and {stats.dead} dead in total"
             say(f"{name!r} has no {state or 'live'} jobs{above}; {counts}")
         now = await store.now()
+        page = await with_waits(store, page, now)
     following = page[limit - 1].id if len(page) > limit else None
     page = page[:limit]
     if as_json:
@@ -181,6 +182,7 @@ async def show_one(
             raise Refused(f"{name!r} has no {what} {number}")
         flow = await workflow_of(store, details.ref, after)
         now = await store.now()
+        (job,) = await with_waits(store, (job,), now)
     status = details.status
     if as_json:
         errors = [dataclasses.asdict(error) for error in status.errors]
@@ -295,8 +297,8 @@ def _fields(job: Job, now: int) -> Iterable[tuple[str, str]]:
     yield "attempts", f"{job.attempts} of {job.max_attempts}"
     yield "priority", str(job.priority)
     yield "created", moment(job.created_at)
-    ready = job.run_at if has_due_time(job, now) else None
-    yield "ready", "waiting" if event_of(job, now) else moment(ready)
+    event = event_of(job, now)
+    yield "ready", f"waiting for {event}" if event else moment(ready_time(job, now))
     yield "expires", moment(job.expires_at)
     yield "worker", "-" if job.worker_id is None else shown(job.worker_id)
     yield "claimed", moment(job.claimed_at)

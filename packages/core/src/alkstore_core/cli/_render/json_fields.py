@@ -9,7 +9,7 @@ import attrs
 from alkstore_core._records import ref_of
 from alkstore_core.cli._render.escaping import payload_fields
 from alkstore_core.cli._target import ref_id
-from alkstore_core.fleet._waits import event_of
+from alkstore_core.fleet._waits import event_of, job_values
 
 if TYPE_CHECKING:
     from alkstore_core import Job, LockInfo, Schedule, StreamEvent
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 def job_fields(job: Job, now: int, name: str, *, outbox: bool) -> dict[str, Any]:
     """Return a job's fields. For an outbox message, the `queue` field is the outbox's name."""
-    fields = attrs.asdict(job)
+    fields = job_values(job, now)
     fields.update(kind="outbox" if outbox else "queue", state=str(job.state))
     fields["queue"] = name if outbox else job.queue
     fields["standing"] = job.standing(now)

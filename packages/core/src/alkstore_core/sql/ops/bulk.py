@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from operator import attrgetter
+from operator import add, attrgetter
 from typing import TYPE_CHECKING, Any, Final
 
-from sqlalchemy import BigInteger, bindparam, case, func, insert, select
+from sqlalchemy import BigInteger, Text, bindparam, case, func, insert, select
 
+from alkstore_core.spi import WaitDelay
 from alkstore_core.sql.dialect import NOW, Elements, later
 from alkstore_core.sql.expressions import ZERO, argument, as_json
+from alkstore_core.sql.ops.waits import as_waiting
 from alkstore_core.sql.rows import ascending
-from alkstore_core.sql.tables import DELAYED, READY, jobs
+from alkstore_core.sql.tables import DELAYED, READY, jobs, waiting_jobs
 from alkstore_core.support.sizes import in_batches
 
 if TYPE_CHECKING:
@@ -35,12 +37,13 @@ _COPIED: Final = (
 _NUMBERS: Final = ("delay", "run_at", "expires", *_COPIED)
 _OPTIONS: Final = ("queue", *_NUMBERS)
 _options_of = attrgetter("queue", *(f"spec.{name}" for name in _NUMBERS))
+_delay_of = attrgetter("spec.delay")
 
 _rows = Elements("jobs")
 
 
 def _insert(given: Mapping[str, ColumnElement[Any]]) -> Insert:
-    delay, run_at = given["delay"], given["run_at"]
+    delay, run_at, table = given["delay"], given["run_at"], jobs
     values: dict[str, Any] = {
         "payload": _rows.blob_at(0),
         "headers": _rows.text_at(1),
@@ -51,19 +54,30 @@ def _insert(given: Mapping[str, ColumnElement[Any]]) -> Insert:
         "attempts": ZERO,
         **{name: given[name] for name in ("queue", *_COPIED)},
     }
+    if "reason" in given:
+        waiting = as_waiting(delay, given["reason"], given["since"])
+        run_at = func.coalesce(waiting["run_at"], run_at, NOW)
+        values |= waiting | {"state": values["state"], "run_at": run_at}
+        table = waiting_jobs
     rows = select(*values.values()).order_by(_rows.ordinal)
-    return insert(jobs).from_select(list(values), rows).returning(jobs.c.id)
+    return insert(table).from_select(list(values), rows).returning(table.c.id)
 
 
-INSERT_ALIKE = _insert(
-    {"queue": argument("queue"), **{name: bindparam(name, type_=BigInteger) for name in _NUMBERS}}
-)
-INSERT_MIXED = _insert(
-    {
-        "queue": _rows.text_at(2),
-        **{name: _rows.integer_at(position) for position, name in enumerate(_NUMBERS, 3)},
-    }
-)
+_alike = {
+    "queue": argument("queue"),
+    **{name: bindparam(name, type_=BigInteger) for name in _NUMBERS},
+}
+_mixed = {
+    "queue": _rows.text_at(2),
+    **{name: _rows.integer_at(position) for position, name in enumerate(_NUMBERS, 3)},
+}
+_wait = {"reason": bindparam("reason", type_=Text), "since": argument("since")}
+_waits = {"reason": _rows.text_at(3 + len(_NUMBERS)), "since": _rows.integer_at(4 + len(_NUMBERS))}
+
+INSERT_ALIKE = _insert(_alike)
+INSERT_MIXED = _insert(_mixed)
+INSERT_ALIKE_WAITING = _insert(_alike | _wait)
+INSERT_MIXED_WAITING = _insert(_mixed | _waits)
 
 
 def parts(new: Sequence[FollowUp]) -> Iterable[Sequence[FollowUp]]:
@@ -81,15 +95,28 @@ def shared_options(new: Sequence[FollowUp]) -> dict[str, Any] | None:
     return dict(zip(_OPTIONS, first, strict=True)) if alike else None
 
 
-def insert_many(new: Sequence[FollowUp]) -> Op[list[int]]:
+def has_waits(new: Sequence[FollowUp]) -> bool:
+    """Return whether any of these jobs begins by waiting."""
+    return WaitDelay in map(type, map(_delay_of, new))
+
+
+def insert_many(new: Sequence[FollowUp], stores_waits: bool = False) -> Op[list[int]]:
     """Store the jobs, and return their ids in input order."""
     ids: list[int] = []
     for part in parts(new):
-        if shared := shared_options(part):
-            pairs = [(payload.decode(), spec.headers) for _, payload, spec in part]
-            result = yield INSERT_ALIKE, {**shared, "jobs": as_json(pairs)}
+        waits = [_wait_of(job) for job in part] if stores_waits and has_waits(part) else []
+        if len(set(waits)) <= 1 and (row := shared_options(part)):
+            statement = INSERT_ALIKE_WAITING if waits else INSERT_ALIKE
+            row["jobs"] = as_json((payload.decode(), spec.headers) for _, payload, spec in part)
+            row["reason"], row["since"] = waits[0] if waits else (None, None)
         else:
+            statement = INSERT_MIXED_WAITING if waits else INSERT_MIXED
             rows = [(job.payload.decode(), job.spec.headers, *_options_of(job)) for job in part]
-            result = yield INSERT_MIXED, {"jobs": as_json(rows)}
-        ids += ascending(result, len(part))
+            row = {"jobs": as_json(map(add, rows, waits) if waits else rows)}
+        ids += ascending((yield statement, row), len(part))
     return ids
+
+
+def _wait_of(job: FollowUp) -> tuple[str | None, int | None]:
+    delay = job.spec.delay
+    return (delay.reason, delay.since) if isinstance(delay, WaitDelay) else (None, None)

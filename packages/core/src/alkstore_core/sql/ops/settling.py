@@ -19,11 +19,13 @@ from sqlalchemy import (
     update,
 )
 
+from alkstore_core.spi import WaitDelay
 from alkstore_core.sql.dialect import Elements, in_rows, later, unindexed, upsert
-from alkstore_core.sql.expressions import ONE, argument, as_json, unlapsed
+from alkstore_core.sql.expressions import ONE, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import dead_letters, queues
 from alkstore_core.sql.ops.records import put_records
-from alkstore_core.sql.tables import DELAYED, PROCESSING, jobs, records
+from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.tables import DELAYED, PROCESSING, jobs, records, waiting_jobs
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -83,6 +85,16 @@ RETRY = _chosen.values(queues.retried)
 RELEASE = _chosen.values({**queues.given_back, "last_error": _newest_error})
 SNOOZE = RELEASE.values(state=DELAYED, run_at=later(argument("delay")))
 REFUND = _chosen.values(attempts=jobs.c.attempts - ONE, last_error=_newest_error)
+WAIT = (
+    update(waiting_jobs)
+    .where(waiting_jobs.c.id.in_(select(Elements("ids").integer)))
+    .values(
+        attempts=waiting_jobs.c.attempts - ONE,
+        last_error=func.coalesce(argument("last_error"), waiting_jobs.c.last_error),
+        **unclaimed,
+        **as_waiting(argument("delay"), bindparam("reason", type_=Text), argument("since")),
+    )
+)
 
 _new = upsert(records).values(
     {name: bindparam(name, type_=Text) for name in ("key", "value", "version", "owner")}
@@ -122,12 +134,20 @@ def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
     return Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
 
 
+def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
+    """Return the reason and the start of the wait that an outcome begins. Both may be `None`."""
+    delay = settlement.delay
+    if settlement.action == "release" and isinstance(delay, WaitDelay):
+        return delay.reason, delay.since
+    return None, None
+
+
 def uses_records(settlements: Sequence[Settlement]) -> bool:
     """Return whether saving any of these job outcomes also writes or deletes a record."""
     return any(each.records or each.deletions for each in settlements)
 
 
-def settle(settlements: Sequence[Settlement]) -> Op[int]:
+def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[int]:
     """Save each job's outcome, with its records and follow-up jobs, and return how many.
 
     An outcome is skipped if the job's claim is no longer live.
@@ -145,7 +165,7 @@ def settle(settlements: Sequence[Settlement]) -> Op[int]:
     ids = {id_ for (id_,) in (yield ACK_EACH if all_acks else LIVE, fences).rows}
     live = [each for each in settlements if each.claim.id in ids]
     if not all_acks:
-        yield from _end(live)
+        yield from _end(live, stores_waits)
     yield from _put([write for each in live for write in each.records])
     if deletions := [deletion for each in live for deletion in each.deletions]:
         yield DELETE_RECORDS, {"deletions": as_json(deletions)}
@@ -192,14 +212,17 @@ def _fences(claims: Sequence[tuple[str, Claim]] | Sequence[Settlement]) -> dict[
     return {"ids": as_json(ids), "fences": as_json(fences)}
 
 
-def _end(live: Sequence[Settlement]) -> Op[None]:
+def _end(live: Sequence[Settlement], stores_waits: bool) -> Op[None]:
     """Save the jobs' outcomes, grouping the jobs that have the same action, delay and error."""
-    groups: dict[tuple[str, int, str | None], list[int]] = defaultdict(list)
+    groups: dict[tuple[str, int, str | None, str | None, int | None], list[int]] = defaultdict(list)
     for each in live:
-        groups[each.action, each.delay, each.error].append(each.claim.id)
-    for (action, delay, error), ids in groups.items():
+        wait = wait_of(each) if stores_waits else (None, None)
+        groups[each.action, int(each.delay), each.error, *wait].append(each.claim.id)
+    for (action, delay, error, reason, since), ids in groups.items():
         row = {"ids": as_json(ids), "delay": delay, "last_error": error}
-        if action == "ack":
+        if reason is not None:
+            yield WAIT, {**row, "reason": reason, "since": since}
+        elif action == "ack":
             yield dead_letters.DROP_IDS, row
         elif action == "dead":
             yield from dead_letters.bury_ids(ids, error or "")

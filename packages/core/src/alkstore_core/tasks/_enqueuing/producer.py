@@ -12,9 +12,10 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
 from alkstore_core._state.timing import for_clock
 from alkstore_core._state.unique import reserve_key, take_key, take_keys
+from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_ref
-from alkstore_core.spi import FollowUp, Topic
+from alkstore_core.spi import FollowUp, Topic, WaitDelay
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.validation import check_options
 from alkstore_core.tasks._definition.definition import round_up
@@ -40,6 +41,8 @@ _WITHOUT_SPEC: Final = frozenset({"tx", "shard", "queue"})
 
 _NOT_COPIED: Final = layout.HEADERS | {keys.KEY_HEADER, keys.UNIQUE_HEADER, keys.TIMEOUT_HEADER}
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
+
+_IN_GROUP: Final = WaitDelay(PLACEHOLDERS["group"], "group")
 
 
 class CallOptions(TypedDict, total=False):
@@ -181,7 +184,7 @@ class NewJob:
     def _row(self) -> FollowUp:
         if self._group is None:
             return self.follow_up()
-        spec = evolve(self._spec, delay=layout.IN_LINE_S, run_at=None)
+        spec = evolve(self._spec, delay=_IN_GROUP, run_at=None)
         return FollowUp(self._queue, self._payload, spec)
 
     async def reserve_key(self, session: Session) -> bool:

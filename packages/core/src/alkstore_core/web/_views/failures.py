@@ -14,6 +14,7 @@ from alkstore_core._records import Records
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._waits import with_waits
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import MAX_JOBS, error_groups
 from alkstore_core.web._views.jobs import PAGE
@@ -87,7 +88,7 @@ class FailurePages:
         by_id, by_ref = [], None
         if re.fullmatch("[0-9]{1,18}", text):
             by_id = [
-                Matches(source=source, jobs=[job])
+                await self._matches(source, [job])
                 for source in sources
                 if (job := await source.jobs.get_job(int(text)))
             ]
@@ -138,5 +139,11 @@ class FailurePages:
             if len(jobs) > limit:
                 following = jobs[limit - 1].id
             if jobs or following:
-                found.append(Matches(source=source, jobs=jobs[:limit], following=following))
+                found.append(await self._matches(source, jobs[:limit], following))
         return found
+
+    async def _matches(
+        self, source: Source, jobs: list[Job], following: int | None = None
+    ) -> Matches:
+        jobs = await with_waits(self._store, jobs, await self._store.now())
+        return Matches(source=source, jobs=jobs, following=following)

@@ -6,12 +6,13 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
+from attrs import evolve
 from starlette.exceptions import HTTPException
 
 from alkstore_core._selection import Selection, total
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import workflow_of
+from alkstore_core.fleet._waits import with_waits, workflow_of
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
@@ -64,10 +65,11 @@ class JobPages:
         stats = total(counts.values())
         if len(counts) > 1 and counts[selection.name] == total(()):
             counts = {name: each for name, each in counts.items() if name != selection.name}
+        now = await self._store.now()
         return self._pages.page(
             "queue.html",
             visit,
-            now=await self._store.now(),
+            now=now,
             source=source,
             state=state,
             after=after,
@@ -78,7 +80,7 @@ class JobPages:
             pauses=paused or {},
             paused=None if paused is None else selection.name in paused,
             history=await history(self._store, source.target, query.get("period", "hour")),
-            jobs=jobs[:PAGE],
+            jobs=await with_waits(self._store, jobs[:PAGE], now),
             following=ids[PAGE - 1] if len(ids) > PAGE else None,
             done=self._pages.outcome(request),
         )
@@ -100,10 +102,13 @@ class JobPages:
                 raise _missing(source, job_id)
         after = reading.number("after", query.get("after")) or 0
         result = json.dumps(details.result, ensure_ascii=False).encode(errors="backslashreplace")
+        now = await self._store.now()
+        if details.job is not None:
+            details = evolve(details, job=(await with_waits(self._store, (details.job,), now))[0])
         return self._pages.page(
             "job.html",
             visit,
-            now=await self._store.now(),
+            now=now,
             source=source,
             details=details,
             flow=await workflow_of(self._store, details.ref, after),

@@ -12,7 +12,7 @@ from alkstore_core._records import PAGE, Records, ref_of
 from alkstore_core._runtime.claim import claim_many
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import promote_waiter
-from alkstore_core._state.flows.layout import is_parked
+from alkstore_core._state.waits import has_due_time, is_placeholder, locate_waits, read_waits
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
 from alkstore_core.support.exceptions import Fail, Parked, Retry, Snooze, Unhandled
@@ -95,14 +95,16 @@ class Drain:
 
     async def due_times(self, now: int) -> list[int]:
         """Return the run times of the delayed jobs that wait only for the clock."""
-        waiters = self._records.scan(keys.WAITERS)
-        blocked = {waiter.owner async for waiter in waiters} if self._has_tasks else set()
         due: list[int] = []
         for route in self._routes.values():
             after = 0
             while page := await route.source.jobs("pending", PAGE, after):
-                delayed = (job for job in page if job.run_at > now and not is_parked(job, now))
-                due += [job.run_at for job in delayed if ref_of(job) not in blocked]
+                delayed = [job for job in page if job.run_at > now and has_due_time(job, now)]
+                refs = filter(None, map(ref_of, delayed)) if self._has_tasks else ()
+                found = await locate_waits(self._records, refs)
+                waits = await read_waits(self._records, found.values(), now)
+                endless = {ref for ref, wait in waits.items() if is_placeholder(wait)}
+                due += [job.run_at for job in delayed if ref_of(job) not in endless]
                 after = page[-1].id
         return due
 

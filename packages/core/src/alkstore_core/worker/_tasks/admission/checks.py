@@ -155,6 +155,7 @@ class TaskAdmission(Admission):
 
     def committed(self, batch: Committed) -> None:
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
+        self.watcher.audited += len(batch.runs)
         if batch.written:
             self.watcher.add(each for each in batch.written if each.key.startswith(layout.WATCHES))
         for run in batch.runs:
@@ -257,9 +258,7 @@ class TaskAdmission(Admission):
         for run in self._without_busy(runs, check.busy):
             if holder := check.duplicates.get(run.ref):
                 error = f"not run: job {holder} holds the same unique key"
-                self._completer.add(
-                    run, Settlement(run.route.queue, run.handle.claim, "dead", error=error)
-                )
+                self._completer.add(run, _dead(run, error))
             else:
                 kept.append(run)
         return kept
@@ -341,8 +340,14 @@ def _adopted(run: Run) -> Settlement:
     try:
         spec = _task_of(run).resolver.resolve(options)
     except CodecError as error:  # The headers would be too large with the added ref header.
-        return Settlement(job.queue, claim, "dead", error=storable_error(error))
+        return _dead(run, storable_error(error))
     return Settlement(job.queue, claim, "ack", jobs=(FollowUp(job.queue, job.payload, spec),))
+
+
+def _dead(run: Run, error: str) -> Settlement:
+    """Return the settlement that dead-letters a job unstarted, and tells its parent and group."""
+    watches = [layout.watch(subject) for subject in layout.subjects_of(run.job)]
+    return Settlement(run.job.queue, run.handle.claim, "dead", error=error, records=watches)
 
 
 def _having(runs: list[Run], header: str) -> list[tuple[str, Job]]:

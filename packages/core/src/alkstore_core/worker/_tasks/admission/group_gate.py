@@ -9,7 +9,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import rate_of
 from alkstore_core._state.flows.releasing import is_released, released_in
 from alkstore_core._state.limits import Limiter
-from alkstore_core.spi import Settlement
+from alkstore_core._state.waits import held_back
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core._state.flows.releasing import ReleasedIds
     from alkstore_core._state.limits import Limits
-    from alkstore_core.spi import RecordWrite
+    from alkstore_core.spi import RecordWrite, Settlement
     from alkstore_core.worker._loop.state import Run
 
 
@@ -27,7 +27,7 @@ async def not_released(
     """Find the claimed jobs that may not start yet because their group has not reached them.
 
     Return a settlement for each, which delays the job and adds it to its group's list of waiting
-    jobs. A redriven job, for example, has to wait like this.
+    jobs. A redriven job, for example, is ready at first and has to wait like this.
     """
     unknown = [run for run in runs if released_ids is None or not released_ids.take(run.job)]
     groups = {run: group for run in unknown if (group := layout.group_of(run.job.headers))}
@@ -92,5 +92,4 @@ class GroupRates:
 
 
 def _parked(run: Run, group: str, *records: RecordWrite) -> Settlement:
-    writes = (*records, layout.watch(group))
-    return Settlement(run.job.queue, run.handle.claim, "release", layout.IN_LINE_S, records=writes)
+    return held_back(run.handle, "group", *records, layout.watch(group))

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.releasing import locate, released_in
+from alkstore_core._state.flows.releasing import released_in
+from alkstore_core._state.waits import locate_waits
 from alkstore_core.worker._tasks.workflows.deploys import check_code
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
@@ -24,5 +25,5 @@ async def resume_all(records: Records, tasks: Mapping[str, Definition]) -> set[s
     await check_code(records, tasks)
     await Watcher(records).catch_up(sweep=True)
     states = [state async for state in records.scan(layout.ACTIVE + layout.GROUP)]
-    jobs = await locate(records, (ref for state in states for ref in released_in(state)))
-    return {job.queue for job in jobs.values() if layout.is_in_line(job, states[0].read_at)}
+    found = await locate_waits(records, (ref for state in states for ref in released_in(state)))
+    return {e.job.queue for e in found.values() if e.waits_for("group", states[0].read_at)}

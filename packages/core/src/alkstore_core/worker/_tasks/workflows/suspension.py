@@ -5,8 +5,10 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import record
+from alkstore_core._records import Records, record
 from alkstore_core._state.flows import layout
+from alkstore_core._state.waits import identity, workflow_reason
+from alkstore_core.spi import WaitDelay
 from alkstore_core.worker._tasks.workflows.deploys import code_of
 
 if TYPE_CHECKING:
@@ -37,8 +39,11 @@ class Waits:
         """Return `settlement` with the job's delay and a record of what it is waiting for."""
         left = self._due - context.store.mark()
         delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
+        claimed_at = context.job.claimed_at or 0
         wait = {
-            "until": (context.job.claimed_at or 0) + delay,
+            **identity(context.job, stored=Records(context.store).runtime.engine.stores_waits),
+            "since": claimed_at,
+            "until": claimed_at + delay,
             "for": self.checkpoints,
             "signals": self._signals,
             "children": self._children,
@@ -47,4 +52,5 @@ class Waits:
         records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
         if self._signals or self._children:
             records.append(layout.watch(layout.JOB + context.ref))
+        delay = delay and WaitDelay(delay, workflow_reason(wait))
         return settlement._replace(delay=delay, records=(*settlement.records, *records))

@@ -1,7 +1,7 @@
 """Resume waiting workflows, and let the next jobs of groups start.
 
 A *watch record* asks workers to check one job or group, its *subject*; see
-`_state/flows/layout.py`. Workers also check periodically, in case no such record was written. Any
+`_state/flows/layout.py`. Checks that are due later are in `rechecks.py`. Any
 worker can do this for the jobs of any task.
 """
 
@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import PAGE, record
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
 from alkstore_core.errors import DatabaseError
@@ -30,8 +31,10 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.worker._loop.state import Run
 
-CHECK_S: Final = 5
-"""Seconds between the periodic checks for workflows and groups that no notification announced."""
+AUDIT_S: Final = 60
+"""Seconds between checks of the next few groups and parents, for changes that wrote no watch."""
+AUDITED_WHEN_IDLE: Final = 3
+"""How many are checked each time, plus one for each job that the worker has handled meanwhile."""
 
 PLACES_PER_ROUND: Final = 5000
 """The most waiting jobs to read in one check of a batch of groups, with at least one per group."""
@@ -56,7 +59,7 @@ at once. The others check twice a second, and take over if they see the same wat
 successive checks.
 """
 
-_CURSOR: Final = "chore/flow-cursor"
+_CURSOR: Final = "chore/flow-audit"
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -83,7 +86,9 @@ class Watcher:
         """The jobs and groups to check, each with the watch records to delete afterwards."""
         self._depths: dict[str, int] = {}
         """For each group that must be checked again, how many of its waiting jobs to read then."""
-        self._timers: dict[str, float] = {}
+        self._rechecks = Rechecks(records)
+        self.audited = PAGE
+        """How many groups and parents the next call of `_audit` checks."""
         self._hints: dict[str, int] = {}
         self._added_at = 0.0
         self._notified = False
@@ -140,19 +145,21 @@ class Watcher:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
         store, text = self._records.store, "cannot resume workflows and groups now, retrying: %s"
         retrier = Retrier(warner(_log, event("tasks.refused"), text))
-        sweep_at = store.mark()
+        sweep_at = audit_at = store.mark()
         while True:
             async with retrier:
                 await self._linger()
                 await before()
                 mark = store.mark()
                 if mark >= sweep_at:
-                    await self._sweep()
-                    sweep_at = mark + CHECK_S
-                self.check([each for each, until in self._timers.items() if until <= mark])
+                    sweep_at = mark + await self._sweep()
+                if mark >= audit_at:
+                    await self._audit()
+                    audit_at = mark + AUDIT_S
+                self.check(self._rechecks.due_at(mark))
                 await self._round()
             if not self._has_work():
-                await self._alarm.wait(min([sweep_at, *self._timers.values()]))
+                await self._alarm.wait(min(sweep_at, self._rechecks.next_mark()))
 
     async def catch_up(self, *, sweep: bool = False) -> None:
         """Check every job and group for which a request (a watch record) is stored.
@@ -164,6 +171,7 @@ class Watcher:
         if sweep:
             active = self._records.scan(layout.ACTIVE)
             self.check([layout.subject_in(each.key) async for each in active])
+            self.add(await self._rechecks.read_due())
         while self._has_work():
             await self._round()
 
@@ -244,48 +252,56 @@ class Watcher:
             self._after = f"{layout.WATCHES}{layout.subject_in(page[-1].key)}/~"
             self._notified = True
 
-    async def _sweep(self) -> None:
-        """Do the periodic check, which finds work that no notification announced.
+    async def _sweep(self) -> int:
+        """Find the stored checks that are due, and return the seconds until the next call."""
+        if self._records.can_skip_check(CHECK_S):
+            return CHECK_S
+        watches, due = await self._records.reader().scan_prefixes((layout.WATCHES, layout.DUE), 1)
+        self._notified |= bool(watches)
+        seconds = seconds_until(due[0]) if due else CHECK_S
+        if seconds > 0:
+            return min(seconds, CHECK_S)
+        self.add(page := await self._rechecks.read_due())
+        return 0 if len(page) == PAGE else 1
 
-        Every worker schedules a scan for stored check requests (watch records). In each interval,
-        one worker also checks the next page of groups with jobs in progress and of jobs that wait
-        for children.
+    async def _audit(self) -> None:
+        """Check the next groups with jobs in progress, and jobs that wait for children.
+
+        This finds the rare changes that write no watch, such as a job deleted with plain SQL.
         """
-        records = self._records
-        if records.can_skip_check(CHECK_S):
-            return
-        if not await records.reader().scan_records(layout.FLOWS, "", 1):
-            return
-        self._notified = True
-        if not await records.claim_chore("flows", CHECK_S):
+        records, count = self._records, min(self.audited, PAGE)
+        if records.can_skip_check(AUDIT_S):
             return
         cursor = await records.get(_CURSOR)
         after = json.loads(cursor.value) if cursor else ""
-        page = await records.reader().scan_records(layout.ACTIVE, after, PAGE)
+        page = await records.reader().scan_records(layout.ACTIVE, after, count)
         self.check(layout.subject_in(each.key) for each in page)
-        if len(page) == PAGE:
-            await (await records.writer()).put_records((record(_CURSOR, page[-1].key, 3600),))
+        if len(page) == count:
+            await (await records.writer()).put_records((record(_CURSOR, page[-1].key, 86_400),))
         elif cursor:
             await (await records.writer()).delete_record(_CURSOR, None)
+        self.audited = AUDITED_WHEN_IDLE
 
     async def _handle(self) -> None:
         """Check a batch of jobs and groups, then delete the records that asked for the check."""
         batch = {subject: self._pending.pop(subject) for subject in list(self._pending)[:PAGE]}
         groups = [subject for subject in batch if subject.startswith(layout.GROUP)]
         refs = [each.removeprefix(layout.JOB) for each in batch if each.startswith(layout.JOB)]
-        left = set(batch)
+        left, progress = set(batch), Progress()
         try:
             if refs:
-                gone = await resume(self._records, refs, self._hints)
-                self.check(layout.JOB + ref for ref in gone)
-                self._notified |= bool(gone)  # The cancelled children may have been in groups.
-            again, obsolete = await self._release(groups) if groups else (set(), [])
-            obsolete += [watch for each in batch if each not in again for watch in batch[each]]
-            await self._discard(obsolete)
-            left = again
+                await resume(self._records, refs, self._hints, progress)
+                # The cancelled children may have been in groups.
+                self._notified |= bool(progress.again)
+            if groups:
+                await self._release(groups, progress)
+            await self._rechecks.save(batch, progress.later)
+            done = [watch for each in batch if each not in progress.again for watch in batch[each]]
+            await self._discard(progress.obsolete + done)
+            left = progress.again
         finally:
             for subject in left:
-                self._pending.setdefault(subject, set()).update(batch[subject])
+                self._pending.setdefault(subject, set()).update(batch.get(subject, ()))
 
     async def _discard(self, obsolete: list[tuple[str, str]]) -> None:
         if self._prize is not None and self._prize in obsolete:
@@ -298,12 +314,8 @@ class Watcher:
     def _score(self, *, won: bool) -> None:
         self._losses = 0 if won else min(self._losses + 1, len(DELAYS_S) - 1)
 
-    async def _release(self, groups: list[str]) -> tuple[set[str], list[tuple[str, str]]]:
+    async def _release(self, groups: list[str], progress: Progress) -> None:
         wanted = max(self._depths.pop(group, 1) for group in groups)
         depth = max(min(wanted, PAGE, PLACES_PER_ROUND // len(groups)), 1)
-        progress = await release(self._records, groups, depth, self.released_ids, rates=self._rates)
-        for group in groups:
-            self._timers.pop(group, None)
-        self._timers.update(progress.later)
-        self._depths.update(dict.fromkeys(progress.again, depth * 8))
-        return progress.again, progress.obsolete
+        await release(self._records, groups, depth, self.released_ids, progress, rates=self._rates)
+        self._depths.update(dict.fromkeys(progress.again.intersection(groups), depth * 8))

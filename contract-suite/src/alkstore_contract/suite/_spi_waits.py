@@ -1,0 +1,96 @@
+"""Test the methods that store, read and end the waits of jobs."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+from typing import TYPE_CHECKING
+
+from attrs import evolve
+
+from alkstore_contract.expect import expect_equal
+from alkstore_contract.properties import prop
+from alkstore_contract.suite._direct import (
+    EXTREME,
+    WIDE,
+    claim_of,
+    direct,
+    expect_wakes,
+    ref,
+    with_ref,
+)
+from alkstore_core.spi import FollowUp, Settlement, Topic, Wait, WaitDelay, WaitEnd
+
+if TYPE_CHECKING:
+    from alkstore_contract.case import Case
+
+_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
+
+
+@_prop("spi.waits.stored", cases=EXTREME)
+async def stored(case: Case, mode: str) -> None:
+    """A `WaitDelay` delays its job, and `locate_waits` returns the wait if it is stored."""
+    on = await direct(case, mode)
+    session, now = on.session, case.clock.now()
+    claimed = [(await on.running(headers=with_ref(number)))[0] for number in range(3)]
+    delays = [WaitDelay(WIDE, "lock", -WIDE), WaitDelay(WIDE, "signal"), WIDE]
+    outcomes = zip(claimed, delays, strict=True)
+    await session.settle([Settlement(j.queue, claim_of(j), "release", d) for j, d in outcomes])
+    specs = [evolve(on.spec, delay=d, headers=with_ref(n)) for n, d in enumerate(delays * 2, 3)]
+    for some in (specs[:3], specs[3:4], specs[4:5], specs[5:]):
+        await session.insert_many([FollowUp(on.name, on.payload, spec) for spec in some])
+    found = await session.locate_waits([ref(number) for number in range(10)])
+    found.sort(key=lambda pair: pair[0].id)
+    jobs = [(job.queue, job.run_at, job.attempts, job.worker_id) for job, _ in found]
+    expect_equal(jobs, [(on.name, now + WIDE, 0, None)] * 9, "the delayed jobs")
+    waits = [Wait("lock", -WIDE, now + WIDE), Wait("signal", now, now + WIDE), None]
+    wanted = waits * 3 if on.engine.stores_waits else [None] * 9
+    expect_equal([wait for _, wait in found], wanted, "their waits")
+
+
+@_prop("spi.waits.end", cases=EXTREME)
+async def end(case: Case, mode: str) -> None:
+    """`end_waits` makes the given jobs due, never in the future, and wakes their queues."""
+    on, other = await direct(case, mode), await direct(case)
+    session, now, topics = on.session, case.clock.now(), [Topic("queue", on.name)]
+    delay = WaitDelay(WIDE, "group")
+    specs = [evolve(on.spec, delay=delay, headers=with_ref(number)) for number in range(5)]
+    ids = await session.insert_many([FollowUp(on.name, on.payload, spec) for spec in specs])
+    times = (now - 5, now + 5, None)
+    ends = [WaitEnd(on.name, id_, now + WIDE, t) for id_, t in zip(ids, times, strict=False)]
+    ends.append(WaitEnd(on.other, ids[3], now + WIDE, None))
+    if on.engine.stores_waits:
+        ends.append(WaitEnd(on.name, ids[4], now + WIDE - 1, None))
+    async with expect_wakes(other.engine, topics, "end_waits"):
+        expect_equal(await session.end_waits(ends, wake=topics), 3, "ended waits")
+    found = await session.locate_waits([ref(number) for number in range(5)])
+    found.sort(key=lambda pair: pair[0].id)
+    run_ats = [job.run_at for job, _ in found]
+    # The default of `promote_to` does not backdate.
+    first = now if run_ats[0] == now and not on.engine.stores_waits else now - 5
+    expect_equal(run_ats, [first, now, now, now + WIDE, now + WIDE], "due times")
+    if on.engine.stores_waits:
+        waits = [Wait("group", now, until) for until in [None] * 3 + [now + WIDE] * 2]
+        expect_equal([wait for _, wait in found], waits, "the stored waits")
+    claimed = await session.claim(on.name, on.worker, 9)
+    expect_equal([job.id for job in claimed], ids[:3], "the next claim")
+
+
+@_prop("spi.waits.busy")
+async def busy(case: Case) -> None:
+    """`end_waits` skips a job that an open transaction has deleted; `reserve_jobs` reports it."""
+    on = await direct(case)
+    locked, free = await on.insert(2, delay=100)
+    expect_equal(await on.session.reserve_jobs([locked, free]), set(), "busy jobs at first")
+    if on.engine.single_writer:
+        return
+    ends = [WaitEnd(on.name, id_, case.clock.now() + 100, None) for id_ in (locked, free)]
+    tx = await on.engine.begin()
+    try:
+        await tx.delete_unclaimed(on.name, locked)
+        async with asyncio.timeout(10):
+            expect_equal(await on.session.reserve_jobs([locked, free]), {locked}, "busy jobs")
+            expect_equal(await on.session.end_waits(ends), 1, "ended waits")
+    finally:
+        await tx.rollback()
+    expect_equal(await on.session.end_waits(ends), 1, "ended waits after the rollback")

@@ -1,0 +1,39 @@
+"""Make and read the ids that task state uses: refs, versions, digests and channel names."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import time
+from typing import TYPE_CHECKING
+
+from alkstore_core.headers import REF_HEADER, is_ref
+from alkstore_core.spi import Topic
+from alkstore_core.support.names import RESERVED_PREFIX
+
+if TYPE_CHECKING:
+    from alkstore_core.values import Job
+
+
+def new_id() -> str:
+    """Return a unique id, for use as a job's ref (its stable id) or a record's version.
+
+    It starts with the time, so that consecutive ids are inserted close together in an index.
+    """
+    return f"{time.time_ns() // 1_000_000:012x}{os.urandom(10).hex()}"
+
+
+def ref_of(job: Job) -> str:
+    """Return a job's ref (the stable id in its headers), or an empty string if it has none."""
+    ref = job.headers.get(REF_HEADER, "") if job.headers else ""
+    return ref if is_ref(ref) else ""
+
+
+def digest(text: str) -> str:
+    """Return a fixed-length key segment for any text."""
+    return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:32]
+
+
+def channel(name: str) -> Topic:
+    """Return an internal notification channel."""
+    return Topic("channel", RESERVED_PREFIX + name)

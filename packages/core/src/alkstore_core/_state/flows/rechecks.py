@@ -1,0 +1,114 @@
+"""Check a group or a workflow again at a given time, without polling it until then.
+
+Each such check is stored as a *due* record, whose key sorts by time. Any worker finds the next one
+with a single read, so the check happens even if the worker that scheduled it stops.
+"""
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from attrs import Factory, define
+
+from alkstore_core._records import PAGE, record, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+
+if TYPE_CHECKING:
+    from collections.abc import Collection, Iterable
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.values import Job
+
+CHECK_S: Final = 5
+"""Seconds between a worker's reads of the first watch record and the first due record."""
+
+
+class Recheck(NamedTuple):
+    """A check of `subject` that is due `seconds` after `now`, while the job `owner` exists."""
+
+    subject: str
+    seconds: float
+    now: int
+    owner: str | None
+
+
+@define
+class Progress:
+    """The work that remains after a check of some groups and workflows."""
+
+    again: set[str] = Factory(set)
+    """The subjects that must be checked again at once."""
+    later: list[Recheck] = Factory(list)
+    obsolete: list[tuple[str, str]] = Factory(list)
+    """The keys and versions of the records to delete."""
+
+    def postpone(self, subject: str, seconds: float, now: int, job: Job | None = None) -> None:
+        """Ask for another check in `seconds`. It is not needed if `job` is deleted before."""
+        self.later.append(Recheck(subject, seconds, now, ref_of(job) if job else None))
+
+    def expect_expiry(self, subject: str, jobs: Iterable[Job], now: int) -> None:
+        """Ask for a check when the first of these jobs expires, because expiry writes nothing."""
+        if expiring := [job for job in jobs if (job.expires_at or now) > now]:
+            first = min(expiring, key=lambda job: job.expires_at or 0)
+            self.postpone(subject, (first.expires_at or 0) - now, now, first)
+
+
+class Rechecks:
+    """Stores one worker's later checks, and keeps timers for those that are due soon."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+        self._timers: dict[str, float] = {}
+        self._stored: set[str] = set()
+        """Keys that this worker has written, so that a busy group does not write one per job."""
+
+    async def save(self, checked: Collection[str], later: Iterable[Recheck]) -> None:
+        """Replace the timers of the subjects in `checked`, and store their next checks."""
+        for subject in checked:
+            self._timers.pop(subject, None)
+        mark, writes = self._records.store.mark(), {}
+        for subject, seconds, now, owner in later:
+            if seconds <= CHECK_S:
+                self._timers[subject] = min(mark + seconds, self._timers.get(subject, math.inf))
+                # The record matters only if this worker stops, so several checks can share it.
+                write = record(_key((now // CHECK_S + 1) * CHECK_S, subject, ""), now)
+            else:
+                key = _key(now + math.floor(seconds), subject, owner or "")
+                write = record(key, now, keys.SHORT_TTL if owner else None, owner)
+            if write.key not in self._stored:
+                writes[write.key] = write
+        if writes:
+            await (await self._records.writer()).add_records(list(writes.values()))
+            if len(self._stored) > 20 * PAGE:
+                self._stored.clear()
+            self._stored.update(key for key, write in writes.items() if write.owner is None)
+
+    def next_mark(self) -> float:
+        """Return the `Store.mark` of the first timer, or infinity."""
+        return min(self._timers.values(), default=math.inf)
+
+    def due_at(self, mark: float) -> list[str]:
+        """Return the subjects whose timers have run out."""
+        return [subject for subject, until in self._timers.items() if until <= mark]
+
+    async def read_due(self) -> list[StoredRecord]:
+        """Return a page of the records that are due."""
+        page = await self._records.reader().scan_records(layout.DUE, "", PAGE)
+        due = [each for each in page if seconds_until(each) <= 0]
+        self._stored.difference_update(each.key for each in due)
+        return due
+
+
+def seconds_until(due: StoredRecord) -> int:
+    """Return the seconds until a due record's time."""
+    # A record from the future was written before the clock was set back, so its time is wrong.
+    if int(due.value) > due.read_at + CHECK_S:
+        return 0
+    return int(due.key.split("/")[2]) - due.read_at
+
+
+def _key(time: int, subject: str, owner: str) -> str:
+    return f"{layout.DUE}{time:020d}/{subject}/{owner}"

@@ -1,0 +1,174 @@
+"""The one way in which a job waits: for a lock, a unique key, its group or a workflow's event.
+
+A waiting job is delayed, and the engine stores the reason and the start of the wait with the job,
+in the same commit. Unless the wait has a time limit, the delay is a placeholder that keeps the job
+from being claimed, also by workers of release 0.3.
+
+A job has no stored wait if release 0.3 delayed it, if it was copied from another database, or if
+its engine or schema stores none. Its wait is then derived from the record that lists it as waiting.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+
+from alkstore_core._records import PAGE, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.spi import Settlement, Topic, Wait, WaitDelay, WaitEnd
+from alkstore_core.support.names import split_task_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.jobs import JobHandle
+    from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.values import Job
+
+Reason = Literal["lock", "unique_key", "group", "signal", "children", "sleep", "retry"]
+
+PLACEHOLDERS: Final = {"lock": 86_400, "unique_key": 86_400, "group": 20 * layout.FOREVER_S}
+"""The delay in seconds for each reason that keeps a job from starting. Release 0.3 expects these.
+
+Such a job keeps its age: its wait counts from when it was first due, and ends with that `run_at`.
+"""
+
+
+class Located(NamedTuple):
+    """A live or dead job without its payload, and the last wait that was stored with it."""
+
+    job: Job
+    stored: Wait | None
+
+    def wait(self, now: int, listed: StoredRecord | None = None) -> Wait | None:
+        """Return what the job is waiting for at `now`, if anything.
+
+        `listed` is the job's `waiter/` or `step/REF/wait` record, for a job without a stored wait.
+        """
+        job, stored = self
+        if job.standing(now) != "delayed":
+            return None
+        if stored is not None and stored.until == job.run_at:
+            return stored
+        if job.run_at - now > PLACEHOLDERS["group"] // 2 and layout.group_of(job.headers):
+            return Wait("group", job.created_at, job.run_at)
+        return None if listed is None else self._derived(listed)
+
+    def waits_for(self, reason: Reason, now: int) -> bool:
+        """Return whether the job's row shows that it is waiting for this reason."""
+        return (wait := self.wait(now)) is not None and wait.reason == reason
+
+    def _derived(self, listed: StoredRecord) -> Wait | None:
+        # Release 0.2 stored `null` in its waiter records.
+        job, value = self.job, json.loads(listed.value) or {}
+        if job.run_at < value.get("until", 0):
+            return None
+        # The record outlives the wait, so the job may be delayed for something else by now.
+        is_over = value.get("stored") and self.stored is not None
+        if is_over or value.get("run", _run(job)) != _run(job):
+            return None
+        if listed.key.startswith(keys.WAITERS):
+            reason = "unique_key" if value.get("key") else "lock"
+            return Wait(reason, value.get("run_at", job.created_at), job.run_at)
+        return Wait(workflow_reason(value), value.get("since", job.created_at), job.run_at)
+
+
+def _run(job: Job, claims: int = 0) -> list[int]:
+    """Return values that change when a job is retried or redriven."""
+    return [job.created_at, job.attempts - claims]
+
+
+def identity(claimed: Job, *, stored: bool = False) -> dict[str, Any]:
+    """Return the fields that tie a record to the wait which a claimed job is about to begin.
+
+    Pass `stored` if the engine is known to store that wait with the job.
+    """
+    return {"run": _run(claimed, 1), "stored": stored}
+
+
+def workflow_reason(wait: dict[str, Any]) -> Reason:
+    """Return the reason for a `step/REF/wait` record. Of several branches, an event comes first."""
+    if wait["signals"] or wait["children"]:
+        return "signal" if wait["signals"] else "children"
+    return "sleep" if any(kind == "sleep" for kind, _ in wait["for"]) else "retry"
+
+
+def held_back(handle: JobHandle, reason: Reason, *records: RecordWrite) -> Settlement:
+    """Return the settlement that makes a claimed job wait before it starts. It uses no attempt."""
+    job = handle.job
+    delay = WaitDelay(PLACEHOLDERS[reason], reason, job.run_at)
+    return Settlement(job.queue, handle.claim, "release", delay, records=records)
+
+
+def is_placeholder(wait: Wait) -> bool:
+    """Return whether a waiting job's `run_at` is no real due time."""
+    return wait.reason in PLACEHOLDERS or (wait.until or 0) - wait.since > layout.FOREVER_S // 2
+
+
+def has_due_time(job: Job, now: int) -> bool:
+    """Return false if a task's job expired or died while it had a placeholder as its `run_at`."""
+    if not ref_of(job) or job.standing(now) == "delayed" or job.run_at <= (job.died_at or now):
+        return True
+    is_held = len(_listings(job)) > 1 and job.run_at - job.created_at >= PLACEHOLDERS["lock"]
+    return not is_held and job.run_at - now <= layout.FOREVER_S // 2
+
+
+def waiter_key(gate: str, job: Job) -> str:
+    """Return the key of the record that lists a job as waiting for a lock or a unique key."""
+    return f"{keys.WAITERS}{gate}/{keys.digest(job.queue)}/{ref_of(job)}"
+
+
+async def locate_waits(records: Records, refs: Iterable[str]) -> dict[str, Located]:
+    """Return the live and dead jobs with these refs, each with its last stored wait."""
+    wanted, found = list(set(refs)), {}
+    for start in range(0, len(wanted), PAGE):
+        for job, stored in await records.reader().locate_waits(wanted[start : start + PAGE]):
+            found[ref_of(job)] = Located(job, stored)
+    return found
+
+
+async def read_waits(records: Records, found: Iterable[Located], now: int) -> dict[str, Wait]:
+    """Return, by ref, the waits of those jobs that are waiting at `now`."""
+    waits, listings = {}, {}
+    for each in found:
+        if wait := each.wait(now):
+            waits[ref_of(each.job)] = wait
+        elif each.job.standing(now) == "delayed":
+            listings.update(dict.fromkeys(_listings(each.job), each))
+    # Waiter records come last, and take precedence: a workflow may wait for its lock after a sleep.
+    async for listed in records.get_many(sorted(listings)):
+        if wait := listings[listed.key].wait(now, listed):
+            waits[ref_of(listings[listed.key].job)] = wait
+    return waits
+
+
+def _listings(job: Job) -> list[str]:
+    """Return the keys of the records that may list a job as waiting."""
+    headers = job.headers or {}
+    gates = [headers[keys.LOCK_HEADER]] if keys.LOCK_HEADER in headers else []
+    if key := headers.get(keys.KEY_HEADER) or headers.get(keys.UNIQUE_HEADER):
+        gates += [keys.unique(task, key) for task in (job.queue, split_task_queue(job.queue)[0])]
+    return [layout.wait(ref_of(job)), *(waiter_key(keys.digest(gate), job) for gate in gates)]
+
+
+async def end_waits(records: Records, waiting: Sequence[tuple[Job, Wait]]) -> set[str]:
+    """Make waiting jobs ready, unless they have stopped waiting since they were read.
+
+    Return the refs of the jobs that are still waiting, because an open transaction has locked them.
+    The caller must try those again: nothing is announced if that transaction rolls back.
+    """
+    busy: set[str] = set()
+    for start in range(0, len(waiting), PAGE):
+        some = waiting[start : start + PAGE]
+        ends = [
+            WaitEnd(job.queue, job.id, job.run_at, since if reason in PLACEHOLDERS else None)
+            for job, (reason, since, _) in some
+        ]
+        wake = [Topic("queue", queue) for queue in sorted({end.queue for end in ends})]
+        if await (await records.writer()).end_waits(ends, wake=wake) < len(ends):
+            seen = {(end.id, end.until) for end in ends}
+            jobs = await records.reader().locate_jobs([ref_of(job) for job, _ in some])
+            busy.update(ref_of(job) for job in jobs if (job.id, job.run_at) in seen)
+    return busy

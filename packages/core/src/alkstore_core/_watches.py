@@ -1,0 +1,115 @@
+"""Tell workers that a group or a workflow may be able to continue.
+
+These are the parts of `_state/flows/layout.py` that `Queue.cancel` and `Queue.redrive` need too.
+The keys and headers are stored data and must not change.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._ids import channel, digest, new_id, ref_of
+from alkstore_core.errors import NotSupported
+from alkstore_core.headers import is_ref
+from alkstore_core.spi import RecordWrite, Topic
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping, Sequence
+
+    from alkstore_core.spi import Session
+    from alkstore_core.values import Job
+
+PARENT_HEADER: Final = "alkstore-parent"
+GROUP_HEADER: Final = "alkstore-group"
+ACTIVE: Final = "flow/active/"
+WATCHES: Final = "flow/watch/"
+LINES: Final = "line/"
+WATCH_CHANNEL: Final = channel("watch")
+GROUP: Final = "group/"
+JOB: Final = "job/"
+
+
+def group_of(headers: Mapping[str, str] | None) -> str | None:
+    """Return `group/DIGEST` for the group that these headers name, or `None` if there is none."""
+    name = headers.get(GROUP_HEADER) if headers else None
+    return None if name is None else GROUP + digest(name)
+
+
+def parent_of(job: Job) -> str | None:
+    """Return the ref of the workflow that started a job."""
+    ref = job.headers.get(PARENT_HEADER) if job.headers else None
+    return ref if ref and is_ref(ref) else None
+
+
+def subjects_of(job: Job) -> list[str]:
+    """Return a job's parent and group as `job/REF` and `group/DIGEST`, if it has them.
+
+    Workers must check these when the job ends, because they may then be able to continue.
+    """
+    parent, group = parent_of(job), group_of(job.headers)
+    return [subject for subject in (parent and JOB + parent, group) if subject]
+
+
+def watch(subject: str) -> RecordWrite:
+    """Build a record that asks workers to check a job or group.
+
+    Each such record has a unique key, so transactions that write them never conflict.
+    """
+    nonce = new_id()
+    return RecordWrite(f"{WATCHES}{subject}/{nonce}", "null", nonce)
+
+
+async def announce(
+    session: Session, subjects: Iterable[str], others: Iterable[RecordWrite] = ()
+) -> None:
+    """Write records that ask workers to check these jobs or groups, and notify the workers.
+
+    The records in `others` are written too, unless `subjects` is empty.
+    """
+    if watches := [watch(subject) for subject in set(subjects)]:
+        await session.put_records([*watches, *others])
+        await session.signal((WATCH_CHANNEL,))
+
+
+def line(group: str) -> str:
+    """Return the key prefix of the records that list a group's waiting jobs in order."""
+    return f"{LINES}{group.removeprefix(GROUP)}/"
+
+
+def place(group: str, ref: str, job_id: int) -> RecordWrite:
+    """Build the record that adds a job to its group's list of waiting jobs.
+
+    The keys sort by job id, so if job A commits before job B is enqueued, A comes first.
+    """
+    return RecordWrite(f"{line(group)}{job_id:019d}", "null", ref, None, ref)
+
+
+def fan_outs(ref: str) -> str:
+    """Return the key prefix of the records that mark a job's unfinished `gather` calls."""
+    return f"{ACTIVE}{JOB}{ref}/"
+
+
+async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
+    """Ask workers to check the parents and groups of deleted jobs, and to cancel their children."""
+    refs = [ref_of(job) for job in jobs]
+    found = await session.scan_prefixes([fan_outs(ref) for ref in refs], 1)
+    parents = [JOB + ref for ref, children in zip(refs, found, strict=True) if children]
+    await announce(session, parents + [subject for job in jobs for subject in subjects_of(job)])
+
+
+async def delete(session: Session, job: Job) -> bool:
+    """Delete a task's live job in a transaction, and let the jobs that depend on it continue."""
+    if deleted := await session.delete_job(job.queue, job.id):
+        with contextlib.suppress(NotSupported):
+            await announce_deleted(session, (job,))
+    return deleted
+
+
+async def redrive(session: Session, job: Job) -> int | None:
+    """Redrive a dead job in a transaction, and add it to the end of its group. Return its id."""
+    job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
+    if job_id is not None and (group := group_of(job.headers)) and (ref := ref_of(job)):
+        with contextlib.suppress(NotSupported):
+            await announce(session, (group,), (place(group, ref, job_id),))
+    return job_id
