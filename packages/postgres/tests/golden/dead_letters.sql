@@ -53,7 +53,7 @@ locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT chosen.id
-FROM chosen))) AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.state != 'processing' OR alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs),
+FROM chosen))) AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.state != 'processing' OR alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs SKIP LOCKED),
 gone AS
 (DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
 FROM locked))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error)

@@ -37,16 +37,17 @@ def _expired_in(state: ColumnElement[str], *conditions: ColumnElement[bool]) -> 
     return up_to("limit", found.order_by(jobs.c.expires_at))
 
 
-def _sweep(*conditions: ColumnElement[bool]) -> Insert:
+def _sweep(*conditions: ColumnElement[bool], skip: bool = False) -> Insert:
     states = (DELAYED, EXPIRED, PROCESSING, READY)
     found = union_all(*(_expired_in(state, *conditions) for state in states)).subquery("expired")
     chosen = materialized(up_to("limit", select(found.c.id)), "chosen")
-    swept = locked(jobs, among(jobs.c.id, chosen), expired, *conditions)
+    swept = locked(jobs, among(jobs.c.id, chosen), expired, *conditions, skip=skip)
     return _move(delete(jobs).where(among(jobs.c.id, swept)))
 
 
 SWEEP = _sweep()
-SWEEP_UNCLAIMED = _sweep(not_running)
+# Workers run this between other chores, so it must not wait for an application's transaction.
+SWEEP_UNCLAIMED = _sweep(not_running, skip=True)
 
 _redriven = delete(dead_jobs).where(one_dead).returning(*dead_jobs.c).cte("gone")
 _fresh = as_fresh(_redriven)

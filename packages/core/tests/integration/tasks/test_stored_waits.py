@@ -1,0 +1,254 @@
+"""Jobs store what they wait for, keep their age, and cost nothing while they wait."""
+
+import asyncio
+import json
+import re
+
+import httpx
+import psycopg
+import pytest
+from click.testing import CliRunner
+from flow_rig import engine_independent, redrive, stored_job
+from old_schemas import old_postgres, old_sqlite
+from task_rig import OnEveryEngine, counts, running
+
+from alkstore_core import App, Retry, Snooze, current_job, open_store
+from alkstore_core._records import Records
+from alkstore_core._state.exclusion import promote_waiters
+from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core.cli._root import root
+from alkstore_core.web import status_app
+from alkstore_core.worker import Fail
+from alkstore_core.worker._tasks.drain import Drain
+from alkstore_core.worker._tasks.workflows.watcher import AUDITED_WHEN_IDLE, Watcher
+from alkstore_mem.testing import drain
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_sqlite import SqliteOpts, SqliteStore
+
+
+def declare(app, done):
+    """Return a task that acts as its argument says, and then appends it to `done`."""
+
+    @app.task(name="work")
+    async def work(what: str) -> None:
+        job = current_job()
+        if what.startswith("signal"):
+            await job.wait_for("go", object)
+        if what.startswith("parent"):
+            await job.gather("all", [work.bind("signal of a child")])
+        if what == "sleep":
+            await job.sleep("nap", 100)
+        done.append(what)
+
+    return work
+
+
+async def waits(store, *refs):
+    """Return the reason and the age of each job's wait."""
+    records, now = Records(store), await store.now()
+    found = await locate_waits(records, [ref.id for ref in refs])
+    read = await read_waits(records, found.values(), now)
+    return [(wait := read.get(ref.id)) and (wait.reason, now - wait.since) for ref in refs]
+
+
+async def hold_lock(app, work, store):
+    """Claim a job that takes the lock "a", and return its run."""
+    await work.using(lock="a").enqueue("holder")
+    (worker, *_) = app.runners(store)
+    return await Drain(store, worker._intake.routes.values()).claim()
+
+
+async def check_every_wait(store, clock):
+    """Start a wait of each kind, check its reason and start, and end it."""
+    app, done = App(store), []
+    work = declare(app, done)
+    holder = await hold_lock(app, work, store)
+    refs = [await work.using(lock="a").enqueue("lock")]
+    refs += [await work.using(group="g").enqueue(what) for what in ("signal", "group")]
+    refs += [await work.enqueue(what) for what in ("parent", "sleep")]
+    refs.append(await work.using(delay=50).enqueue("delay"))
+    await clock.advance(2)
+    await drain(app)
+    await clock.advance(3)
+    expected = [("lock", 5), ("signal", 3), ("group", 5), ("children", 3), ("sleep", 3), None]
+    assert await waits(store, *refs) == expected
+    await holder.handle.ack()
+    await refs[1].signal("go")
+    await drain(app)
+    assert sorted(done) == ["group", "lock", "signal"]
+
+
+class TestWaits(OnEveryEngine):
+    """One process with a manual clock."""
+
+    async def test_reason_and_start_are_stored(self, store, clock):
+        """Locks, groups and workflows wait in one way, which is stored with the job."""
+        await check_every_wait(store, clock)
+        delayed = await store.queue("work").jobs("pending")
+        found = (
+            await Records(store)
+            .reader()
+            .locate_waits([job.headers["alkstore-ref"] for job in delayed])
+        )
+        assert sorted(wait.reason for _, wait in found if wait) == ["children", "signal", "sleep"]
+
+    async def test_group_job_keeps_its_age(self, app, clock):
+        """In its turn, a group's job starts before the younger jobs of its task."""
+        work = declare(app, done := [])
+        await app.enqueue_many(work.using(group="g").bind(what) for what in "abc")
+        await clock.advance(5)
+        await work.enqueue("younger")
+        await clock.advance(5)
+        await drain(app)
+        assert done == ["a", "b", "c", "younger"]
+
+    async def test_redriven_job_joins_its_group_at_once(self, app, store):
+        """It starts before the jobs that are enqueued later, whatever their priority."""
+        done = []
+
+        @app.task(name="work")
+        async def work(what: str) -> None:
+            done.append(what)
+            if done == ["old"]:
+                raise Fail("broken")
+
+        old = await work.using(group="g").enqueue("old")
+        await drain(app, collect_errors=True)
+        await redrive(store, old)
+        await work.using(group="g", priority=1).enqueue("new")
+        await drain(app)
+        assert done == ["old", "old", "new"]
+
+    @engine_independent
+    @pytest.mark.parametrize("delay", [Retry(delay=500), Snooze(500)])
+    async def test_signal_ends_no_other_delay(self, app, store, clock, delay):
+        """A signal that ended a wait does not also end the delay that follows it."""
+        runs = []
+
+        @app.task(name="work")
+        async def work() -> None:
+            runs.append(1)
+            await current_job().wait_for("go", object, timeout=100)
+            raise delay
+
+        ref = await work.enqueue()
+        await drain(app)
+        await ref.signal("go")
+        await drain(app)
+        await ref.signal("other")
+        await drain(app)
+        assert (len(runs), await waits(store, ref)) == (2, [None])
+        assert (await stored_job(store, ref)).run_at == clock.now() + 500
+
+    @engine_independent
+    async def test_later_checks_are_found_by_their_time(self, app, store, clock, monkeypatch):
+        """An idle worker reads few of the waiting groups and parents, and resumes them on time."""
+        work = declare(app, done := [])
+        limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
+        await app.enqueue_many([*limited, *limited, *[work.bind("parent")] * 20])
+        async with running(app):
+            await counts(store.queue("work"), delayed=60, ready=0, processing=0)
+        await Watcher(Records(store)).catch_up()
+        watcher, checked = Watcher(Records(store)), []
+        watcher.audited = AUDITED_WHEN_IDLE
+        monkeypatch.setattr(watcher, "check", checked.extend)
+        for _ in range(12):
+            await clock.advance(5)
+            await watcher._sweep()
+            await watcher.catch_up()
+        await watcher._audit()
+        assert (len(checked), len(done)) == (AUDITED_WHEN_IDLE, 20)
+        await clock.advance(3600)
+        await watcher._sweep()
+        await watcher.catch_up()
+        assert (await store.queue("work").stats()).ready == 20
+
+    @engine_independent
+    async def test_expiry_frees_a_group(self, app, store, clock):
+        """A group continues when its job expires, even if no worker serves that job's task."""
+        work, watcher = declare(app, []), Watcher(Records(store))
+        await App(store).task(lambda: None, name="remote").using(group="g", expires=100).enqueue()
+        ref = await work.using(group="g").enqueue("next")
+        await watcher.catch_up()
+        await clock.advance(100)
+        await watcher._sweep()
+        await watcher.catch_up()
+        assert await waits(store, ref) == [None]
+
+
+@pytest.mark.parametrize("engine", ["sqlite", "postgres"])
+async def test_schema_of_the_previous_release(engine, request, tmp_path, clock):
+    """Without the upgrade, each wait is derived from the records and still ends."""
+    if engine == "sqlite":
+        path = await old_sqlite(tmp_path / "app.db", revision=2)
+        store = SqliteStore(path, opts=SqliteOpts(migrate=False), clock=clock)
+    else:
+        url = await old_postgres(request.getfixturevalue("postgres_url"), to="0002")
+        store = PostgresStore(url, opts=PostgresOpts(migrate=False), clock=clock)
+    async with store:
+        assert not Records(store).runtime.engine.stores_waits
+        await check_every_wait(store, clock)
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_open_transaction_delays_only_its_own_jobs(url, store, clock):
+    """Workers pass over the jobs that a transaction has deleted, and return after its rollback."""
+    app, records = App(store), Records(store)
+    work = declare(app, done := [])
+    holder = await hold_lock(app, work, store)
+    lock = await work.using(lock="a").enqueue("lock")
+    signals = [await work.enqueue(f"signal {n}") for n in range(2)]
+    parents = [await work.enqueue(f"parent {n}") for n in range(2)]
+    expiring = await work.using(delay=9, expires=1).enqueue("expiring")
+    await drain(app)
+    children = [job for job in await store.queue("work").jobs() if "alkstore-parent" in job.headers]
+    groups = [await work.using(group=n).enqueue(f"group {n}") for n in range(2)]
+    await holder.handle.ack()
+    for signal, parent in zip(signals, parents, strict=True):
+        await signal.signal("go")
+        await store.queue("work").cancel((await stored_job(store, parent)).id)
+    jobs = [await stored_job(store, ref) for ref in (lock, signals[0], groups[0], expiring)]
+    watcher = Watcher(records)
+    async with await psycopg.AsyncConnection.connect(url) as tx, asyncio.timeout(20):
+        ids = [job.id for job in (*jobs, children[0])]
+        await tx.execute("DELETE FROM alkstore.__alkstore_jobs WHERE id = ANY (%s)", (ids,))
+        await clock.advance(1)
+        assert await records.reader().sweep_unclaimed("work", 9) == 0
+        assert len(await promote_waiters(records)) == 1
+        await drain(app)
+        assert sorted(done) == ["group 1", "signal 1"]
+        left = [bool(await store.queue("work").get_job(child.id)) for child in children]
+        assert left == [True, False]
+        await tx.rollback()
+    await clock.advance(5)
+    await watcher._sweep()
+    await watcher.catch_up()
+    await promote_waiters(records)
+    assert await waits(store, lock, signals[0], groups[0]) == [None] * 3
+    assert await store.queue("work").get_job(children[0].id) is None
+
+
+async def test_views_show_no_placeholder(tmp_path):
+    """The command line, its JSON and the status page give a lock's waiter no due time."""
+    url = f"sqlite:///{tmp_path}/app.db"
+    async with open_store(url) as store:
+        app = App(store)
+        work = declare(app, [])
+        await hold_lock(app, work, store)
+        ref = await work.using(lock="a").enqueue("lock")
+        await drain(app)
+        job = await stored_job(store, ref)
+
+        async def cli(*words):
+            run, env = CliRunner().invoke, {"ALKSTORE_URL": url, "COLUMNS": "200"}
+            return (await asyncio.to_thread(run, root, ("jobs", "work", *words), env=env)).stdout
+
+        site = status_app(store, token=None, insecure_without_token=True)
+        async with httpx.AsyncClient(transport=httpx.ASGITransport(site)) as client:
+            paths = ("queue?queue=work", f"job?ref={ref.id}", f"search?q={job.id}")
+            shown = [(await client.get(f"http://localhost/{path}")).text for path in paths]
+        for text in (*shown, await cli(), await cli("--id", ref.id)):
+            assert "its lock" in text
+            assert not re.search(r"in \d+ ?[hd]", text)
+        fields = json.loads(await cli("--json"))["jobs"][1]
+        assert (fields["waiting"], fields["run_at"]) == (True, job.created_at)
