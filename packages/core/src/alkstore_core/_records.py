@@ -10,9 +10,10 @@ import time
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 from urllib.parse import quote
 
-from alkstore_core.headers import REF_HEADER, is_ref
+from alkstore_core._ids import channel as channel  # noqa: PLC0414 - used through this module
+from alkstore_core._ids import new_id as new_id  # noqa: PLC0414 - used through this module
+from alkstore_core._ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
 from alkstore_core.spi import RecordWrite, Topic
-from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
@@ -41,24 +42,10 @@ A longer value is truncated, and a second query reads it in full.
 """
 
 
-def new_id() -> str:
-    """Return a unique id, for use as a job's ref (its stable id) or a record's version.
-
-    It starts with the time, so that consecutive ids are inserted close together in an index.
-    """
-    return f"{time.time_ns() // 1_000_000:012x}{os.urandom(10).hex()}"
-
-
 def new_ids(count: int) -> list[str]:
     """Return `count` ids like `new_id`, but faster. They are sorted, to make indexing cheaper."""
     start = f"{time.time_ns() // 1_000_000:012x}"
     return [start + end for end in sorted(os.urandom(10 * count).hex(" ", 10).split())]
-
-
-def ref_of(job: Job) -> str:
-    """Return a job's ref (the stable id in its headers), or an empty string if it has none."""
-    ref = job.headers.get(REF_HEADER, "") if job.headers else ""
-    return ref if is_ref(ref) else ""
 
 
 def segment(name: str) -> str:
@@ -69,11 +56,6 @@ def segment(name: str) -> str:
 def record(key: str, value: Any, ttl: int | None = None, owner: str | None = None) -> RecordWrite:
     """Build a `RecordWrite` that stores `value` as JSON, with a new random version."""
     return RecordWrite(key, json.dumps(value), new_id(), ttl, owner)
-
-
-def channel(name: str) -> Topic:
-    """Return an internal notification channel."""
-    return Topic("channel", RESERVED_PREFIX + name)
 
 
 async def load_previews(

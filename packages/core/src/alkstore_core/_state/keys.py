@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import hashlib
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._ids import digest as digest  # noqa: PLC0414 - used through this module
 from alkstore_core._records import channel, segment
 
 if TYPE_CHECKING:
@@ -58,11 +58,6 @@ Such a record must outlast any open transaction whose snapshot still contains th
 def is_reserved(header: str) -> bool:
     """Return whether a header belongs to alkstore and not to the application."""
     return header.startswith(HEADER_PREFIX)
-
-
-def digest(text: str) -> str:
-    """Return a fixed-length key segment for any text."""
-    return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:32]
 
 
 def job(ref: str, part: str = "") -> str:

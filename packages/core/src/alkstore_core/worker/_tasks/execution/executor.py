@@ -140,12 +140,13 @@ class TaskExecutor(Executor):
     def only_acks(self, run: Run) -> bool:
         """Return whether a successful job can be acknowledged without any other write.
 
-        That is true if the job has no lock, parent or checkpoints, and no outcome to store.
+        That is true if the job has no lock, parent, group or checkpoints, and no outcome to store.
         """
         headers, context = run.job.headers or (), attempt_of(run)
         return (
             run.lock is None
             and layout.PARENT_HEADER not in headers
+            and layout.GROUP_HEADER not in headers
             and (context is None or not (context.workflow or self._has_outcome(context)))
         )
 

@@ -30,15 +30,11 @@ def with_flow_writes(
 ) -> Settlement:
     """If `settlement` ends the job, add its result for its parent to read.
 
-    Also add the records that ask workers to resume the parent or to cancel the job's children.
+    Also add the records that ask workers to check the job's parent, group and children.
     """
     if settlement.action not in {"ack", "dead"}:
         return settlement
-    # Do not write a record that asks workers to check the job's group: this worker checks the group
-    # itself right after the commit. If it crashes first, the periodic check in `Watcher` finds the
-    # group.
-    parent = layout.parent_of(run.job)
-    subjects, records = [layout.JOB + parent] if parent else [], []
+    parent, subjects, records = layout.parent_of(run.job), layout.subjects_of(run.job), []
     if cancelled:
         subjects.append(layout.JOB + run.ref)
     elif settlement.action == "ack" and parent:
