@@ -174,6 +174,20 @@ def test_live(served, visit):
     assert link == browser.switch_to.active_element
 
 
+def test_pause_a_schedule(served, visit):
+    """The buttons pause and resume a schedule, whatever its name."""
+
+    async def save(store):
+        await App(store).task(lambda: None, name="t").bind().schedule(NASTY, cron="@yearly")
+
+    served.do(save(served.store))
+    browser = visit()
+    press(browser, "form[action^=pause-schedule] button")
+    assert "paused" in text(browser, "#task-schedules td[data-label='Next run']")
+    press(browser, "form[action^=resume-schedule] button")
+    assert "The schedule was resumed." == text(browser, "#done")
+
+
 def test_pause(served, visit):
     """A paused page stays as it is, also when it is loaded again, until one goes on."""
     browser = visit()

@@ -19,6 +19,7 @@ from alkstore_core.spi import Session
 from alkstore_core.web import status_app
 from alkstore_core.web._views import schedules
 from alkstore_core.worker import App, current_job
+from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 TOKEN = "a-token-of-sixteen-characters"
@@ -208,6 +209,30 @@ async def test_task_schedules(store, page, monkeypatch):
     assert [each.name for each in await app.schedules()] == ["a 1", "a 2", "b"]
     for url in (run, delete):
         assert "No task schedule is named 'a <b>&3'" in await page.post(url)
+
+
+async def test_pausing_schedules(store, page):
+    """Each button affects its own row, although a periodic task and a schedule share a name."""
+    app, fleet = App(store), Fleet(store)
+    task = app.task(lambda: None, name="a <b>&", cron="@yearly")
+    await task.bind().schedule("a <b>&", cron="@yearly")
+    await ScheduleRunner(Records(store), periodic=[task._task]).fire_due(await store.now())
+
+    async def paused():
+        return [each.paused for each in (*await fleet.periodic(), *await fleet.task_schedules())]
+
+    assert "no worker declares its task" in await page.get("/")
+    periodic, saved = page.urls("^pause-schedule")
+    assert "The schedule is paused" in await page.post(periodic)
+    assert await paused() == [True, False]
+    await page.post(saved)
+    await page.get("/")
+    for url, expected in zip(
+        page.urls("^resume-schedule"), ([False, True], [False] * 2), strict=True
+    ):
+        assert "The schedule was resumed" in await page.post(url)
+        assert await paused() == expected
+    assert "No periodic task is named" in await page.post("/pause-schedule?name=x&kind=periodic")
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):

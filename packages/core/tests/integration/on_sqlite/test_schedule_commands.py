@@ -7,6 +7,8 @@ import time
 from click.testing import CliRunner
 
 from alkstore_core import ManualClock, open_store
+from alkstore_core._records import Records
+from alkstore_core._state.task_names import declare_tasks
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App
@@ -62,3 +64,32 @@ def test_doctor_reports_late_schedules(tmp_path):
         save(f"r-{number}", 60, number * 3600)
     (warning,) = warnings()
     assert re.match(r"task schedule 'r-12' was due .* ago \(11 more are late\)", warning)
+
+
+def test_pause_and_warnings(tmp_path):
+    """A paused schedule is not late, and one that no worker can serve is reported."""
+    url = f"sqlite:///{tmp_path}/app.db"
+
+    def cli(line, status=0):
+        env = {"ALKSTORE_URL": url, "COLUMNS": "200"}
+        result = CliRunner().invoke(root, line, env=env, catch_exceptions=False)
+        assert status is None or result.exit_code == status, result.output
+        return result.output
+
+    with SyncStore(open_store(url, clock=ManualClock(int(time.time()) - 3600))) as store:
+        App(store).task(lambda: None, name="report").bind().schedule_sync("r", every=60)
+        store.call(declare_tasks, Records(store._store), {"send": "mail"}, ["mail"])
+    assert "no worker declares the task 'report'" in cli("schedules")
+    assert "schedule.undeclared" in cli("doctor --json", None)
+
+    assert cli("schedules pause r") == "paused\n"
+    assert "already paused" in cli("schedules pause r")
+    assert "paused" in cli("schedules")
+    assert "schedule.late" not in cli("doctor --json", None)
+    assert cli("schedules resume r") == "resumed\n"
+    assert "there is no periodic task or task schedule 'x'" in cli("schedules pause x", 1)
+
+    assert "'mail' is a named queue" in cli("schedules add q '@every 1h' mail", 2)
+    assert "no worker" not in cli("schedules add q '@every 1h' send")
+    assert "no worker declares a task or handler 'sned'" in cli("schedules add q '@every 1h' sned")
+    assert "is a queue schedule" in cli("schedules pause q", 1)

@@ -77,9 +77,7 @@ def _starts(schedule: Schedule, timetable: Timetable, now: int) -> dict[str, int
         # schedule would find it there and enqueue all the runs that it has missed.
         is_alone = checked_at is not None and checked_at - since[spec] > DEPLOY_S
         return {spec: since[spec]} if is_alone else since
-    if is_active and schedule.has_runs_of(timetable, now):
-        start = schedule.position
-    elif checked_at is None:
+    if checked_at is None:
         # This is the worker's first check, and a deploy has changed the schedule, so the schedule
         # starts now. If the record already lists it, as after a rollback, start a second earlier to
         # include a run that is due right now: other workers with the same schedule may be about to
@@ -89,5 +87,8 @@ def _starts(schedule: Schedule, timetable: Timetable, now: int) -> dict[str, int
         # Another worker has stored a different schedule since this worker's last check. Either old
         # and new workers are running side by side, or this worker was paused for a long time.
         start = checked_at if spec in since else max(checked_at, now - ON_TIME_S)
+    if is_active and schedule.has_runs_of(timetable, now):
+        # Only the spelling has changed, so keep the runs that are due.
+        start = min(start, timetable.next_after(schedule.position) - 1)
     others = [item for item in since.items() if item[0] != spec]
     return dict([*others[-1:], (spec, max(start, since.get(spec, start)))])
