@@ -7,8 +7,9 @@ exception can be pickled.
 
 from __future__ import annotations
 
-import reprlib
 from typing import Any
+
+from alkstore_core.support.quoting import quoted
 
 __all__ = [
     "AlkstoreError",
@@ -122,10 +123,6 @@ class CopyRefused(AlkstoreError):  # noqa: N818
     """A copy could not start or is incomplete. Fix the reported problem and run it again."""
 
 
-_SHORT = reprlib.Repr()
-_SHORT.maxstring = 80
-
-
 def _shown(value: object) -> str:
     # The repr of another type could be huge or contain secrets, so show only the type.
-    return _SHORT.repr(value) if isinstance(value, str) else f"of type {type(value).__name__}"
+    return quoted(value) if isinstance(value, str) else f"of type {type(value).__name__}"

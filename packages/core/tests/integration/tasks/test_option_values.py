@@ -118,7 +118,7 @@ async def test_schedules_that_cannot_work():
     task = App().task(lambda text: text, name="t")
     with pytest.raises(InvalidArgument, match=r"arguments are 2,000,0.. bytes .* 1,048,576"):
         await task.bind(LONG * 2).schedule("n", every=1)
-    with pytest.raises(InvalidName):
+    with pytest.raises(InvalidName, match=r"'startx+\.\.\. is"):
         await task.bind("").schedule(LONG)
     with pytest.raises(InvalidArgument, match="overlap=False and unique_until"):
         await task.using(unique_until="started").bind("").schedule("n", every=1, overlap=False)

@@ -156,8 +156,8 @@ class Definition:
         if queue not in self.named_queues:
             declared = ", ".join(map(repr, sorted(self.named_queues))) or "none"
             raise ValueError(
-                f"task {self.name!r}: unknown queue {queue!r}; declare it in the App's queues or "
-                f"in a task's queue= (declared: {declared})"
+                f"task {self.name!r}: unknown queue {quoted(queue)}; declare it in the App's "
+                f"queues or in a task's queue= (declared: {declared})"
             )
         return check_name("queue", task_queue(self.name, queue))
 

@@ -13,6 +13,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.released_names import released_in
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._schedules.control import delete_index, replace, scan_schedules
@@ -79,7 +80,9 @@ class NewSchedule:
         self._key = key_of(name)
         self._times = times
         if (run_at := options.get("run_at")) is not None:
-            raise InvalidArgument(f"schedule {name!r} cannot use run_at={run_at!r}; remove it")
+            raise InvalidArgument(
+                f"schedule {name!r} cannot use run_at={quoted(run_at)}; remove it"
+            )
         if len(payload) > MAX_ARGUMENT_BYTES:
             raise InvalidArgument(
                 f"schedule {name!r}: the arguments are {len(payload):,} bytes of JSON and the "
