@@ -26,6 +26,8 @@ ACTIVE: Final = "flow/active/"
 WATCHES: Final = "flow/watch/"
 LINES: Final = "line/"
 WATCH_CHANNEL: Final = channel("watch")
+SIGNALLED_AT: Final = "@"
+
 GROUP: Final = "group/"
 JOB: Final = "job/"
 
@@ -58,6 +60,12 @@ def watch(subject: str) -> RecordWrite:
     """
     nonce = new_id()
     return RecordWrite(f"{WATCHES}{subject}/{nonce}", "null", nonce)
+
+
+def signal_watch(job: Job) -> RecordWrite:
+    """Build the watch for a signal. Its key has the job's `run_at`, which identifies its wait."""
+    plain = watch(JOB + ref_of(job))
+    return plain._replace(key=f"{plain.key}{SIGNALLED_AT}{job.run_at}")
 
 
 async def announce(

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._records import PAGE, Records, record, ref_of, segment
+from alkstore_core._records import PAGE, Records, channel, record, ref_of, segment
 from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import outbox_behind, split_task_queue, task_queue
 
@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 
 TASKS: Final = "task/"
 WORKERS: Final = "worker/"
+LEFT_CHANNEL: Final = channel("worker-left")
+"""Notified when a worker of tasks has stopped."""
 DAY: Final = 86_400
 KEEP_S: Final = 7 * DAY
 

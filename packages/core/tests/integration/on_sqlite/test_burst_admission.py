@@ -94,7 +94,7 @@ async def test_burst_finishes_workflows_and_groups(tmp_path, monkeypatch):
 async def test_burst_finishes_a_workflow_at_a_removed_wait(tmp_path, monkeypatch):
     """That does not depend on how soon its worker notices the new code."""
     done, stop = [], StopToken()
-    monkeypatch.setattr(worker, "after_deploy", lambda *_: asyncio.sleep(0))
+    monkeypatch.setattr(worker.Deploys, "run", lambda _: asyncio.sleep(0))
     async with SqliteStore(tmp_path / "app.db") as store:
         old, new = App(store), App(store)
         await old.task(lambda: current_job().wait_for_sync("never"), name="order").enqueue()

@@ -1,16 +1,18 @@
 """Overlap, pauses, clock corrections and idle cost, for periodic tasks and task schedules."""
 
 import asyncio
+import itertools
 
 import pytest
 from task_rig import ENGINES, counts, running, url_for
 from waiting import until
 
-from alkstore_core import App, InvalidArgument, ManualClock
+from alkstore_core import App, EnqueueOpts, InvalidArgument, ManualClock, current_job
 from alkstore_core._records import Records
 from alkstore_core._state import timetable
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
+from alkstore_mem.testing import drain
 
 MINUTE, HOUR, DAY = 60, 3600, 86_400
 START = 1_799_107_200
@@ -285,3 +287,22 @@ async def test_a_running_worker_lists_its_task_again(store):
         assert await fleet.periodic() == []
         await process.check()
         assert [each.spec for each in await fleet.periodic()] == ["@yearly (UTC)"]
+
+
+async def test_every_job_passes_the_hooks_once(store):
+    """So do an extra run and a job that was enqueued without an App, which keeps its headers."""
+    numbers = itertools.count(1)
+    app = App(
+        store, on_enqueue=[lambda _, headers: headers.update(n=str(next(numbers)), who="app")]
+    )
+
+    @app.task(name="t", every=HOUR, overlap=False)
+    async def task() -> str:
+        return "{n} {who}".format(**current_job().headers)
+
+    handled = await drain(app, advance=HOUR)
+    await Fleet(store).run_periodic("t")
+    handled += await drain(app)
+    await store.queue("t").enqueue({}, EnqueueOpts(headers={"who": "operator"}))
+    handled += await drain(app)
+    assert [each.result for each in handled] == ["1 app", "2 app", "3 operator"]

@@ -183,46 +183,6 @@ class TestSteps(OnEveryEngine):
         await drain(version("cx", "ae")[0], advance=True)
         assert ("".join(calls), (await ref.status()).state) == ("abcxe", "succeeded")
 
-    @pytest.mark.parametrize(
-        ("url", "by_worker"),
-        [("mem", False), ("sqlite", True), ("postgres", True)],
-        indirect=["url"],
-    )
-    async def test_deploy_that_removes_a_wait(self, store, by_worker):
-        """A job at a removed or renamed wait continues. One at a wait that stays does not run."""
-        old, new, runs = App(store), App(store, grace=0), []
-
-        async def approve(job):
-            await job.wait_for("approval")
-
-        @old.task(name="order", keep_result=600)
-        async def order(kind: int) -> None:
-            job = current_job()
-            if kind == 0:
-                await job.wait_for("payment")
-            await (approve(job) if kind == 1 else job.sleep("cool-off", 10**6))
-
-        @new.task(name="order", keep_result=600)
-        async def changed(kind: int) -> None:
-            runs.append(kind)
-            if kind == 0:
-                await current_job().wait_for("payment")
-            elif kind == 1:
-                await current_job().wait_for("consent")
-
-        _, renamed, removed = [await order.enqueue(kind) for kind in range(3)]
-        await drain(old)
-        assert await drain(old) == []
-        await renamed.signal("consent")
-        await drain(old)
-        if by_worker:
-            async with running(new):
-                await reaches(renamed, state="succeeded")
-                await reaches(removed, state="succeeded")
-        else:
-            await drain(new)
-        assert sorted(runs) == [1, 2]
-
     async def test_overlapping_deliveries_agree(self, app, store, clock):
         """A delivery that was overtaken continues with the value that was saved first."""
         began, proceed, seen = asyncio.Event(), asyncio.Event(), []

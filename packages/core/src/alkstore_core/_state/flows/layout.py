@@ -15,6 +15,7 @@ that it waits for. A subject that must be checked at a certain time gets a *due*
 | `step/REF/NAME.PART` | a part of a checkpoint |
 | `step/REF/wait` | the checkpoints, signals and children that the job last waited for |
 | `step/REF/trace` | the trace context of the first run, if it is traced |
+| `code/QUEUE/VERSION/REF` | none; lists a suspended job under the version of its code |
 | `child/REF` | the result of a child, owned by its parent |
 """
 
@@ -22,7 +23,7 @@ that it waits for. A subject that must be checked at a certain time gets a *due*
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import TYPE_CHECKING, Final, Literal
 
 from alkstore_core._records import new_id
 from alkstore_core._state.keys import digest
@@ -78,7 +79,6 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
 
     from alkstore_core.spi import StoredRecord
     from alkstore_core.values import Job
@@ -110,11 +110,6 @@ def subject_in(key: str) -> str:
     """Return the `job/REF` or `group/DIGEST` part of a key that starts with `flow/`."""
     start = 3 if key.startswith(DUE) else 2
     return "/".join(key.split("/")[start : start + 2])
-
-
-def still_waits(job: Job, wait: Mapping[str, Any], now: int) -> bool:
-    """Return whether a job's delay is still the one that `wait` records, not a later retry's."""
-    return job.standing(now) == "delayed" and job.run_at >= int(wait["until"])
 
 
 def has_ended(job: Job | None, now: int) -> bool:

@@ -89,11 +89,6 @@ async def locate(records: Records, refs: Iterable[str]) -> dict[str, Job]:
     return jobs
 
 
-async def promote(records: Records, jobs: Sequence[Job]) -> None:
-    """Make delayed jobs due now, and wake their queues."""
-    await end_waits(records, [(job, Wait("sleep", 0, job.run_at)) for job in jobs])
-
-
 def _lasting_id(job: Job) -> int:
     """Return the id to store for a job in its group's list of jobs that may start.
 

@@ -11,6 +11,7 @@ from alkstore_core._state.flows.cancelling import cancel_children
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.limits import RECHECK_S
 from alkstore_core._state.waits import end_waits, locate_waits
+from alkstore_core._watches import SIGNALLED_AT
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -27,13 +28,13 @@ REMEMBERED: Final = 10_000
 
 
 async def resume(
-    records: Records, refs: Collection[str], hints: dict[str, int], progress: Progress
+    records: Records, refs: Mapping[str, Collection[str]], hints: dict[str, int], progress: Progress
 ) -> None:
     """Resume the jobs in `refs` that can continue, and cancel the children of deleted ones.
 
     Args:
         records: The store's records.
-        refs: The refs of the workflow jobs to check.
+        refs: The refs of the workflow jobs to check, each with the keys of its watches.
         hints: Where to start looking for an unfinished child of each `gather`; see `unfinished`.
         progress: Receives the work that remains.
 
@@ -45,7 +46,14 @@ async def resume(
         if (wait := each.wait(now, listed)) and wait.reason in {"signal", "children"}:
             waiting[ref], events[ref] = (each.job, wait), json.loads(listed.value)
     keys = [layout.step(ref, name, "signal") for ref in events for name in events[ref]["signals"]]
-    due = set()
+    # Any signal that was sent during a wait for a signal resumes the job, which may find that the
+    # signal's name has changed in a constant or a setting.
+    due = {
+        ref
+        for ref, (job, wait) in waiting.items()
+        if wait.reason == "signal"
+        and any(key.endswith(f"{SIGNALLED_AT}{job.run_at}") for key in refs[ref])
+    }
     for start in range(0, len(keys), PAGE):
         for preview in await records.reader().get_previews(keys[start : start + PAGE], 1):
             due.add(preview.record.owner or "")

@@ -46,7 +46,7 @@ _IN_GROUP: Final = WaitDelay(PLACEHOLDERS["group"], "group")
 
 
 class CallOptions(TypedDict, total=False):
-    """The keyword arguments of `Task.using`. Durations are seconds or a `timedelta`."""
+    """The keyword arguments of `Task.using`. Durations are as in `TaskOptions`."""
 
     tx: object
     """Enqueue in this transaction: a transaction handle, or anything that `store.join` takes."""
@@ -55,11 +55,11 @@ class CallOptions(TypedDict, total=False):
 
     Default: the shard on which `tx` is open, or else the shard of the running job.
     """
-    delay: float | timedelta | None
+    delay: float | timedelta | str | None
     """Run no sooner than this long from now. Rounding can add up to two seconds."""
     run_at: float | datetime | None
     """Run no sooner than this Unix time or aware datetime."""
-    expires: float | timedelta | None
+    expires: float | timedelta | str | None
     """Do not start the job once this much time has passed since the enqueue.
 
     The deadline is rounded down to a whole second, unless that would leave the job no time to
@@ -71,7 +71,7 @@ class CallOptions(TypedDict, total=False):
     """Override the task's priority."""
     max_attempts: int | None
     """Override the task's attempt limit."""
-    timeout: float | timedelta | None
+    timeout: float | timedelta | str | None
     """Override the task's time limit of one attempt."""
     headers: dict[str, str] | None
     """Metadata to store with the job."""

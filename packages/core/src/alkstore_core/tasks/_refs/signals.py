@@ -9,6 +9,7 @@ from alkstore_core._records import new_id
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_NAME, check_size
+from alkstore_core._watches import signal_watch
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import encode_stored
@@ -48,7 +49,9 @@ class Signal:
         if taken is False:
             await session.delete_record(self._write.key, self._write.version)
             return False
-        await layout.announce(session, (layout.JOB + self._ref,))
+        watch = signal_watch(found[0]) if found else layout.watch(layout.JOB + self._ref)
+        await session.put_records((watch,))
+        await session.signal((layout.WATCH_CHANNEL,))
         return taken
 
     async def has_job(self, records: Records) -> bool:

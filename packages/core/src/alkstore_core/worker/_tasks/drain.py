@@ -23,7 +23,7 @@ from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
-from alkstore_core.worker._tasks.workflows.deploys import resume_removed
+from alkstore_core.worker._tasks.workflows.deploys import Deploys
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -116,7 +116,7 @@ class Drain:
         if not self._has_tasks:
             return await self._next()
         if self._unchecked:
-            await resume_removed(self._records, self._unchecked)
+            await Deploys(self._records, lambda: self._unchecked).resume_all(alone=True)
             self._unchecked = {}
         await self._admission.watcher.catch_up()
         if (job := await self._next()) is None:

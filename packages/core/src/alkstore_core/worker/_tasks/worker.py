@@ -17,7 +17,8 @@ from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
-from alkstore_core.worker._tasks.workflows.deploys import after_deploy
+from alkstore_core.worker._tasks.workflows.deploys import Deploys
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -97,6 +98,7 @@ class TaskWorker(Loop):
         for route in routes:
             self._add(route)
         self._intake.unread.add("cancellations")
+        self._activity.versions = {version_of(each.task.function) for each in executors.values()}
 
     def tasks(self) -> dict[str, Definition]:
         """Map each stored queue name (`TASK` or `TASK@QUEUE`) that is served here to its task."""
@@ -117,7 +119,7 @@ class TaskWorker(Loop):
             self._start_helper(limiter.run())
         self._start_helper(admission.blocked_keys.run())
         self._start_helper(admission.watcher.listen())
-        self._start_helper(after_deploy(self._records, self.tasks()))
+        self._start_helper(Deploys(self._records, self.tasks).run())
         chores = self._start_helper(admission.open_gates()), self._start_helper(admission.watch())
         with self._source.serving(self._store):
             await super()._work()

@@ -39,6 +39,8 @@ class Activity:
     run_times: dict[str, RunTimes] = Factory(lambda: defaultdict(RunTimes))
     mark: Callable[[], float] = time.monotonic
     """The clock that `Run.began_at` is read from. The reporter sets this to `Store.mark`."""
+    versions: Collection[str] = ()
+    """The versions of the code of the worker's tasks."""
     failures: dict[str, RecordWrite] | None = None
     """The tracebacks for the reporter to write, or `None` if the engine cannot store them."""
 

@@ -22,7 +22,7 @@ from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE, OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
-from alkstore_core._state.task_names import WORKERS
+from alkstore_core._state.task_names import LEFT_CHANNEL, WORKERS
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event, warner
@@ -186,6 +186,8 @@ class Reporter:
                 del self._unwritten[write.key]
         if not self.workers:
             await (await self._records.writer()).delete_record(WORKERS + self._id, None)
+        if not {*self._presence.get("versions", ())} <= {*presence["versions"]}:
+            await (await self._records.writer()).signal((LEFT_CHANNEL,))
         if renew:
             self._presence, self._reported_mark = presence, mark
 
@@ -232,6 +234,7 @@ class Reporter:
             "pid": os.getpid(),
             "queues": sorted(queues),
             "tasks": sorted({task for each in self.workers for task in each.unlisted_tasks()}),
+            "versions": sorted({version for each in self.workers for version in each.versions}),
             "jobs": [(j.queue, j.id, j.attempts, j.claimed_at) for j in jobs[:LISTED_JOBS]],
         }
 

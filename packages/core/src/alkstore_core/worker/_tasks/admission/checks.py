@@ -27,6 +27,7 @@ from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import FollowUp, Settlement
 from alkstore_core.tasks._definition.naming import enqueued_as
+from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
 from alkstore_core.worker._loop.jobs.loop import Admission
 from alkstore_core.worker._tasks.admission.blocked_keys import BlockedKeys
@@ -330,6 +331,8 @@ def _adopted(run: Run) -> Settlement:
         headers.pop(keys.UNIQUE_HEADER, None)
         headers.pop(layout.PARENT_HEADER, None)
     given = headers.pop(keys.SENT_HEADER, "priority").split(",")
+    if _task_of(run).hooks.on_enqueue and (not run.ref or keys.NEEDS_HOOKS in given):
+        headers = late_headers(_task_of(run), headers)
     options = EnqueueOpts(
         priority=job.priority if "priority" in given else _task_of(run).priority,
         max_attempts=job.max_attempts if "max_attempts" in given else None,

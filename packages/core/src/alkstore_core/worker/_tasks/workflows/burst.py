@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.releasing import released_in
 from alkstore_core._state.waits import locate_waits
-from alkstore_core.worker._tasks.workflows.deploys import check_code
+from alkstore_core.worker._tasks.workflows.deploys import Deploys
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ async def resume_all(records: Records, tasks: Mapping[str, Definition]) -> set[s
 
     Return the queues that have jobs waiting only for their group's rate limit.
     """
-    await check_code(records, tasks)
+    await Deploys(records, lambda: tasks).resume_all()
     await Watcher(records).catch_up(sweep=True)
     states = [state async for state in records.scan(layout.ACTIVE + layout.GROUP)]
     found = await locate_waits(records, (ref for state in states for ref in released_in(state)))

@@ -1,174 +1,210 @@
-"""Resume the workflows that wait at a checkpoint which a deploy has removed or renamed.
+"""Run a suspended workflow once more when the code that suspended it is no longer deployed.
 
-A suspended job is stored with a fingerprint of its task's code. If the code has changed and no
-longer contains the checkpoint's name, the job is resumed. If the checkpoint does still exist, no
-harm is done: the job reaches it and is suspended again.
+The new code may have removed, renamed or skipped the job's wait. If it has not, the job reaches the
+wait again. Each wait is listed under its queue and the version of its code, and each worker's entry
+lists the versions that it runs. So an older worker never takes a job past a wait that it does not
+know while a newer one is alive, and a deploy reads nothing of the workflows that it did not change.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import inspect
-import itertools
 import json
-from collections import deque
-from types import CodeType, FunctionType, MethodType, ModuleType
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
-from weakref import WeakKeyDictionary
+import logging
+from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record, segment
+from alkstore_core._records import PAGE, record
+from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.releasing import locate, promote
-from alkstore_core._state.keys import digest
-from alkstore_core.errors import DatabaseError
+from alkstore_core._state.task_names import DAY, LEFT_CHANNEL, WORKERS
+from alkstore_core._state.waits import PLACEHOLDERS, end_waits, locate_waits
+from alkstore_core.errors import Closed, NotSupported
+from alkstore_core.spi import Fired
+from alkstore_core.support.logs import event, warner
 from alkstore_core.support.timers import Retrier
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
+    from collections.abc import Callable, Mapping
 
     from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
 
-AGAIN_S: Final = (60, 540, 3000)
-"""Seconds between repeated checks after a deploy. Old workers may still be suspending jobs."""
-REMEMBER_S: Final = 86_400
-MAX_FUNCTIONS: Final = 100
-"""The most functions in a task's fingerprint. Those that it calls directly are taken first."""
+INDEX: Final = "code/"
+"""The prefix of the records `code/QUEUE/VERSION/REF`, which list the suspended jobs."""
+
+RELEASE_0_3: Final = "0.3"
+"""The version of the jobs that release 0.3 suspended."""
+
+BATCH: Final = 100
+"""The most jobs of one queue and version that are ready at once, ahead of newly enqueued jobs."""
+PAUSE_S: Final = 0.5
+POLL_S: Final = 2.0
+"""Seconds between checks while another version has both suspended jobs and workers."""
+GRACE_S: Final = 4.0
+"""Seconds for which a version must have had no worker. A worker's entry may be written late."""
+RECHECK_S: Final = 600.0
+"""Seconds between searches for other versions, if no worker has announced that it left."""
+
+_STARTS_0_3: Final = "chore/code"
+"""Workers of release 0.3 write records under this prefix when they start."""
+_INDEXED: Final = f"{_STARTS_0_3}-indexed"
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-class Code(NamedTuple):
-    """A summary of a task's function and of the functions in the same package that it uses.
+def listing(queue: str, version: str, ref: str) -> RecordWrite:
+    """Build the record that lists a job as suspended by a version of its task's code."""
+    return record(f"{INDEX}{keys.digest(queue)}/{version}/{ref}", None, keys.SHORT_TTL, ref)
 
-    `strings` holds the string constants of all these functions. `fingerprint` is a digest of the
-    constants and of the global and attribute names in the functions.
+
+class Deploys:
+    """Finds and resumes the jobs that other versions of the code have suspended.
+
+    `tasks` returns the task of each stored queue name (`TASK` or `TASK@QUEUE`) that is served.
     """
 
-    fingerprint: str
-    strings: frozenset[str]
+    def __init__(self, records: Records, tasks: Callable[[], Mapping[str, Definition]]) -> None:
+        self._records = records
+        self._tasks = tasks
+        self._others: dict[str, str] = {}
+        """The version for each prefix of the index that is not the current one of its queue."""
+        self._lacks_index = False
+        """Whether release 0.3, which does not list its waits, may have suspended jobs."""
+        self._holders: dict[str, str] = {}
+        """For each other version, the key of the entry of a worker that runs it."""
+        self._absent_since: dict[str, float] = {}
+
+    async def run(self) -> None:
+        """Resume the jobs in the background, a batch at a time, until cancelled."""
+        text = "cannot check for workflows of other code versions now, retrying: %s"
+        retrier = Retrier(warner(_log, event("tasks.refused"), text), fatal=(NotSupported, Closed))
+        fired: Fired | None = None
+        with contextlib.suppress(NotSupported, Closed):
+            while fired is not Fired.CLOSED:
+                self._absent_since.clear()
+                async with retrier, self._records.listen(LEFT_CHANNEL) as wakes:
+                    fired, search_at = None, 0.0
+                    while fired is not Fired.CLOSED:
+                        if fired or _time() >= search_at:
+                            await self._search()
+                            search_at = _time() + RECHECK_S
+                        fired, pause = None, await self._resume_batches()
+                        with contextlib.suppress(TimeoutError):
+                            async with asyncio.timeout(pause):
+                                fired = await wakes.wait()
+
+    async def resume_all(self, *, alone: bool = False) -> None:
+        """Resume the jobs at once. If `alone`, assume that no other version has a worker."""
+        await self._search()
+        gone = self._versions() if alone else await self._abandoned(0)
+        await self._index_0_3(gone)
+        for prefix in [each for each, version in self._others.items() if version in gone]:
+            after = ""
+            while page := await self._records.reader().scan_records(prefix, after, PAGE):
+                await self._resume(page, self._others[prefix])
+                after = page[-1].key
+
+    async def _resume_batches(self) -> float:
+        """Resume one batch of each queue and abandoned version. Return the seconds to pause."""
+        gone, pause = await self._abandoned(GRACE_S), POLL_S
+        await self._index_0_3(gone)
+        for prefix in [each for each, version in self._others.items() if version in gone]:
+            page = await self._records.reader().scan_records(prefix, "", BATCH)
+            if not page:
+                del self._others[prefix]
+            elif await self._resume(page, self._others[prefix]):
+                pause = PAUSE_S
+        return pause if self._versions() else RECHECK_S
+
+    def _versions(self) -> set[str]:
+        return {*self._others.values(), *([RELEASE_0_3] if self._lacks_index else [])}
+
+    async def _search(self) -> None:
+        """Find the other versions that have suspended jobs, reading one record of each."""
+        records, after = self._records, ""
+        tasks = {keys.digest(queue): task for queue, task in self._tasks().items()}
+        self._others, self._holders = {}, {}
+        while page := await records.reader().scan_records(INDEX, after, 1):
+            _, queue, version, _ = page[0].key.split("/")
+            prefix = f"{INDEX}{queue}/{version}/"
+            if queue in tasks and version != version_of(tasks[queue].function):
+                self._others[prefix] = version
+            after = prefix + "~"
+        signs = await records.reader().scan_records(_STARTS_0_3, "", 2)
+        self._lacks_index = [each.key for each in signs] != [_INDEXED]
+        if not self._lacks_index and (signs[0].expires_at or 0) - signs[0].read_at < DAY // 2:
+            await records.replace(signs[0], record(_INDEXED, None, DAY))
+
+    async def _abandoned(self, grace: float) -> set[str]:
+        """Return the other versions that no worker has run for `grace` seconds."""
+        versions, reader = self._versions(), self._records.reader()
+        known = list({self._holders[each] for each in versions & self._holders.keys()})
+        alive = {each.record.key for each in await reader.get_previews(known, 1)} if known else ()
+        self._holders = {version: key for version, key in self._holders.items() if key in alive}
+        if versions - self._holders.keys():
+            served = {name for queue, task in self._tasks().items() for name in (queue, task.name)}
+            async for entry in self._records.scan(WORKERS):
+                self._holders |= dict.fromkeys(_versions_in(entry, served), entry.key)
+        now, absent = _time(), versions - self._holders.keys()
+        self._absent_since = {each: self._absent_since.get(each, now) for each in absent}
+        return {each for each, since in self._absent_since.items() if now - since >= grace}
+
+    async def _resume(self, page: list[StoredRecord], version: str) -> bool:
+        """Make the listed jobs ready if this version suspended them. Return whether any changed.
+
+        A job stays listed until it is claimed, so all workers together keep one batch ready.
+        """
+        records, now = self._records, page[0].read_at
+        found = await locate_waits(records, [each.owner or "" for each in page])
+        waiting = {}
+        async for listed in records.get_many([layout.wait(ref) for ref in found]):
+            each = found[listed.owner or ""]
+            wait = each.wait(now, listed)
+            if wait and wait.reason not in PLACEHOLDERS and _version_in(listed) == version:
+                waiting[listed.owner] = each.job, wait
+        busy = await end_waits(records, list(waiting.values()))
+        kept = {*waiting, *(ref for ref, (job, _) in found.items() if job.standing(now) == "ready")}
+        if done := [(each.key, each.version) for each in page if each.owner not in kept]:
+            await (await records.writer()).discard_records(done)
+        return bool(done) or len(waiting) > len(busy)
+
+    async def _index_0_3(self, gone: set[str]) -> None:
+        """List the jobs that release 0.3 suspended, if its workers are among those `gone`."""
+        if not (self._lacks_index and RELEASE_0_3 in gone):
+            return
+        records, after = self._records, ""
+        signs = [(each.key, each.version) async for each in records.scan(_STARTS_0_3)]
+        while page := await records.reader().scan_previews(layout.STEPS, after, PAGE, 1):
+            after = page[-1].record.key
+            waits = records.get_many(
+                [r.key for r, _ in page if r.key == layout.wait(r.owner or "")]
+            )
+            refs = [each.owner or "" async for each in waits if _version_in(each) == RELEASE_0_3]
+            if found := await locate_waits(records, refs):
+                writes = [listing(job.queue, RELEASE_0_3, ref) for ref, (job, _) in found.items()]
+                await (await records.writer()).put_records(writes)
+        # If 0.3 still serves other tasks, their new workers will have to list its later waits.
+        if all(["versions" in json.loads(each.value) async for each in records.scan(WORKERS)]):
+            await (await records.writer()).discard_records(signs)
+            await (await records.writer()).put_records((record(_INDEXED, None, DAY),))
+        await self._search()
+        self._lacks_index = False
 
 
-_codes: WeakKeyDictionary[Definition, Code] = WeakKeyDictionary()
+def _time() -> float:
+    return asyncio.get_running_loop().time()
 
 
-def code_of(task: Definition) -> Code:
-    """Return the cached fingerprint and string constants of a task's code."""
-    if task not in _codes:
-        codes = list(itertools.islice(_reachable(task.function), MAX_FUNCTIONS))
-        strings = frozenset(c for code in codes for c in code.co_consts if isinstance(c, str))
-        names = {name for code in codes for name in code.co_names}
-        _codes[task] = Code(digest(repr(sorted(strings | names))), strings)
-    return _codes[task]
+def _version_in(wait: StoredRecord) -> str:
+    return str(json.loads(wait.value).get("version", RELEASE_0_3))
 
 
-def _reachable(function: Any) -> Iterator[CodeType]:
-    package = _package(function)
-    seen: dict[int, object] = {}
-    pending: deque[tuple[Any, tuple[str, ...]]] = deque([(inspect.unwrap(function), ())])
-    while pending:
-        value, names = pending.popleft()
-        # Use `type`, because `isinstance` would make a lazy proxy object evaluate itself.
-        kind = type(value)
-        if kind in {MethodType, staticmethod, classmethod}:
-            pending.append((value.__func__, names))
-        elif kind is FunctionType and id(value) not in seen:
-            seen[id(value)] = value
-            pending.append((vars(value).get("__wrapped__"), ()))
-            if _package(value) == package:
-                yield from (codes := list(_nested(value.__code__)))
-                names = tuple(sorted({name for code in codes for name in code.co_names}))
-                pending += [(each, names) for each in _used_by(value, names)]
-        elif kind is not FunctionType and _package(owner := _namespace_of(value)) == package:
-            found = [vars(owner).get(name) for name in names]
-            pending += [(each, ()) for each in found if each is not None]
-
-
-def _namespace_of(value: object) -> object:
-    return value if issubclass(type(value), (type, ModuleType)) else type(value)
-
-
-def _package(value: Any) -> str:
-    name = value.__name__ if type(value) is ModuleType else getattr(value, "__module__", "")
-    return str(name).partition(".")[0]
-
-
-def _nested(code: CodeType) -> Iterator[CodeType]:
-    yield code
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _nested(constant)
-
-
-def _used_by(function: FunctionType, names: tuple[str, ...]) -> Iterator[object]:
-    yield from (function.__globals__[name] for name in names if name in function.__globals__)
-    for cell in function.__closure__ or ():
-        with contextlib.suppress(ValueError):  # The variable has no value yet.
-            yield cell.cell_contents
-
-
-async def resume_removed(records: Records, tasks: Mapping[str, Definition]) -> bool:
-    """Resume each suspended job whose checkpoint name no longer appears in its task's code.
-
-    `tasks` maps each stored queue name (`TASK` or `TASK@QUEUE`) to its task. Return whether the
-    database holds checkpoints of any workflow.
-    """
-    after = ""
-    while page := await records.reader().scan_previews(layout.STEPS, after, PAGE, 1):
-        after, now = page[-1].record.key, page[-1].record.read_at
-        current = {code_of(task).fingerprint for task in tasks.values()}
-        wanted = [each.key for each, _ in page if each.key == layout.wait(each.owner or "")]
-        waits = {
-            each.owner or "": json.loads(each.value) async for each in records.get_many(wanted)
-        }
-        jobs = await locate(
-            records, (ref for ref in waits if waits[ref].get("code") not in current)
-        )
-        due = [
-            job
-            for ref, job in jobs.items()
-            if job.queue in tasks
-            and layout.still_waits(job, waits[ref], now)
-            and _lacks(code_of(tasks[job.queue]), waits[ref]["for"])
-        ]
-        await promote(records, due)
-    return bool(after)
-
-
-def _lacks(code: Code, waits: list[list[str]]) -> bool:
-    # Ignore steps and transactions: they wait only for a retry delay, which ends by itself.
-    return any(n not in code.strings for kind, n in waits if kind not in {"step", "transaction"})
-
-
-async def after_deploy(records: Records, tasks: Mapping[str, Definition]) -> None:
-    """Resume the jobs that wait at a checkpoint which the deployed code no longer has.
-
-    Repeat the check a few times, because a rolling deploy may still be under way.
-    """
-    # The worker's other background tasks log an outage.
-    changed = await Retrier().call(lambda: check_code(records, tasks))
-    for pause in AGAIN_S if changed else ():
-        await records.store.sleep_until(records.store.mark() + pause)
-        with contextlib.suppress(DatabaseError):
-            await resume_removed(records, changed)
-
-
-async def check_code(records: Records, tasks: Mapping[str, Definition]) -> dict[str, Definition]:
-    """Call `resume_removed` for the tasks whose code has changed since the last worker start.
-
-    Return the changed tasks by stored queue name, so that the caller can check them again while
-    older workers may still be suspending their jobs. Return an empty dict if there is no sign of
-    older workers: the database has no checkpoints and no earlier fingerprints of these tasks.
-    """
-    keys = {task: f"chore/code/{segment(task.name)}" for task in tasks.values()}
-    known = {each.key: each.value async for each in records.get_many(list(keys.values()))}
-    new = {}
-    for task, key in keys.items():
-        write = record(key, code_of(task).fingerprint, REMEMBER_S)
-        if write.value != known.get(key):
-            new[task] = write
-        await asyncio.sleep(0)
-    if not (changed := {queue: task for queue, task in tasks.items() if task in new}):
-        return {}
-    has_workflows = await resume_removed(records, changed)
-    await (await records.writer()).put_records(list(new.values()))
-    return changed if has_workflows or known else {}
+def _versions_in(entry: StoredRecord, served: set[str]) -> list[str]:
+    worker = json.loads(entry.value)
+    if "versions" in worker:
+        return list(worker["versions"])
+    names = {*worker.get("tasks", ()), *(row[0] for row in worker["queues"])}
+    return [] if names.isdisjoint(served) else [RELEASE_0_3]

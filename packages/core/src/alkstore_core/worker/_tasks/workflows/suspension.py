@@ -9,7 +9,8 @@ from alkstore_core._records import Records, record
 from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import identity, workflow_reason
 from alkstore_core.spi import WaitDelay
-from alkstore_core.worker._tasks.workflows.deploys import code_of
+from alkstore_core.worker._tasks.workflows.deploys import listing
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
@@ -39,7 +40,7 @@ class Waits:
         """Return `settlement` with the job's delay and a record of what it is waiting for."""
         left = self._due - context.store.mark()
         delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
-        claimed_at = context.job.claimed_at or 0
+        claimed_at, version = context.job.claimed_at or 0, version_of(task.function)
         wait = {
             **identity(context.job, stored=Records(context.store).runtime.engine.stores_waits),
             "since": claimed_at,
@@ -47,9 +48,10 @@ class Waits:
             "for": self.checkpoints,
             "signals": self._signals,
             "children": self._children,
-            "code": code_of(task).fingerprint,
+            "version": version,
         }
         records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
+        records.append(listing(context.job.queue, version, context.ref))
         if self._signals or self._children:
             records.append(layout.watch(layout.JOB + context.ref))
         delay = delay and WaitDelay(delay, workflow_reason(wait))

@@ -286,7 +286,11 @@ class Watcher:
         """Check a batch of jobs and groups, then delete the records that asked for the check."""
         batch = {subject: self._pending.pop(subject) for subject in list(self._pending)[:PAGE]}
         groups = [subject for subject in batch if subject.startswith(layout.GROUP)]
-        refs = [each.removeprefix(layout.JOB) for each in batch if each.startswith(layout.JOB)]
+        refs = {
+            each.removeprefix(layout.JOB): [key for key, _ in watches]
+            for each, watches in batch.items()
+            if each.startswith(layout.JOB)
+        }
         left, progress = set(batch), Progress()
         try:
             if refs:

@@ -1,0 +1,165 @@
+"""A deploy never strands a waiting workflow, and costs nothing for those it did not change."""
+
+import contextlib
+import importlib
+import json
+import sys
+
+import pytest
+from flow_rig import engine_independent
+from task_rig import counts, reaches, running
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core._records import Records, record
+from alkstore_core.worker._tasks.workflows import deploys, versions
+from alkstore_mem.testing import drain
+
+
+@pytest.fixture(autouse=True)
+def quick(monkeypatch):
+    """Shorten the pauses, which are in real time."""
+    for name in ("GRACE_S", "PAUSE_S", "POLL_S"):
+        monkeypatch.setattr(deploys, name, 0.01)
+
+
+async def waits() -> None:
+    """The old code."""
+    await current_job().wait_for("approval")
+
+
+async def skips() -> None:
+    """The new code."""
+
+
+def release(store, function):
+    """Return an App that runs `function` as the task `order`, and that task."""
+    app = App(store, grace=0, queues=["mail"])
+    return app, app.task(function, name="order", keep_result=600)
+
+
+async def resumed(store, function):
+    """Check once as a worker with this code would, and return the number of ready jobs."""
+    tasks = release(store, function)[0].runners(store)[0].tasks
+    await deploys.Deploys(Records(store), tasks).resume_all()
+    return (await store.queue("order").stats()).ready
+
+
+async def listed(store):
+    """Return whether a worker has written its entry."""
+    return await anext(Records(store).scan("worker/"), None)
+
+
+async def test_after_the_last_old_worker(store):
+    """The job stays at its wait while the old code has a worker, and then continues."""
+    old, order = release(store, waits)
+    ref = await order.enqueue()
+    async with contextlib.AsyncExitStack() as new:
+        async with running(old):
+            await counts(store.queue("order"), delayed=1)
+            await until(lambda: listed(store))
+            assert await resumed(store, skips) == 0
+            await new.enter_async_context(running(release(store, skips)[0]))
+        await reaches(ref, state="succeeded")
+
+
+@engine_independent
+async def test_worker_of_another_queue_starts_first(store):
+    """It leaves the job to the workers of the job's own queue."""
+    old, order = release(store, waits)
+    ref = await order.enqueue()
+    await drain(old)
+    async with running(release(store, skips)[0], queues=["mail"]):
+        await until(lambda: listed(store))
+        async with running(release(store, skips)[0], exclude_queues=["mail"]):
+            await reaches(ref, state="succeeded")
+
+
+@engine_independent
+async def test_one_batch_at_a_time(store, monkeypatch):
+    """However many workers look, one batch is ahead of new jobs. Each job runs once more."""
+    monkeypatch.setattr(deploys, "BATCH", 2)
+    monkeypatch.setattr(deploys, "GRACE_S", 0)
+    runs = []
+
+    async def same_wait() -> None:
+        runs.append(current_job().id)
+        await waits()
+
+    old, order = release(store, waits)
+    refs = [await order.enqueue() for _ in range(5)]
+    await drain(old)
+    assert await resumed(store, waits) == 0
+    new = release(store, same_wait)[0]
+    for _ in range(2):
+        worker = deploys.Deploys(Records(store), new.runners(store)[0].tasks)
+        await worker._search()
+        await worker._resume_batches()
+    await counts(store.queue("order"), ready=2, delayed=3)
+    async with running(new):
+        await until(lambda: len(runs) == 5)
+        await counts(store.queue("order"), delayed=5)
+    assert await drain(new) == []
+    assert sorted(runs) == sorted(ref.id for ref in refs)
+
+
+@engine_independent
+async def test_waits_of_release_0_3(store):
+    """They have no version and no listing. They continue once 0.3 has no worker of the task."""
+    old, order = release(store, waits)
+    ref = await order.enqueue()
+    await drain(old)
+    records = Records(store)
+    session, wait = records.reader(), await records.get(f"step/{ref.id}/wait")
+    value = {k: v for k, v in json.loads(wait.value).items() if k != "version"}
+    await session.discard_records([(r.key, r.version) async for r in records.scan("code/")])
+    entry = record("worker/old", {"queues": [["order"]]}, 45)
+    await session.put_records(
+        [record(wait.key, value, 60, ref.id), record("chore/code/order", "0", 60), entry]
+    )
+    assert await resumed(store, skips) == 0
+    await session.delete_record(entry.key, None)
+    assert await resumed(store, skips) == 1
+
+
+async def test_a_name_that_changes_outside_the_code(store):
+    """A signal under the new name resumes the job. One under any other name ends nothing."""
+    names = ["approval"]
+
+    async def order() -> str:
+        return await current_job().wait_for(names[0], str)
+
+    app, task = release(store, order)
+    ref = await task.enqueue()
+    await drain(app)
+    names[0] = "consent"
+    await ref.signal("consent", "yes")
+    await drain(app)
+    assert await ref.result() == "yes"
+    other = await task.enqueue()
+    await drain(app)
+    await other.signal("unknown", "yes")
+    await drain(app)
+    assert (await other.status()).state == "pending"
+
+
+def test_version_follows_the_package(tmp_path, monkeypatch):
+    """Any source file of the function's package counts, and nothing else does."""
+    monkeypatch.syspath_prepend(tmp_path)
+    for name in ("shop/__init__.py", "shop/rules/names.py", "other.py"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text("")
+    (tmp_path / "shop/tasks.py").write_text("def order(): ...")
+    function = importlib.import_module("shop.tasks").order
+
+    def after_writing(name):
+        (tmp_path / name).write_text("NAME = 'consent'")
+        versions._source_digest.cache_clear()
+        return versions.version_of(function)
+
+    try:
+        first = after_writing("other.py")
+        assert after_writing("shop/notes.txt") == after_writing("other.py") == first
+        assert after_writing("shop/rules/names.py") != first
+    finally:
+        del sys.modules["shop"], sys.modules["shop.tasks"]
