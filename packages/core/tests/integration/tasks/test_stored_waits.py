@@ -13,14 +13,15 @@ from old_schemas import old_postgres, old_sqlite
 from task_rig import OnEveryEngine, counts, running
 
 from alkstore_core import App, Retry, Snooze, current_job, open_store
-from alkstore_core._records import Records
+from alkstore_core._records import Records, record
 from alkstore_core._state.exclusion import promote_waiters
+from alkstore_core._state.flows import audit
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core.cli._root import root
 from alkstore_core.web import status_app
 from alkstore_core.worker import Fail
 from alkstore_core.worker._tasks.drain import Drain
-from alkstore_core.worker._tasks.workflows.watcher import AUDITED_WHEN_IDLE, Watcher
+from alkstore_core.worker._tasks.workflows.watcher import Watcher
 from alkstore_mem.testing import drain
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
@@ -141,7 +142,7 @@ class TestWaits(OnEveryEngine):
         assert (await stored_job(store, ref)).run_at == clock.now() + 500
 
     @engine_independent
-    async def test_later_checks_are_found_by_their_time(self, app, store, clock, monkeypatch):
+    async def test_later_checks_are_found_by_their_time(self, app, store, clock):
         """An idle worker reads few of the waiting groups and parents, and resumes them on time."""
         work = declare(app, done := [])
         limited = [work.using(group=n, group_rate_limit="1/h").bind("rate") for n in range(20)]
@@ -149,19 +150,33 @@ class TestWaits(OnEveryEngine):
         async with running(app):
             await counts(store.queue("work"), delayed=60, ready=0, processing=0)
         await Watcher(Records(store)).catch_up()
-        watcher, checked = Watcher(Records(store)), []
-        watcher.audited = AUDITED_WHEN_IDLE
-        monkeypatch.setattr(watcher, "check", checked.extend)
-        for _ in range(12):
-            await clock.advance(5)
-            await watcher._sweep()
-            await watcher.catch_up()
-        await watcher._audit()
-        assert (len(checked), len(done)) == (AUDITED_WHEN_IDLE, 20)
+        watcher = Watcher(Records(store))
+        await watcher.audit.subjects()
+        await clock.advance(60)
+        await watcher._sweep()
+        assert (len(await watcher.audit.subjects()), len(done)) == (audit.WHEN_IDLE, 20)
+        assert not watcher._pending
         await clock.advance(3600)
         await watcher._sweep()
         await watcher.catch_up()
         assert (await store.queue("work").stats()).ready == 20
+
+    @engine_independent
+    async def test_quick_pass_follows_an_older_worker(self, app, store, clock, monkeypatch):
+        """Every group is checked soon after the last worker of 0.3, which stores no later check."""
+        monkeypatch.setattr(audit, "PAGE", 4)
+        work, records = declare(app, []), Records(store)
+        watcher = Watcher(records)
+        await watcher.audit.subjects()
+        await app.enqueue_many(work.using(group=n).bind("") for n in range(10))
+        await watcher.catch_up()
+        await records.replace(None, record(audit.OLDER_WORKER, 0, 5))
+        counted = []
+        for _ in range(8):
+            await watcher._sweep()
+            counted.append(len(await watcher.audit.subjects()))
+            await clock.advance(5)
+        assert counted == [0, 0, 0, 4, 4, 2, 0, 0]
 
     @engine_independent
     async def test_expiry_frees_a_group(self, app, store, clock):

@@ -63,16 +63,22 @@ def _insert(given: Mapping[str, ColumnElement[Any]]) -> Insert:
     return insert(table).from_select(list(values), rows).returning(table.c.id)
 
 
-_alike = {
+_alike: dict[str, ColumnElement[Any]] = {
     "queue": argument("queue"),
     **{name: bindparam(name, type_=BigInteger) for name in _NUMBERS},
 }
-_mixed = {
+_mixed: dict[str, ColumnElement[Any]] = {
     "queue": _rows.text_at(2),
     **{name: _rows.integer_at(position) for position, name in enumerate(_NUMBERS, 3)},
 }
-_wait = {"reason": bindparam("reason", type_=Text), "since": argument("since")}
-_waits = {"reason": _rows.text_at(3 + len(_NUMBERS)), "since": _rows.integer_at(4 + len(_NUMBERS))}
+_wait: dict[str, ColumnElement[Any]] = {
+    "reason": bindparam("reason", type_=Text),
+    "since": argument("since"),
+}
+_waits: dict[str, ColumnElement[Any]] = {
+    "reason": _rows.text_at(3 + len(_NUMBERS)),
+    "since": _rows.integer_at(4 + len(_NUMBERS)),
+}
 
 INSERT_ALIKE = _insert(_alike)
 INSERT_MIXED = _insert(_mixed)

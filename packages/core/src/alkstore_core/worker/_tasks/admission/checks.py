@@ -156,7 +156,7 @@ class TaskAdmission(Admission):
 
     def committed(self, batch: Committed) -> None:
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
-        self.watcher.audited += len(batch.runs)
+        self.watcher.audit.count += len(batch.runs)
         if batch.written:
             self.watcher.add(each for each in batch.written if each.key.startswith(layout.WATCHES))
         for run in batch.runs:
@@ -166,8 +166,6 @@ class TaskAdmission(Admission):
                 # to wait for it. The holder may have finished just before that delay was committed,
                 # and so found no waiting job to wake.
                 self._check_gate(lock)
-            if headers and layout.GROUP_HEADER in headers:
-                self.watcher.settled(run)
             if self._parking and (gate := self._parking.pop(run, None)):
                 self._check_gate(gate)
                 if keys.KEY_HEADER not in (headers or ()):

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import logging
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record
+from alkstore_core._records import PAGE
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.audit import OLDER_WORKER, Audit
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
@@ -29,12 +29,6 @@ if TYPE_CHECKING:
 
     from alkstore_core._records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
-    from alkstore_core.worker._loop.state import Run
-
-AUDIT_S: Final = 60
-"""Seconds between checks of the next few groups and parents, for changes that wrote no watch."""
-AUDITED_WHEN_IDLE: Final = 3
-"""How many are checked each time, plus one for each job that the worker has handled meanwhile."""
 
 PLACES_PER_ROUND: Final = 5000
 """The most waiting jobs to read in one check of a batch of groups, with at least one per group."""
@@ -58,8 +52,6 @@ another has deleted the records first. Losers wait longer each time, so soon onl
 at once. The others check twice a second, and take over if they see the same watch record in two
 successive checks.
 """
-
-_CURSOR: Final = "chore/flow-audit"
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -87,8 +79,7 @@ class Watcher:
         self._depths: dict[str, int] = {}
         """For each group that must be checked again, how many of its waiting jobs to read then."""
         self._rechecks = Rechecks(records)
-        self.audited = PAGE
-        """How many groups and parents the next call of `_audit` checks."""
+        self.audit = Audit(records)
         self._hints: dict[str, int] = {}
         self._added_at = 0.0
         self._notified = False
@@ -120,12 +111,6 @@ class Watcher:
             self._pending.setdefault(subject, set())
             self._alarm.ring()
 
-    def settled(self, run: Run) -> None:
-        """After a job's outcome is committed, check whether its group can start another job."""
-        if run.finished and (group := layout.group_of(run.job.headers)):
-            self._added_at = time.monotonic()
-            self.check((group,))
-
     def ring(self) -> None:
         """Wake the loop in `run`, so that it starts its next iteration now."""
         self._alarm.ring()
@@ -145,7 +130,7 @@ class Watcher:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
         store, text = self._records.store, "cannot resume workflows and groups now, retrying: %s"
         retrier = Retrier(warner(_log, event("tasks.refused"), text))
-        sweep_at = audit_at = store.mark()
+        sweep_at = store.mark()
         while True:
             async with retrier:
                 await self._linger()
@@ -153,9 +138,7 @@ class Watcher:
                 mark = store.mark()
                 if mark >= sweep_at:
                     sweep_at = mark + await self._sweep()
-                if mark >= audit_at:
-                    await self._audit()
-                    audit_at = mark + AUDIT_S
+                    self.check(await self.audit.subjects())
                 self.check(self._rechecks.due_at(mark))
                 await self._round()
             if not self._has_work():
@@ -256,31 +239,16 @@ class Watcher:
         """Find the stored checks that are due, and return the seconds until the next call."""
         if self._records.can_skip_check(CHECK_S):
             return CHECK_S
-        watches, due = await self._records.reader().scan_prefixes((layout.WATCHES, layout.DUE), 1)
+        prefixes = (layout.WATCHES, layout.DUE, OLDER_WORKER)
+        watches, due, older = await self._records.reader().scan_prefixes(prefixes, 1)
+        if older:
+            await self.audit.saw_older_worker()
         self._notified |= bool(watches)
         seconds = seconds_until(due[0]) if due else CHECK_S
         if seconds > 0:
             return min(seconds, CHECK_S)
         self.add(page := await self._rechecks.read_due())
         return 0 if len(page) == PAGE else 1
-
-    async def _audit(self) -> None:
-        """Check the next groups with jobs in progress, and jobs that wait for children.
-
-        This finds the rare changes that write no watch, such as a job deleted with plain SQL.
-        """
-        records, count = self._records, min(self.audited, PAGE)
-        if records.can_skip_check(AUDIT_S):
-            return
-        cursor = await records.get(_CURSOR)
-        after = json.loads(cursor.value) if cursor else ""
-        page = await records.reader().scan_records(layout.ACTIVE, after, count)
-        self.check(layout.subject_in(each.key) for each in page)
-        if len(page) == count:
-            await (await records.writer()).put_records((record(_CURSOR, page[-1].key, 86_400),))
-        elif cursor:
-            await (await records.writer()).delete_record(_CURSOR, None)
-        self.audited = AUDITED_WHEN_IDLE
 
     async def _handle(self) -> None:
         """Check a batch of jobs and groups, then delete the records that asked for the check."""
