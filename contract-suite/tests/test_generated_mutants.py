@@ -42,19 +42,21 @@ UNDETECTABLE = (
     r"promote_many\.jobs: double",
     # These would need billions of rows.
     r"(ack|ack_ids|purge_\w+|release|\w+_records|snooze|trim)\.result: (32 bits|double)",
-    r"(promote_many|settle|sweep|sweep_unclaimed)\.result: (32 bits|double)",
+    r"(end_waits|promote_many|settle|sweep|sweep_unclaimed)\.result: (32 bits|double)",
     r"\w+\.result\.(count|dead|delayed|expired|lapsed|processing|ready): (32 bits|double)",
     r"\w+\.(limit|shares\.limit|shares\.queues): double",
     # These would need a value of gigabytes.
     r"\w+_previews\.(length|result\.full_size): (32 bits|double)",
     # These texts are always short.
-    r".*\.(action|kind|refs?|spec|state|version): 254 characters",
+    r".*\.(action|kind|reason|refs?|spec|state|version): 254 characters",
     r"(\w+_records?|settle\.settlements)\.\w+\.owner: 254 characters",
     r"\w+_previews\.result\.record\.owner: 254 characters",
     r"(scan_prefixes\.result\.owner|swap_records\.swaps): 254 characters",
     # Headers are limited to 4 KiB, and the memory engine leaves these payloads out.
     r".*\.headers: 999 items",
     r"(list_deaths|locate_\w+)\.result\.payload: 1 MiB",
+    # The memory engine has one writer, so no job is ever busy.
+    r"reserve_jobs\.ids: .*",
     # `load` ignores positions, and `dump` may return a short page.
     r"load\.records\.position: .*",
     r"dump\.result: 999 items",

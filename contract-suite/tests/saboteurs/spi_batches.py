@@ -168,6 +168,7 @@ async def _creates_when_swapping(real, swaps):
 
 
 _PATCHES = {
+    "sizes.waits": arguments("end_waits", lambda ends: (ends[:100],)),
     "sizes.flows": arguments("promote_many", lambda jobs: (jobs[:100],)),
     "sizes.keys": arguments("peek_records", lambda keys: (keys[:100],)),
     "sizes.previews": result("scan_previews", lambda previews: previews[:100]),
@@ -226,6 +227,9 @@ _PATCHES = {
     "spi.waits.busy": result("reserve_jobs", lambda busy: {*busy, 1}),
     "spi.waits.end": arguments(
         "end_waits", lambda ends: ([each._replace(run_at=None) for each in ends],)
+    ),
+    "spi.waits.locate": result(
+        "locate_waits", lambda found: [each for each in found if each[0].died_at is None]
     ),
     "spi.waits.stored": _settlements(lambda each: each._replace(delay=int(each.delay))),
     "spi.settle.actions": _settlements(

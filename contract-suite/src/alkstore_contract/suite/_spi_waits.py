@@ -15,6 +15,7 @@ from alkstore_contract.suite._direct import (
     WIDE,
     claim_of,
     direct,
+    expect_summaries,
     expect_wakes,
     ref,
     with_ref,
@@ -48,9 +49,38 @@ async def stored(case: Case, mode: str) -> None:
     expect_equal([wait for _, wait in found], wanted, "their waits")
 
 
+@_prop("spi.waits.locate", cases=EXTREME)
+async def locate(case: Case, mode: str) -> None:
+    """`locate_waits` finds jobs as `locate_jobs` does, with no wait for a job that has had none."""
+    await case.advance(WIDE)
+    on = await direct(case, mode)
+    await on.dead(headers=with_ref(1), expires=WIDE)
+    await on.running(headers=with_ref(2))
+    await on.veteran(on.other)
+    refs = [ref(number) for number in range(9)]
+    found = sorted(await on.session.locate_waits(refs), key=lambda pair: pair[0].id)
+    whole = sorted(await on.session.find_jobs(refs), key=lambda job: job.id)
+    expect_summaries([job for job, _ in found], [*whole], "locate_waits")
+    expect_equal([wait for _, wait in found], [None] * 3, "their waits")
+
+
+@_prop("sizes.waits")
+async def sizes(case: Case) -> None:
+    """One call locates the waits of over 1,000 jobs, or ends them."""
+    on, count = await direct(case), 1001
+    specs = [
+        evolve(on.spec, delay=WaitDelay(9, "group"), headers=with_ref(n)) for n in range(count)
+    ]
+    await on.session.insert_many([FollowUp(on.name, b"0", spec) for spec in specs])
+    found = await on.session.locate_waits([ref(number) for number in range(count)])
+    ends = [WaitEnd(job.queue, job.id, job.run_at, None) for job, _ in found]
+    expect_equal(await on.session.end_waits(ends), count, "ended waits")
+
+
 @_prop("spi.waits.end", cases=EXTREME)
 async def end(case: Case, mode: str) -> None:
     """`end_waits` makes the given jobs due, never in the future, and wakes their queues."""
+    await case.advance(WIDE)
     on, other = await direct(case, mode), await direct(case)
     session, now, topics = on.session, case.clock.now(), [Topic("queue", on.name)]
     delay = WaitDelay(WIDE, "group")
@@ -59,6 +89,7 @@ async def end(case: Case, mode: str) -> None:
     times = (now - 5, now + 5, None)
     ends = [WaitEnd(on.name, id_, now + WIDE, t) for id_, t in zip(ids, times, strict=False)]
     ends.append(WaitEnd(on.other, ids[3], now + WIDE, None))
+    ends.append(WaitEnd(on.name, ids[3] + 2**32, now + WIDE, None))
     if on.engine.stores_waits:
         ends.append(WaitEnd(on.name, ids[4], now + WIDE - 1, None))
     async with expect_wakes(other.engine, topics, "end_waits"):
