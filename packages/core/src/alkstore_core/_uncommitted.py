@@ -1,8 +1,7 @@
 """Find out whether a call has left changes in a transaction that is still open.
 
-Writes through SQLAlchemy are detected with its event hooks, wherever the call got its connection.
-Database drivers have no such hooks, so a driver's connection is checked only if it is among the
-call's arguments or closure variables.
+SQLAlchemy's event hooks report the sessions and connections that a job uses. Database drivers have
+no such hooks, so a driver's connection is checked only if it is among the call's arguments.
 """
 
 from __future__ import annotations
@@ -16,7 +15,8 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    import weakref
+    from collections.abc import Callable
 
 _WRITE: Final = re.compile(
     r"(\s|--[^\n]*\n|/\*.*?\*/)*+"
@@ -31,23 +31,29 @@ _current: Final[ContextVar[Changes | None]] = ContextVar("alkstore_changes", def
 
 
 class Changes:
-    """Detects uncommitted writes in a `with` block, including threads and tasks that it starts."""
+    """Detects uncommitted writes in a `with` block, including threads and tasks that it starts.
 
-    def __init__(self, call: functools.partial[Any]) -> None:
+    `sessions` are those that the job has used before. The block may change their objects without
+    calling the session. Its own sessions are added when it ends.
+    """
+
+    def __init__(self, call: functools.partial[Any], sessions: weakref.WeakSet[Any]) -> None:
         self.written: dict[Any, Any] = {}
         """Maps each SQLAlchemy connection to the transaction of its latest write."""
-        self.holders: dict[int, Any] = {id(each): each for each in _given(call)}
-        """Objects that may be sessions or connections, by `id`, for `are_uncommitted` to check."""
+        self.used: set[Any] = set()
+        self._sessions = sessions
+        self._holders = [*call.args, *call.keywords.values(), getattr(call.func, "__self__", None)]
+        if sessions:
+            self._holders += [each for each in sessions if not _is_open(each)]
 
     def __enter__(self) -> Changes:  # noqa: PYI034
         if "sqlalchemy" in sys.modules:
             _listen_to_statements()
-        if "sqlalchemy.orm" in sys.modules:
-            _listen_to_sessions()
         self._token = _current.set(self)
         return self
 
     def __exit__(self, *_: object) -> None:
+        self._sessions.update(self.used)
         # `reset` fails if the garbage collector ends the block, because the context differs.
         with contextlib.suppress(ValueError):
             _current.reset(self._token)
@@ -63,17 +69,16 @@ class Changes:
         ]
         if any(map(_is_open, drivers)):
             return True
-        for holder in list(self.holders.values()):
+        for holder in (*self._holders, *self.used):
             if _is_open(holder) and await _may_have_written(holder, blocks=blocks):
                 return True
         return False
 
 
-def _given(call: functools.partial[Any]) -> Iterator[object]:
-    yield from (*call.args, *call.keywords.values(), getattr(call.func, "__self__", None))
-    for cell in getattr(call.func, "__closure__", None) or ():
-        with contextlib.suppress(ValueError):  # The variable has no value yet.
-            yield cell.cell_contents
+def watch_sessions(jobs: ContextVar[Any]) -> None:
+    """Add each session that is used from now on to the `sessions()` of the job in `jobs`."""
+    if "sqlalchemy.orm" in sys.modules:
+        _listen_to_sessions(jobs)
 
 
 def _kind_of(holder: object) -> tuple[str, str] | None:
@@ -149,13 +154,15 @@ def _listen_to_statements() -> None:
 
 
 @functools.cache
-def _listen_to_sessions() -> None:
+def _listen_to_sessions(jobs: ContextVar[Any]) -> None:
     from sqlalchemy import event  # noqa: PLC0415 - only if the application uses it.
     from sqlalchemy.orm import Session  # noqa: PLC0415
 
-    def attached(session: Session, _instance: object) -> None:
+    def used(session: Session, _: object) -> None:
         if (changes := _current.get()) is not None:
-            changes.holders[id(session)] = session
+            changes.used.add(session)
+        elif (job := jobs.get(None)) is not None:
+            job.sessions().add(session)
 
     def committed(session: Session) -> None:
         # A test may bind its sessions to an outer transaction that it never commits. Count the
@@ -163,5 +170,6 @@ def _listen_to_sessions() -> None:
         if (changes := _current.get()) is not None and not session.in_nested_transaction():
             changes.written.pop(session.bind, None)
 
-    event.listen(Session, "after_attach", attached)
+    event.listen(Session, "after_attach", used)
+    event.listen(Session, "after_transaction_create", used)
     event.listen(Session, "after_commit", committed)

@@ -10,6 +10,7 @@ from alkstore_core._records import Records, ref_of
 from alkstore_core._selection import Selection, select
 from alkstore_core._state import keys, status
 from alkstore_core._state.pauses import read_paused, set_paused
+from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
@@ -108,9 +109,8 @@ class Fleet:
         This does not end a wait for a group, a sleep, a signal or children: such a job goes back to
         waiting.
         """
-        name, number = (await self._locate(queue, job_id)).name, check_i64("job_id", job_id)
-        session = await self._records.writer()
-        return await session.promote(name, number, wake=(Topic("queue", name),))
+        job = await (await self._locate(queue, job_id)).get_job(check_i64("job_id", job_id))
+        return job is not None and await run_now(self._records, job)
 
     async def run_periodic(self, name: str) -> int | None:
         """Enqueue an extra run of a periodic task, without moving its next run.

@@ -116,9 +116,16 @@ class JobInterrupted(BaseException):
 
 
 class TaskFailed(AlkstoreError):
-    """The job is dead or has expired. `TaskRef.status` has the tracebacks."""
+    """A step has failed, or a job is dead or has expired. `TaskRef.status` has the tracebacks."""
 
     __module__ = _REFS
+
+    error_type: str | None = None
+    """In a workflow, the qualified name of the exception that the step or child job raised.
+
+    Examples are `"shop.cards.Declined"` and `"ValueError"`. It is `None` if there was no exception,
+    as when a child expired.
+    """
 
 
 class TaskCancelled(AlkstoreError):
@@ -155,3 +162,13 @@ class Unhandled(Fail):
     """Fails a job whose function did not catch a checkpoint's error, which is the `__cause__`."""
 
     __module__ = _WORKFLOWS
+
+
+def error_type(error: BaseException) -> str:
+    """Return an exception's qualified class name, or that of the step's error that it passes on."""
+    if isinstance(error, Unhandled) and error.__cause__ is not None:
+        error = error.__cause__
+    if isinstance(error, TaskFailed) and error.error_type is not None:
+        return error.error_type
+    kind = type(error)
+    return ("" if kind.__module__ == "builtins" else f"{kind.__module__}.") + kind.__qualname__

@@ -40,6 +40,18 @@ AROUND_CALL: Final[ContextVar[Callable[[], contextlib.AbstractContextManager[obj
 Frameworks use it to manage their per-thread database connections.
 """
 
+HANDLER_THREAD: Final[ContextVar[int | None]] = ContextVar("alkstore_thread", default=None)
+"""The id of the pool thread, or under gevent the greenlet, that runs a synchronous handler."""
+
+
+def runs_here(loop: asyncio.AbstractEventLoop) -> bool:
+    """Return whether blocking the caller would block `loop`.
+
+    Under gevent, asyncio also reports the loop as running in the other greenlets of its thread.
+    """
+    is_running = asyncio._get_running_loop() is loop  # noqa: SLF001 - documented.
+    return is_running and HANDLER_THREAD.get() != threading.get_ident()
+
 
 def is_patched() -> bool:
     """Return whether gevent has replaced threads with greenlets."""

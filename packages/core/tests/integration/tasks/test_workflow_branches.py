@@ -98,8 +98,9 @@ class TestBranches(OnEveryEngine):
         await settle(app)
         assert times[1] - times[0] == (0 if event == "run now" else 100)
 
-    async def test_a_branch_that_outlives_the_run_starts_no_step(self, app):
+    async def test_a_branch_that_outlives_the_run_starts_no_step(self, app, monkeypatch):
         """Its job is parked, and may already be running on another worker."""
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.PATIENCE_S", 0.01)
         proceed, calls, branches = asyncio.Event(), [], []
 
         async def late(job):

@@ -17,6 +17,7 @@ from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column, sessionmaker
 from task_rig import url_for
 
+from alkstore_core import DatabaseError
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain
 
@@ -290,3 +291,56 @@ def test_checkpoint_inside_django_atomic(tmp_path):
     outside, inside = subprocess.check_output(command, text=True).splitlines()
     assert outside == "succeeded: None"
     assert inside.startswith("failed: step 'charge' is inside atomic()")
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("loaded", ["in the step", "before"])
+async def test_step_that_changes_a_loaded_row(store, engine, loaded):
+    """The session has sent nothing to the database yet, but a wait would lose the change."""
+    app, held = App(store), {}
+    with engine.begin() as connection:
+        connection.execute(BOOK)
+
+    def change() -> None:
+        (held.get("entry") or held["session"].get(Entry, 1)).amount = 2
+
+    @app.task
+    def order() -> None:
+        with Session(engine) as held["session"]:
+            held["entry"] = held["session"].get(Entry, 1) if loaded == "before" else None
+            current_job().step_sync("change", change)
+
+    ref = await order.enqueue()
+    await settle(app)
+    assert "transaction still open" in (await ref.status()).last_error
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+@pytest.mark.parametrize("commits", [False, True])
+async def test_lost_commit_uses_no_attempt(store, commits):
+    """The transaction is repeated only if it has not committed."""
+    app, calls = App(store), []
+
+    @contextlib.asynccontextmanager
+    async def begin():
+        async with store.transaction() as tx:
+            yield tx
+            if len(calls) == 1 and not commits:
+                raise DatabaseError("the connection was lost")
+        if len(calls) == 1:
+            raise ConnectionError
+
+    @app.task(max_attempts=1, keep_result=60)
+    async def order() -> None:
+        await current_job().transaction("book", begin, calls.append)
+
+    ref = await order.enqueue()
+    await drain(app)
+    assert (await ref.result(), len(calls)) == (None, 1 if commits else 2)
+
+
+def test_step_runs_in_the_context_of_its_task(tmp_path):
+    """A plain step works under gevent, and sees Django's language and time zone."""
+    script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
+    output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
+    assert output.splitlines() == ["de Europe/Berlin", "plain"]

@@ -62,6 +62,9 @@ async def _send(url: str | None, queue: str | None, job: int | str, name: str, d
         # Warn if the job waits for another signal, because the name may be mistyped.
         if awaited and name not in awaited:
             say(f"the job keeps the signal for later; it now waits for signal {awaited[0]!r}")
+        details = await fleet.task_job(ref)
+        if details and details.job and details.job.died_at is not None:
+            say(f"job {job} is dead, and gets the signal only after a redrive")
     return ref
 
 

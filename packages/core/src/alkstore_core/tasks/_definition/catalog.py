@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import weakref
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition, TaskOptions
     from alkstore_core.tasks._definition.hooks import Hooks
     from alkstore_core.tasks._stores.stores import StoreSource
+
+CATALOGS: Final[weakref.WeakSet[Catalog]] = weakref.WeakSet()
+"""The Apps of this process. A `TaskRef` that a step returns may belong to any of them."""
 
 
 class Catalog:
@@ -18,6 +22,7 @@ class Catalog:
         self._queues = queues
         self._hooks = hooks
         self._tasks: dict[str, Definition] = {}
+        CATALOGS.add(self)
 
     def _default_timezone(self) -> str | None:
         """Return the default time zone of periodic tasks and schedules. `None` means UTC."""

@@ -10,7 +10,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_NAME, check_size
 from alkstore_core._watches import signal_watch
-from alkstore_core.errors import InvalidArgument
+from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import encode_stored
 from alkstore_core.spi import RecordWrite
@@ -27,7 +27,10 @@ class Signal:
     def __init__(self, ref: str, name: Any, value: object) -> None:
         if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
             raise InvalidArgument(f"a signal's name has 1 to {MAX_NAME} characters, not {name!r}")
-        text = check_size(encode_stored(_to_json(value)).decode())
+        try:
+            text = check_size(encode_stored(_to_json(value)).decode())
+        except RecursionError:
+            raise CodecError("the signal's value contains itself or is nested too deep") from None
         stored = f'{{"name": {json.dumps(name)}, "kind": "wait_for", "value": {text}}}'
         self._ref = ref
         self._write = RecordWrite(

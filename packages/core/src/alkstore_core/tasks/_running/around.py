@@ -10,6 +10,7 @@ from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, TypeAlias
 
+from alkstore_core.support.native_threads import runs_here
 from alkstore_core.tasks._running.context import CurrentJob, current_job
 
 if TYPE_CHECKING:
@@ -52,7 +53,7 @@ def call_plain(
         with manager:
             value = call_plain(around[1:], call, loop)
     else:
-        if asyncio._get_running_loop() is loop:  # noqa: SLF001 - documented, and does not raise.
+        if runs_here(loop):
             raise TypeError(
                 f"around function {around[0]!r} returned an async context manager, which cannot "
                 "wrap a plain function on a blocking joined connection"

@@ -20,9 +20,9 @@ from alkstore_core.tasks._running.factories import transaction_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
-    from datetime import datetime, timedelta
 
-    from alkstore_core.tasks._running.job_context import Child, JobContext
+    from alkstore_core.tasks._running.job_context import Child, JobContext, When
+
 
 P = ParamSpec("P")
 R = TypeVar("R")
@@ -52,8 +52,8 @@ class Checkpoints:
         """Call a function and save its result, or return the result that an earlier run saved.
 
         The function runs at least once, and its result is encoded according to its return
-        annotation. If it raises, the step is retried according to the task's `max_attempts`,
-        `backoff` and `retry_on`. A synchronous function runs in a thread.
+        annotation, or else its own type. If it raises, the step is retried according to the task's
+        `max_attempts`, `backoff` and `retry_on`. A synchronous function runs in a thread.
 
         Raises:
             TaskFailed: The last attempt failed.
@@ -146,51 +146,79 @@ class Checkpoints:
         )
         return value
 
-    async def sleep(self, name: str, duration: float | timedelta | datetime) -> None:
+    async def sleep(self, name: str, duration: When) -> None:
         """Suspend the job for `duration` seconds, or until a timezone-aware datetime.
 
         The wait does not occupy a worker or use up an attempt.
         """
         await self._running("sleep", name).sleep(name, duration, blocks=False)
 
-    def sleep_sync(self, name: str, duration: float | timedelta | datetime) -> None:
+    def sleep_sync(self, name: str, duration: When) -> None:
         """Call `sleep` from a plain function."""
         run_blocking(self._running("sleep", name).sleep(name, duration, blocks=True))
 
     @overload
     async def wait_for(
-        self, name: str, kind: type[R], /, timeout: float | timedelta | datetime | None = None
+        self, name: str, kind: type[R], /, timeout: When | None = None, *, signal: str | None = None
     ) -> R: ...
     @overload
     async def wait_for(
-        self, name: str, kind: Any = ..., /, timeout: float | timedelta | datetime | None = None
+        self,
+        name: str,
+        kind: Any = ...,
+        /,
+        timeout: When | None = None,
+        *,
+        signal: str | None = None,
     ) -> Any: ...
     async def wait_for(
-        self, name: str, kind: Any = Any, /, timeout: float | timedelta | datetime | None = None
+        self,
+        name: str,
+        kind: Any = Any,
+        /,
+        timeout: When | None = None,
+        *,
+        signal: str | None = None,
     ) -> Any:
         """Wait for the signal `name` from `TaskRef.signal`, and return its value as type `kind`.
+
+        A timeout closes the signal's name. With `signal`, wait for that signal instead, and leave
+        it open after a timeout, so that another checkpoint can wait for it again.
 
         Raises:
             TimeoutError: The signal did not arrive within `timeout`.
             CodecError: Its value does not match `kind`.
 
         """
-        return await self._running("wait_for", name).wait_for(name, kind, timeout, blocks=False)
+        context = self._running("wait_for", name)
+        return await context.wait_for(name, kind, timeout, signal, blocks=False)
 
     @overload
     def wait_for_sync(
-        self, name: str, kind: type[R], /, timeout: float | timedelta | datetime | None = None
+        self, name: str, kind: type[R], /, timeout: When | None = None, *, signal: str | None = None
     ) -> R: ...
     @overload
     def wait_for_sync(
-        self, name: str, kind: Any = ..., /, timeout: float | timedelta | datetime | None = None
+        self,
+        name: str,
+        kind: Any = ...,
+        /,
+        timeout: When | None = None,
+        *,
+        signal: str | None = None,
     ) -> Any: ...
     def wait_for_sync(
-        self, name: str, kind: Any = Any, /, timeout: float | timedelta | datetime | None = None
+        self,
+        name: str,
+        kind: Any = Any,
+        /,
+        timeout: When | None = None,
+        *,
+        signal: str | None = None,
     ) -> Any:
         """Call `wait_for` from a plain function."""
         context = self._running("wait_for", name)
-        return run_blocking(context.wait_for(name, kind, timeout, blocks=True))
+        return run_blocking(context.wait_for(name, kind, timeout, signal, blocks=True))
 
     @overload
     async def gather(

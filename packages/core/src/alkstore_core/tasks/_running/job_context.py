@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
+from collections.abc import Coroutine
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, Generic, Literal, TypeAlias, TypeVar
 
 if TYPE_CHECKING:
+    import asyncio
     import functools
+    import weakref
     from collections.abc import Callable, Iterable, Mapping, Sequence
-    from datetime import datetime, timedelta
 
     from alkstore_core.store import Store
     from alkstore_core.values import Job
 
 R_co = TypeVar("R_co", covariant=True)
+Work: TypeAlias = Coroutine[Any, Any, R_co]
+When: TypeAlias = float | str | timedelta | datetime
+"""A duration, or a point in time."""
 
 
 class Child(Generic[R_co]):
@@ -30,8 +36,8 @@ class JobContext(ABC):
     """
 
     __slots__ = (
-        *("cancel_requested", "cancel_seen", "job", "overdue"),
-        *("progress", "progress_queued", "ref", "shard", "store"),
+        *("branches", "cancel_requested", "cancel_seen", "job", "overdue"),
+        *("progress", "progress_queued", "ref", "root", "shard", "store"),
     )
 
     store: Store
@@ -45,6 +51,10 @@ class JobContext(ABC):
     """Whether a synchronous function has timed out or lost its claim."""
     progress: tuple[float, str | None] | None
     progress_queued: bool
+    root: asyncio.Task[Any] | None
+    """The asyncio task of an async function, while that is running."""
+    branches: Any
+    """The worker's `Branches`, or `None` until the function starts an asyncio task or timeout."""
 
     @abstractmethod
     def progressed(self) -> None:
@@ -62,11 +72,15 @@ class JobContext(ABC):
         """
 
     @abstractmethod
-    async def step(self, name: str, call: functools.partial[Any], *, blocks: bool) -> Any:
+    def sessions(self) -> weakref.WeakSet[Any]:
+        """Return the SQLAlchemy sessions that the job has used, outside the steps now running."""
+
+    @abstractmethod
+    def step(self, name: str, call: functools.partial[Any], *, blocks: bool) -> Work[Any]:
         """Return the saved value of a step, calling it first if there is none."""
 
     @abstractmethod
-    async def transaction(
+    def transaction(
         self,
         name: str,
         factory: Callable[[], Any],
@@ -75,23 +89,27 @@ class JobContext(ABC):
         kwargs: Mapping[str, Any],
         *,
         blocks: bool,
-    ) -> Any:
+    ) -> Work[Any]:
         """Like `step`, but save the value in the function's transaction."""
 
     @abstractmethod
-    async def sleep(
-        self, name: str, duration: float | timedelta | datetime, *, blocks: bool
-    ) -> None:
+    def sleep(self, name: str, duration: When, *, blocks: bool) -> Work[None]:
         """Suspend the job until a deadline."""
 
     @abstractmethod
-    async def wait_for(
-        self, name: str, kind: Any, limit: float | timedelta | datetime | None, *, blocks: bool
-    ) -> Any:
+    def wait_for(
+        self,
+        name: str,
+        kind: Any,
+        limit: When | None,
+        signal: str | None,
+        *,
+        blocks: bool,
+    ) -> Work[Any]:
         """Return the value of a signal, suspending the job until it arrives."""
 
     @abstractmethod
-    async def gather(
+    def gather(
         self,
         name: str,
         calls: Iterable[Child[Any]],
@@ -99,5 +117,5 @@ class JobContext(ABC):
         blocks: bool,
         return_exceptions: bool = False,
         kind: Literal["gather", "call"] = "gather",
-    ) -> list[Any]:
+    ) -> Work[list[Any]]:
         """Return the results of child jobs. `kind` is stored, and shown in errors."""

@@ -21,6 +21,7 @@ from alkstore_core._tx_methods import TxOps
 from alkstore_core.errors import Closed, DatabaseError, InvalidArgument
 from alkstore_core.registry import URLS, open_store
 from alkstore_core.store import Store
+from alkstore_core.support.native_threads import runs_here
 from alkstore_core.support.shards import MAIN
 from alkstore_core.tasks._stores.async_advice import async_form
 
@@ -355,7 +356,7 @@ def is_local(store: Store) -> bool:
 
 
 def _block_on(home: asyncio.AbstractEventLoop, work: Call[T]) -> T:
-    if home is asyncio._get_running_loop():
+    if runs_here(home):
         raise InvalidArgument(f"this call would block the store's event loop; {async_form()}")
 
     def submit(callback: Callable[[], None], context: contextvars.Context) -> None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import weakref
 from typing import TYPE_CHECKING, Any, Literal
 
 from alkstore_core._records import record
@@ -13,13 +15,11 @@ from alkstore_core.worker._tasks.workflows import children, steps, waits
 from alkstore_core.worker._tasks.workflows.workflow import Workflow
 
 if TYPE_CHECKING:
-    import asyncio
     import functools
-    from collections.abc import Callable, Iterable, Mapping, Sequence
-    from datetime import datetime, timedelta
+    from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
     from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._running.job_context import Child
+    from alkstore_core.tasks._running.job_context import Child, When, Work
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.execution.interruption import Interrupter
     from alkstore_core.worker._tasks.host import Host
@@ -28,7 +28,10 @@ if TYPE_CHECKING:
 class TaskAttempt(JobContext):
     """The state of one call of a task's function."""
 
-    __slots__ = ("_host", "_task", "interrupter", "interruptible", "result", "run", "workflow")
+    __slots__ = (
+        *("_host", "_sessions", "_task", "interrupter", "interruptible"),
+        *("result", "run", "workflow"),
+    )
 
     def __init__(self, host: Host, task: Definition, run: Run) -> None:
         self.store, self.shard = host.store, host.shard
@@ -40,6 +43,8 @@ class TaskAttempt(JobContext):
         self.result: str = "null"
         self.workflow: Workflow | None = None
         """`None` until the task function reaches its first checkpoint."""
+        self.root = self.branches = None
+        self._sessions: weakref.WeakSet[Any] | None = None
         self.interruptible: asyncio.Task[Any] | None = None
         self.interrupter: Interrupter | None = None
 
@@ -68,11 +73,32 @@ class TaskAttempt(JobContext):
         workflow.deferred[key] = record(key, make(), self._task.status_ttl, self.ref)
         return None
 
-    async def step(self, name: str, call: functools.partial[Any], *, blocks: bool) -> Any:
-        async with self._begun().checkpoint("step", name, blocks=blocks) as point:
-            return await steps.step(point, call)
+    def sessions(self) -> weakref.WeakSet[Any]:
+        if self._sessions is None:
+            self._sessions = weakref.WeakSet()
+        return self._sessions
 
-    async def transaction(
+    async def follow(self, call: Callable[[], Awaitable[object]]) -> object:
+        """Await the task function, and end its branches when it ends."""
+        self.root = root = asyncio.current_task()
+        try:
+            value = await call()
+        except (Exception, BaseExceptionGroup, Suspended, asyncio.CancelledError) as error:
+            if self.workflow is not None:
+                is_cancelled = isinstance(error, asyncio.CancelledError)
+                await self.workflow.close(abort=bool(is_cancelled and root and root.cancelling()))
+            raise
+        else:
+            if self.workflow is not None:
+                await self.workflow.close(abort=False)
+            return value
+        finally:
+            self.root = self.branches = root = None
+
+    def step(self, name: str, call: functools.partial[Any], *, blocks: bool) -> Work[Any]:
+        return self._begun().checkpoint("step", name, steps.step, call, blocks=blocks)
+
+    def transaction(
         self,
         name: str,
         factory: Callable[[], Any],
@@ -81,23 +107,28 @@ class TaskAttempt(JobContext):
         kwargs: Mapping[str, Any],
         *,
         blocks: bool,
-    ) -> Any:
-        async with self._begun().checkpoint("transaction", name, blocks=blocks) as point:
-            return await steps.transaction(point, factory, function, args, kwargs)
+    ) -> Work[Any]:
+        return self._begun().checkpoint(
+            "transaction", name, steps.transaction, factory, function, args, kwargs, blocks=blocks
+        )
 
-    async def sleep(
-        self, name: str, duration: float | timedelta | datetime, *, blocks: bool
-    ) -> None:
-        async with self._begun().checkpoint("sleep", name, blocks=blocks) as point:
-            await waits.sleep(point, duration)
+    def sleep(self, name: str, duration: When, *, blocks: bool) -> Work[None]:
+        return self._begun().checkpoint("sleep", name, waits.sleep, duration, blocks=blocks)
 
-    async def wait_for(
-        self, name: str, kind: Any, limit: float | timedelta | datetime | None, *, blocks: bool
-    ) -> Any:
-        async with self._begun().checkpoint("wait_for", name, blocks=blocks) as point:
-            return await waits.wait_for(point, kind, limit)
+    def wait_for(
+        self,
+        name: str,
+        kind: Any,
+        limit: When | None,
+        signal: str | None,
+        *,
+        blocks: bool,
+    ) -> Work[Any]:
+        return self._begun().checkpoint(
+            "wait_for", name, waits.wait_for, kind, limit, signal, blocks=blocks
+        )
 
-    async def gather(
+    def gather(
         self,
         name: str,
         calls: Iterable[Child[Any]],
@@ -105,9 +136,10 @@ class TaskAttempt(JobContext):
         blocks: bool,
         return_exceptions: bool = False,
         kind: Literal["gather", "call"] = "gather",
-    ) -> list[Any]:
-        async with self._begun().checkpoint(kind, name, blocks=blocks) as point:
-            return await children.gather(point, calls, return_exceptions)
+    ) -> Work[list[Any]]:
+        return self._begun().checkpoint(
+            kind, name, children.gather, calls, return_exceptions, blocks=blocks
+        )
 
     def _begun(self) -> Workflow:
         """Return the attempt's workflow, creating it at the first checkpoint."""

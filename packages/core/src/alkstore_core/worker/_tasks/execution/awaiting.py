@@ -6,6 +6,8 @@ import asyncio
 import inspect
 from typing import TYPE_CHECKING
 
+from alkstore_core.support.native_threads import runs_here
+
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
@@ -17,7 +19,7 @@ def call_and_await(
 ) -> object:
     """Call a function in a worker thread. If it returns a coroutine, run that on `loop`."""
     value = call()
-    if not inspect.iscoroutine(value) or asyncio._get_running_loop() is loop:  # noqa: SLF001
+    if not inspect.iscoroutine(value) or runs_here(loop):
         return value
     return asyncio.run_coroutine_threadsafe(_interruptible(value, context), loop).result()
 
@@ -27,6 +29,6 @@ async def _interruptible(call: Awaitable[object], context: TaskAttempt) -> objec
     if task is not None and (context.overdue or context.cancel_requested):
         task.cancel()
     try:
-        return await call
+        return await context.follow(lambda: call)
     finally:
         context.interruptible = None

@@ -13,6 +13,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.exclusion import lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.statistics.failures import failure_record
+from alkstore_core._uncommitted import watch_sessions
 from alkstore_core.errors import CodecError, DatabaseError
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import RecordWrite
@@ -29,13 +30,14 @@ from alkstore_core.worker._loop.state import Executor
 from alkstore_core.worker._tasks.execution.attempt import TaskAttempt, attempt_of
 from alkstore_core.worker._tasks.execution.awaiting import call_and_await
 from alkstore_core.worker._tasks.execution.interruption import Interrupter
+from alkstore_core.worker._tasks.workflows.branches import track
 from alkstore_core.worker._tasks.workflows.endings import child_result, with_flow_writes
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.spi import FollowUp, Settlement, Topic
+    from alkstore_core.spi import FollowUp, Settlement, StoredRecord, Topic
     from alkstore_core.support.decision import Decision, RetryPolicy
     from alkstore_core.support.handler_types import Middleware
     from alkstore_core.tasks._api.task import Task
@@ -77,6 +79,7 @@ class TaskExecutor(Executor):
             None if task.keep_result is None else keys.result_channel(task.name)
         )
         self._host = host
+        self._is_prepared = False
         self._signature = task.signature
         self._named = f'"task":{json.dumps(task.name)}'
         self.task_name: str | None = task.name
@@ -200,12 +203,15 @@ class TaskExecutor(Executor):
         key = keys.job(context.ref, "outcome")
         return RecordWrite(key, value, context.ref, self.task.status_ttl)
 
-    async def _reuse_result(self, context: TaskAttempt) -> bool:
-        """Reuse a result that a killed 0.2 worker stored. Return whether one was found."""
+    async def _read(self, key: str) -> StoredRecord | None:
         try:
-            stored = await Records(self._host.store).get(keys.job(context.ref, "outcome"))
+            return await Records(self._host.store).get(key)
         except DatabaseError as error:
             raise Snooze(1) from error
+
+    async def _reuse_result(self, context: TaskAttempt) -> bool:
+        """Reuse a result that a killed 0.2 worker stored. Return whether one was found."""
+        stored = await self._read(keys.job(context.ref, "outcome"))
         outcome = json.loads(stored.value) if stored else {}
         if outcome.get("state") != "succeeded" or "result" not in outcome:
             return False
@@ -234,7 +240,8 @@ class TaskExecutor(Executor):
     async def _invoke(self, run: Run) -> object:  # noqa: C901, PLR0912 - a call costs every job.
         job, task = run.job, self.task
         context = run.context = TaskAttempt(self._host, task, run)
-        if context.ref in self._host.cancelled:
+        # The worker's list may be older than a redrive that has started the job again.
+        if context.ref in self._host.cancelled and await self._read(keys.CANCELS + context.ref):
             context.cancel_requested = context.cancel_seen = True
             return None
         if job.attempts > 1 and self.wake and await self._reuse_result(context):
@@ -244,20 +251,27 @@ class TaskExecutor(Executor):
         except CodecError as error:
             raise undecodable(job, error) from error
         running_job.set(context)
+        if not self._is_prepared:
+            self._is_prepared = True
+            track(asyncio.get_running_loop())
+            watch_sessions(running_job)
         call = partial(task.function, *args, **kwargs)
         try:
             try:
                 if task.is_async:
                     context.interruptible = asyncio.current_task()
-                    value = await (call_async(self._around, call) if self._around else call())
+                    if self._around:
+                        value = await call_async(self._around, partial(context.follow, call))
+                    else:
+                        value = await context.follow(call)
                 else:
                     value = await self._host.threads.run(self._plain(context, call))
             except (Exception, BaseExceptionGroup, Suspended, asyncio.CancelledError) as error:
                 if context.workflow is not None:
-                    await context.workflow.finish(error)
+                    context.workflow.finish(error)
                 raise
             if context.workflow is not None:
-                await context.workflow.finish(None)
+                context.workflow.finish(None)
         except (Exception, asyncio.CancelledError, JobInterrupted):
             if not context.cancel_requested:
                 raise

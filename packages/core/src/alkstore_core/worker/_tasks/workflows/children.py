@@ -7,31 +7,34 @@ import json
 from operator import methodcaller
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._records import PAGE, new_id
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_JOB_BYTES
 from alkstore_core._state.flows.releasing import locate
+from alkstore_core._watches import redrive
 from alkstore_core.errors import AlkstoreError, CodecError
-from alkstore_core.spi import Topic
+from alkstore_core.spi import RecordWrite
 from alkstore_core.support.exceptions import ClaimLost, TaskCancelled, TaskFailed
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import JobState
+from alkstore_core.worker._tasks.workflows.endings import error_key
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.tasks._running.job_context import Child
-    from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 MAX_CHILDREN: Final = 100_000
 
-_Failures = dict[str, tuple[str, str]]
-"""The state and the error of each child that has no result, by its index."""
+_Failures = dict[str, tuple[str, str, str | None]]
+"""The state, the error and the error's type of each child that has no result, by its index."""
 
 
 async def gather(
@@ -41,9 +44,10 @@ async def gather(
 ) -> list[Any]:
     """Return the children's results, or suspend the job until all of them have ended."""
     calls = _checked(point, given)
-    saved = point.get("value")
-    if saved is None:
-        saved = await _collect(point, await _start(point, calls))
+    if not point.has("value"):
+        point.resets = ("value",)
+        await _collect(point, await _start(point, calls))
+    saved = point.outcome("value")
     if "failed" not in saved:
         point.fail(f"its value was saved by a {saved['kind']}; give it another name")
     names = [name for name, count in saved["tasks"] for _ in range(count)]
@@ -62,8 +66,10 @@ async def gather(
             results.append(TaskCancelled(f"{label} was cancelled"))
         else:
             results.append(TaskFailed(f"{label} failed: {failure[1]}"))
+            results[-1].error_type = failure[2] if failure[2:] else None
+        point.resets = ("value",)
         if not return_exceptions:
-            point.raise_failure(results[-1], ("value",), point.write("again"))
+            point.raise_failure(results[-1], "value")
     return results
 
 
@@ -125,11 +131,11 @@ async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any
         return write
 
     if (first := await point.on_store(enqueue)) is None:
-        workflow.stop(ClaimLost(f"job {point.ref} was finished by another worker, or deleted"))
+        point.stop(ClaimLost(f"job {point.ref} was finished by another worker, or deleted"))
     workflow.remember((first,))
     saved: dict[str, Any] = json.loads(first.value)
     if saved["count"]:
-        workflow.park(point, children=(saved["base"], saved["count"]))
+        point.park(children=(saved["base"], saved["count"]))
     return saved
 
 
@@ -179,7 +185,7 @@ async def _restart(
         if await session.get_previews((layout.CHILDREN + ref,), 1):
             continue
         if found and (job := found[0]).state is JobState.DEAD:
-            await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
+            await redrive(session, job)
         elif jobs and (
             not found
             or (
@@ -189,10 +195,24 @@ async def _restart(
             await session.delete_record(keys.job(ref, "outcome"), None)
             await session.delete_record(keys.CANCELS + ref, None)
             await write_many(session, (jobs[index],))
+            await _restart_descendants(session, ref)
 
 
-async def _collect(point: Checkpoint, started: dict[str, Any]) -> dict[str, Any]:
-    """Save and return the children's outcomes. If a child has not ended, suspend the parent."""
+async def _restart_descendants(session: Session, ref: str) -> None:
+    """Make a cancelled child start its own children again, which were cancelled with it."""
+    after = ""
+    while page := await session.scan_previews(layout.steps(ref), after, PAGE, 1):
+        started = [each.record for each in page if each.record.key.endswith(".children")]
+        for each in await session.get_records([each.key for each in started]) if started else ():
+            key = each.key.removesuffix("children") + "again"
+            await session.put_records(
+                (RecordWrite(key, each.value, new_id(), keys.SHORT_TTL, ref),)
+            )
+        after = page[-1].record.key
+
+
+async def _collect(point: Checkpoint, started: dict[str, Any]) -> None:
+    """Save the children's outcomes. If a child has not ended, suspend the parent."""
     base, count = started["base"], started["count"]
     refs = [layout.child(base, index) for index in range(count)]
     results: dict[str, StoredRecord] = {}
@@ -215,6 +235,12 @@ async def _collect(point: Checkpoint, started: dict[str, Any]) -> dict[str, Any]
         missing = {keys.job(ref, "outcome"): ref for ref in refs if ref not in results}
         outcomes = records.get_many(list(missing))
         states = {missing[each.key]: json.loads(each.value)["state"] async for each in outcomes}
+        typed = {error_key(ref): ref for ref in missing.values()}
+        types = {
+            (typed[each.key], raised["error"]): raised["type"]
+            async for each in records.get_many(list(typed))
+            if (raised := json.loads(each.value))
+        }
         failures = {}
         for ref in missing.values():
             job = jobs.get(ref)
@@ -222,16 +248,17 @@ async def _collect(point: Checkpoint, started: dict[str, Any]) -> dict[str, Any]
             failures[str(int(ref[len(base) :], 16))] = (
                 states.get(ref, "failed"),
                 error or "expired",
+                types.get((ref, error)),
             )
         return failures
 
     if (failures := await point.on_store(read)) is None:
-        point.workflow.park(point, children=(base, count))
+        point.park(children=(base, count))
     text = "[" + ",".join(results[ref].value if ref in results else "null" for ref in refs) + "]"
     fields = {"base": base, "tasks": started["tasks"], "failed": failures}
-    saved = await point.save(point.write("value", text, **fields))
+    await point.add(point.write("value", text, **fields))
     obsolete = [(layout.fan_outs(point.ref) + base, base)]
-    if not saved.get("failed"):
+    if not point.outcome("value").get("failed"):
         obsolete += [(stored.key, stored.version) for stored in results.values()]
 
     async def discard(records: Records) -> None:
@@ -239,4 +266,3 @@ async def _collect(point: Checkpoint, started: dict[str, Any]) -> dict[str, Any]
             await (await records.writer()).discard_records(obsolete[start : start + 2000])
 
     await point.on_store(discard)
-    return saved

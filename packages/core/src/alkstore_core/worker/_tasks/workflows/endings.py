@@ -4,17 +4,24 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from alkstore_core._records import record
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import check_size
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.spi import RecordWrite
+from alkstore_core.support.exceptions import error_type
 from alkstore_core.tasks._definition.annotations import return_codec
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Run
+
+
+def error_key(ref: str) -> str:
+    """Return the key of the record that has the type of the error with which a child died."""
+    return f"{layout.steps(ref)}error"
 
 
 def child_result(task: Definition, value: object) -> str:
@@ -40,5 +47,8 @@ def with_flow_writes(
     elif settlement.action == "ack" and parent:
         key = layout.CHILDREN + run.ref
         records.append(RecordWrite(key, result, run.ref, keys.SHORT_TTL, parent))
+    elif parent and run.error is not None:
+        raised = {"type": error_type(run.error), "error": settlement.error}
+        records.append(record(error_key(run.ref), raised, keys.SHORT_TTL, run.ref))
     records += map(layout.watch, subjects)
     return settlement._replace(records=(*settlement.records, *records)) if records else settlement

@@ -7,32 +7,37 @@ import functools
 import inspect
 import json
 import logging
+import math
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
 
 from attrs import evolve
 
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core._state import keys
-from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import check_size
+from alkstore_core._state.run_now import run_now_key
 from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
-from alkstore_core._uncommitted import Changes
-from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core._uncommitted import Changes, watch_sessions
+from alkstore_core.errors import CodecError, DatabaseError, InvalidArgument
 from alkstore_core.support.decision import decide
-from alkstore_core.support.exceptions import ClaimLost, TaskFailed
+from alkstore_core.support.exceptions import ClaimLost, TaskFailed, error_type
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome
-from alkstore_core.tasks._definition.annotations import return_codec
 from alkstore_core.tasks._running import once
+from alkstore_core.tasks._running.context import running_job
 from alkstore_core.tasks._running.factories import transaction_of
 from alkstore_core.tasks._stores import stores
+from alkstore_core.worker._tasks.workflows import values
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
     from alkstore_core.spi import RecordWrite, Session
-    from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+
+BLIPS: Final = 3
+"""How often to repeat a transaction that the store rejects, although it answers other calls."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -45,10 +50,11 @@ class _Call(NamedTuple):
 
 async def step(point: Checkpoint, call: functools.partial[Any]) -> Any:
     """Return the step's saved result. If there is none, call the function and save its result."""
-    if (saved := point.get("value")) is None:
-        await _back_off(point)
+    if not point.has("value"):
+        await _begin(point)
+        watch_sessions(running_job)
         try:
-            with Changes(call) as changes:
+            with Changes(call, point.workflow.context.sessions()) as changes:
                 if point.blocks or inspect.iscoroutinefunction(call):
                     value = call()
                 else:
@@ -56,17 +62,18 @@ async def step(point: Checkpoint, call: functools.partial[Any]) -> Any:
                 if not point.blocks and inspect.isawaitable(value):
                     value = await value
         except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
-            return await _failed(point, call, error)
-        # An open transaction is fine if the store is joined to the application's connection,
-        # because the step's value is then saved in that same transaction.
-        is_joined = isinstance(point.store, JoinedStore)
-        if not is_joined and await changes.are_uncommitted(blocks=point.blocks):
-            point.fail(
-                "it returned with a transaction still open, so a wait or a crash would undo its "
-                "changes and never repeat them; commit in the step, or use job.transaction"
-            )
-        saved = await point.save(_encoded(point, call, value))
-    return _result(point, call, saved)
+            await _failed(point, error)
+        else:
+            # An open transaction is fine if the store is joined to the application's connection,
+            # because the step's value is then saved in that same transaction.
+            is_joined = isinstance(point.store, JoinedStore)
+            if not is_joined and await changes.are_uncommitted(blocks=point.blocks):
+                point.fail(
+                    "it returned with a transaction still open, so a wait or a crash would undo "
+                    "its changes and never repeat them; commit in the step, or use job.transaction"
+                )
+            await point.add(_encoded(point, call, value))
+    return _result(point, call)
 
 
 async def transaction(
@@ -77,62 +84,67 @@ async def transaction(
     kwargs: Mapping[str, Any],
 ) -> Any:
     """Like `step`, but save the result in the same transaction as the function's own writes."""
-    call = _Call(function, args, kwargs)
-    if (saved := point.get("value")) is None:
+    if not point.has("value"):
         if not callable(factory):
             point.fail(f"expected a factory such as engine.begin or atomic, not {factory!r}")
-        await _back_off(point)
+        await _begin(point)
+    errors = 0
+    while not point.has("value"):
         try:
-            manager = factory()
-            if hasattr(manager, "__aenter__") and not point.blocks:
-                await _transact(point, factory, manager, call)
-            elif not hasattr(manager, "__enter__"):
-                point.fail(f"its factory returned {manager!r}, which `with` cannot enter")
-            elif point.blocks:
-                _transact_sync(point, factory, manager, call)
-            else:
-                await _in_thread(point, lambda: _transact_sync(point, factory, manager, call))
+            await _attempt(point, factory, _Call(function, args, kwargs))
         except ClaimLost as error:
-            point.workflow.stop(error)
+            point.stop(error)
         except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
-            return await _failed(point, function, error)
-        stored = await point.on_store(lambda records: records.get(point.key("value")))
-        if stored is None:
-            point.fail(
-                "its transaction was not committed; pass a factory that commits, such as "
-                "engine.begin, Session.begin or atomic, and call it outside other transactions"
-            )
-        point.workflow.remember((stored,))
-        saved = json.loads(stored.value)
-    return _result(point, function, saved)
+            # The transaction may have committed, although its answer was lost. If it has not, and
+            # the database is to blame, repeat it without using an attempt.
+            outages, errors = point.outages, errors + 1
+            is_blip = type(error) is DatabaseError and errors <= BLIPS
+            if not (await point.read("value") or point.outages > outages or is_blip):
+                await _failed(point, error)
+        else:
+            if not await point.read("value"):
+                point.fail(
+                    "its transaction was not committed; pass a factory that commits, such as "
+                    "engine.begin, Session.begin or atomic, and call it outside other transactions"
+                )
+    return _result(point, function)
 
 
-async def _back_off(point: Checkpoint) -> None:
-    """Suspend the job again if it was resumed, as by a signal, before this step's retry is due."""
-    workflow = point.workflow
-    due = (point.get("tries") or {}).get("due", 0)
-    if due <= (workflow.context.job.claimed_at or 0):
-        return
-    if not _was_run_now(point) and (left := due - await point.now()) > 0:
-        workflow.park(point, left)
+async def _begin(point: Checkpoint) -> None:
+    """Wait until a step may call its function. A job can be resumed before a retry is due."""
+    workflow, tries = point.workflow, point.get("tries")
+    point.due = math.inf
+    if tries is not None:
+        point.token, point.resets = workflow.saved[point.key("tries")].version, ("tries",)
+        point.due = due = tries.get("due", 0)
+        is_due = due <= (workflow.context.job.claimed_at or 0) or point.had_turn()
+        is_hurried = tries.get("run_now") != _run_now(point)
+        if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
+            point.park(left)
+    if point.turns is not None:
+        # An earlier run may have cancelled this branch, so let the earlier turns go first.
+        if tries is not None or workflow.lacks_turns:
+            await point.turns.take(point)
+        point.turns.start(point)
+    point.due = 0
 
 
-def _was_run_now(point: Checkpoint) -> bool:
-    """Return whether someone ran the job early, as with "run now", to skip this step's backoff.
+def _run_now(point: Checkpoint) -> str | None:
+    """Identify the latest request to run the job now, which ends the retry delays before it."""
+    stored = point.workflow.saved.get(run_now_key(point.ref))
+    return None if stored is None else stored.version
 
-    This is assumed if the job was waiting for this step's retry, was claimed before the retry was
-    due, and cannot have been resumed by a signal or a child.
-    """
-    saved = point.workflow.saved
-    if (stored := saved.get(layout.wait(point.ref))) is None:
-        return False
-    wait = json.loads(stored.value)
-    return (
-        [point.kind, point.name] in wait["for"]
-        and (point.workflow.context.job.claimed_at or 0) < wait["until"]
-        and not wait["children"]
-        and not any(layout.step(point.ref, name, "signal") in saved for name in wait["signals"])
-    )
+
+async def _attempt(point: Checkpoint, factory: Callable[[], Any], call: _Call) -> None:
+    manager = factory()
+    if hasattr(manager, "__aenter__") and not point.blocks:
+        await _transact(point, factory, manager, call)
+    elif not hasattr(manager, "__enter__"):
+        point.fail(f"its factory returned {manager!r}, which `with` cannot enter")
+    elif point.blocks:
+        _transact_sync(point, factory, manager, call)
+    else:
+        await _in_thread(point, lambda: _transact_sync(point, factory, manager, call))
 
 
 async def _in_thread(point: Checkpoint, call: Callable[[], Any]) -> Any:
@@ -206,55 +218,54 @@ def _encoded(point: Checkpoint, call: Callable[..., Any], value: object) -> Reco
             "one, such as Django's atomic, pass a plain function"
         )
     try:
-        return point.write("value", check_size(return_codec(call).encode(value)))
+        text, fields = values.encode(call, value)
+        return point.write("value", check_size(text), **fields)
     except (CodecError, InvalidArgument) as error:
         # Fail the job instead of raising an error that the workflow could catch: the step itself
         # has succeeded, and must not be treated as failed.
         point.fail(f"cannot save its value: {error}")
 
 
-def _result(
-    point: Checkpoint,
-    call: Callable[..., Any],
-    saved: dict[str, Any],
-    cause: Exception | None = None,
-) -> Any:
+def _result(point: Checkpoint, call: Callable[..., Any]) -> Any:
+    saved = point.outcome("value")
     if "error" in saved:
         failure = TaskFailed(f"{point} failed: {saved['error']}")
-        failure.__cause__ = cause
-        point.raise_failure(failure, ("value", "tries"))
+        failure.error_type = saved.get("error_type")
+        point.raise_failure(failure, "value", "tries")
+    if "failed" in saved or saved["kind"] == "wait_for":
+        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
     if "value" not in saved:
         point.fail("its function committed the transaction and then failed; remove the commit")
-    if "failed" in saved:
-        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
     try:
-        return return_codec(call).decode(saved["value"])
+        return values.decode(call, saved, point.workflow.task)
     except CodecError as error:
         point.fail(f"cannot decode its saved value: {error}")
 
 
-async def _failed(point: Checkpoint, call: Callable[..., Any], error: Exception) -> Any:
-    """Suspend the job until the failed step's next attempt, or save the failure as final."""
+async def _failed(point: Checkpoint, error: Exception) -> None:
+    """Wait for the failed step's next attempt, or save the failure as final."""
     workflow = point.workflow
     context = workflow.context
     if context.cancel_requested or context.overdue:
         # The step may have raised because of the cancellation or timeout, so do not count this as a
         # failed attempt of the step.
-        workflow.stop(error)
+        point.stop(error)
     # If the claim may have expired, do not save the failure: another worker may be running the same
     # step, and may succeed.
-    workflow.check_claim()
+    point.check_claim()
     before = point.get("tries") or {"count": 0}
     tries = before["count"] + 1
     job = evolve(context.job, attempts=tries)
     decision = decide(job, error, policy=workflow.task.policy)
     delay = decision.delay + bool(decision.requested and workflow.host.has_real_clock)
-    due = await point.now() + delay
+    wait: dict[str, Any] = {"due": await point.now() + delay, "run_now": _run_now(point)}
+    point.resets = ("tries",)
     if decision.failure is None:
         kept = {key: before[key] for key in ("count", "error") if key in before}
-        point.defer(point.write("tries", **kept, due=due))
-        workflow.park(point, delay)
-    earlier = [each.value for key, each in workflow.saved.items() if key.endswith(".tries")]
+        point.defer(point.write("tries", **kept, **wait))
+        point.park(delay)
+    records = {**workflow.saved, **workflow.deferred}
+    earlier = [each.value for key, each in records.items() if key.endswith(".tries")]
     # A job has `KEPT_ERRORS` numbered error records. Failed attempts of the job use the lowest
     # numbers, so failed steps count down from the highest.
     slot = -1 - sum(json.loads(value)["count"] for value in earlier)
@@ -269,9 +280,10 @@ async def _failed(point: Checkpoint, call: Callable[..., Any], error: Exception)
         exc_info=error if decision.unexpected and failure.printable else None,
         extra=job_event("step.failed", job, step=point.name, error=decision.message),
     )
+    point.original = error
     if not is_final:
-        point.defer(point.write("tries", count=tries, error=decision.message, due=due))
-        workflow.park(point, delay, error=error)
-    return _result(
-        point, call, await point.save(point.write("value", error=decision.message)), error
-    )
+        point.defer(point.write("tries", count=tries, error=decision.message, **wait))
+        point.park(delay)
+    final = point.write("value", error=decision.message, error_type=error_type(error))
+    if (await point.add(final)).version != final.version:
+        point.original = None

@@ -3,55 +3,66 @@
 from __future__ import annotations
 
 import functools
-import json
 import math
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_NAME
 from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.tasks._definition.annotations import codec_of
 
 if TYPE_CHECKING:
-    from datetime import timedelta
-
     from alkstore_core._records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
-    from alkstore_core.worker._tasks.workflows.workflow import Checkpoint
+    from alkstore_core.tasks._running.job_context import When
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 SENDER_S: Final = 2
 """Seconds to postpone a timeout while an open transaction holds an uncommitted signal."""
 
 
-async def sleep(point: Checkpoint, duration: float | timedelta | datetime) -> None:
+async def sleep(point: Checkpoint, duration: When) -> None:
     """Suspend the job until a deadline, which is saved when the job first reaches this call."""
-    if left := await _seconds_left(point, duration):
-        point.workflow.park(point, left)
+    if not point.had_turn() and (left := await _seconds_left(point, duration)):
+        point.park(left)
 
 
-async def wait_for(point: Checkpoint, kind: Any, limit: float | timedelta | datetime | None) -> Any:
-    """Return the value of a signal, or suspend the job until the signal arrives."""
-    saved = point.get("signal")
-    if saved is None:
+async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any) -> Any:
+    """Return the value of a signal, or suspend the job until the signal arrives.
+
+    Without `signal`, the signal's record is the outcome, and a timeout takes its place. With it,
+    the checkpoint saves its own outcome, so that a timeout leaves the signal open.
+    """
+    if signal is not None and not (isinstance(signal, str) and 0 < len(signal) <= MAX_NAME):
+        point.fail(f"a signal's name has 1 to {MAX_NAME} characters, not {signal!r:.{MAX_NAME}}")
+    point.signal = name = signal or point.name
+    part: layout.Part = "value" if signal or point.has("value") else "signal"
+    if not (point.has(part) or point.has("signal")):
         left = layout.FOREVER_S if limit is None else await _seconds_left(point, limit)
         if left:
-            point.workflow.park(point, left, signal=True)
-        first = await point.on_store(functools.partial(_time_out, point.write("signal")))
-        if first is None:
-            point.workflow.park(point, SENDER_S, signal=True)
-        point.workflow.remember((first,))
-        saved = json.loads(first.value)
+            point.park(left, signal=name)
+        if signal:
+            await point.read("signal")
+        elif first := await point.on_store(functools.partial(_time_out, point.write("signal"))):
+            point.workflow.remember((first,))
+        else:
+            point.park(SENDER_S, signal=name)
+    if not point.has(part):
+        sent = point.get("signal") or {}
+        text = encode_stored(sent["value"]).decode() if "value" in sent else None
+        await point.add(point.write("value", text))
+    saved = point.outcome(part)
     if "value" not in saved:
-        error = TimeoutError(f"signal {point.name!r} did not arrive in time")
-        point.workflow.deferred.pop(point.key("until"), None)
-        point.raise_failure(error, ("signal", "until"))
+        point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")
     try:
         return codec_of(kind).decode(saved["value"])
     except CodecError as error:
         # If this error makes the job dead, the invalid signal is deleted, so that the job can wait
         # for a valid signal after a redrive.
-        point.raise_failure(CodecError(f"signal {point.name!r}: {error}"), ("signal", "until"))
+        point.raise_failure(CodecError(f"signal {name!r}: {error}"), "value", "signal", "until")
 
 
 async def _time_out(write: RecordWrite, records: Records) -> StoredRecord | None:
@@ -66,20 +77,20 @@ async def _time_out(write: RecordWrite, records: Records) -> StoredRecord | None
         return (await session.get_records((write.key,)))[0]
 
 
-async def _seconds_left(point: Checkpoint, limit: float | timedelta | datetime) -> int:
-    context, saved = point.workflow.context, point.get("until")
-    if saved is not None and saved["until"] <= (context.job.claimed_at or 0):
-        return 0
-    now = await point.now()
+async def _seconds_left(point: Checkpoint, limit: When) -> int:
+    saved, now = point.get("until"), point.workflow.context.job.claimed_at or 0
+    if saved is None or saved["until"] > now:
+        now = await point.now()
     if saved is not None:
         until: int = saved["until"]
     else:
         until = min(_deadline(point, limit, now), now + layout.FOREVER_S)
         point.defer(point.write("until", until=until))
+    point.due = until
     return max(until - now, 0)
 
 
-def _deadline(point: Checkpoint, limit: float | timedelta | datetime, now: int) -> int:
+def _deadline(point: Checkpoint, limit: When, now: int) -> int:
     if isinstance(limit, datetime):
         if limit.utcoffset() is None:
             point.fail(f"{limit!r} has no time zone")

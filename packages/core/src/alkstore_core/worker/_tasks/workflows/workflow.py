@@ -5,29 +5,29 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn, TypeVar
+import logging
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from alkstore_core._records import new_id
 from alkstore_core._state.flows import layout
-from alkstore_core._state.flows.layout import MAX_JOB_BYTES, MAX_NAME
-from alkstore_core.errors import AlkstoreError, InvalidArgument
-from alkstore_core.spi import RecordWrite
-from alkstore_core.support.exceptions import (
-    ClaimLost,
-    Fail,
-    Parked,
-    Retry,
-    Suspended,
-    Unhandled,
-)
+from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core.support.exceptions import Fail, Parked, Suspended, Unhandled
+from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._running.factories import in_atomic_block
-from alkstore_core.tasks._stores import stores
-from alkstore_core.worker._tasks.workflows.suspension import Waits
+from alkstore_core.worker._tasks.workflows.branches import (
+    LOCK_PATIENCE_S,
+    Branch,
+    Branches,
+    inside,
+    track,
+)
+from alkstore_core.worker._tasks.workflows.checkpoint import FORMAT, Checkpoint
+from alkstore_core.worker._tasks.workflows.redrive import Failures
+from alkstore_core.worker._tasks.workflows.run_state import RunState
+from alkstore_core.worker._tasks.workflows.turns import Turns
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable, Coroutine, Sequence
+    from collections.abc import Awaitable, Callable, Sequence
 
     from alkstore_core._records import Records
     from alkstore_core.spi import Settlement, StoredRecord
@@ -42,164 +42,115 @@ T = TypeVar("T")
 MAX_CHECKPOINTS: Final = 1000
 """The most checkpoints per job. Each resumption rereads them all, so total cost is quadratic."""
 
-IDLE_ITERATIONS: Final = 16
-"""A workflow's concurrent asyncio tasks count as idle after this many event loop iterations.
+_PARTS: Final = (".value", ".tries", ".until", ".children")
+"""The records that only a run which has entered their checkpoint writes."""
 
-The count restarts whenever one of them enters a checkpoint.
-"""
-
-_inside: Final[ContextVar[Checkpoint | None]] = ContextVar("alkstore_checkpoint", default=None)
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-class _MustWait(BaseException):
-    """Raised inside a checkpoint that has to wait. The task function gets `Suspended` instead."""
-
-
-class _Raised(NamedTuple):
-    """An error that a checkpoint has raised in the task function.
-
-    If the error makes the job dead, `deletions` and `records` reset the checkpoint, so that a
-    redrive runs it again. `entered` is the number of checkpoints that the function had entered when
-    the error was raised.
-    """
-
-    error: BaseException
-    entered: int
-    deletions: Sequence[tuple[str, str]]
-    records: Sequence[RecordWrite]
-
-
-class Workflow:
-    """The state of one execution of a task function, created at its first checkpoint."""
+class Workflow(RunState):
+    """One execution of a task function, created at its first checkpoint."""
 
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
-        self.context = context
-        self.task = task
-        self.run = run
-        self.host = host
-        self.saved: dict[str, StoredRecord | RecordWrite] = {}
-        self.size = 0
-        self.is_loaded = False
-        self.deferred: dict[str, RecordWrite] = {}
-        """Records to commit with the attempt's outcome, if the worker still holds the claim."""
-        self.raised: list[_Raised] = []
-        self.names: set[str] = set()
-        self.ending: Exception | None = None
-        """The exception that will end this attempt, whatever the task function does from now on."""
-        self._waits = Waits()
-        self._is_over = False
-        self._unhandled: list[_Raised] = []
-        self._in_flight: dict[asyncio.Future[None], asyncio.Task[Any] | None] = {}
-        self._retried: BaseException | None = None
+        super().__init__(context, task, run, host)
+        self._root = Branch(None, None)
+        self._turns: Turns | None = None
+        self._owner: object = None
+        self._loading = asyncio.Lock()
+        self._failures = Failures()
+        self._resets: list[Checkpoint] = []
+        self._is_woken = False
+        """Whether `suspend` has cancelled the function's own task."""
 
-    @contextlib.asynccontextmanager
-    async def checkpoint(self, kind: str, name: str, *, blocks: bool) -> AsyncGenerator[Checkpoint]:
-        """Enter a checkpoint. `blocks` is true for a synchronous caller without an event loop."""
-        self._check(kind, name)
-        self.names.add(name)
-        point = Checkpoint(self, kind, name, blocks=blocks)
-        done = None if blocks else asyncio.get_running_loop().create_future()
-        if done is not None:
-            self._in_flight[done] = asyncio.current_task()
-        token = _inside.set(point)
+    async def checkpoint(
+        self, kind: str, name: str, work: Callable[..., Awaitable[T]], *args: Any, blocks: bool
+    ) -> T:
+        """Return `await work(checkpoint, *args)`. `blocks` is true for a synchronous caller."""
+        self._check(kind, name, blocks=blocks)
+        branches = None if blocks else self._branches()
+        branch = self._root if branches is None else branches.current()
+        point = Checkpoint(self, branch, kind, name, blocks=blocks)
+        point.check_claim()
+        self.entered[name], branch.away_since = point.prefix, None
+        self._failures.entered(branch)
+        token = inside.set(point)
         try:
-            if not self.is_loaded:
-                self.remember(await point.on_store(self._read))
-                self.is_loaded = True
-            yield point
-        except _MustWait:
-            pass
-        else:
-            return
+            if self._turns is None or branches is None:
+                return await self._work(point, work, args)
+            point.turns = self._turns
+            return await self._turns.run(point, self._work(point, work, args))
         finally:
-            # `reset` raises if the garbage collector closes this generator in another context.
+            self._failures.left(point)
+            # `reset` raises if the garbage collector closes this coroutine in another context.
             with contextlib.suppress(ValueError):
-                _inside.reset(token)
-            if done is not None:
-                del self._in_flight[done]
-                done.cancel()
-        if not blocks:
-            await self._let_branches_continue()
-        if self.ending is None and not self._is_over:
-            self.ending = Parked(0)
-            self.ending.__cause__, self._retried = self._retried, None
-        raise Suspended
+                inside.reset(token)
 
-    async def _let_branches_continue(self) -> None:
-        """Let the task function's other asyncio tasks run until they also have to wait.
+    def _suspend_branches(self, points: Sequence[Checkpoint]) -> None:
+        """End the attempt, because all of the function's branches wait at these checkpoints."""
+        for point in points:
+            is_retry = point.kind in {"step", "transaction"}
+            if not (is_retry or self.lacks_turns) and point.branch.has_timeout():
+                point.fail(
+                    "it is inside an asyncio timeout, which cannot outlast a wait; use "
+                    "job.wait_for(timeout=...), or race it against job.sleep"
+                )
+            point.suspend()
+        for branch in self.context.branches.away():
+            if branch.patience() != LOCK_PATIENCE_S:
+                _log.warning(
+                    "%s: job %d waits without %r, which is taking too long to reach a checkpoint; "
+                    "move what it awaits into a step",
+                    *(self.run.route.executor.label, self.run.job.id, branch.task()),
+                    extra=job_event("branch.left", self.run.job),
+                )
+            if branch.parent is None:
+                # It may be waiting for one of the branches that end now.
+                self._is_woken = branch.task().cancel()
+        for branch in list(self.context.branches.tasks.values()):
+            branch.unwind()
 
-        One of them may cause the event that this checkpoint is waiting for.
-        """
-        idle = 0
-        while idle < IDLE_ITERATIONS and self.ending is None and not self._is_over:
-            entered = len(self.names)
-            if self._in_flight:
-                await asyncio.wait(self._in_flight)
-                idle = 0
-            await asyncio.sleep(0)
-            idle = idle + 1 if entered == len(self.names) else 0
+    async def close(self, *, abort: bool) -> None:
+        """End the branches of a function that has ended. Unless `abort`, save their steps first."""
+        self.is_over, self._owner = True, asyncio.current_task()
+        if (turns := self._turns) is None or self.context.branches is None:
+            return
+        for task in list(self.context.branches.tasks):
+            if task is not self._owner:
+                task.add_done_callback(_ignore_suspension)
+        turns.release()
+        try:
+            if not abort:
+                await turns.emptied()
+        finally:
+            # Cancel the steps that are still running, so that none outlives the job's claim.
+            self._is_aborted = True
+            for point in turns.open:
+                if not point.branch.task().cancelling():
+                    point.branch.task().cancel()
+            await turns.emptied()
 
-    def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None:
-        """Cache committed checkpoint records, and add their size to the job's total."""
-        for each in records:
-            self.size += 0 if each.key in self.saved else len(each.value)
-            self.saved[each.key] = each
-
-    def stop(self, ending: Exception) -> NoReturn:
-        """End the attempt with `ending`, an exception that the task function cannot catch."""
-        if self.ending is None or isinstance(self.ending, Parked):
-            self.ending = ending
-        raise Suspended
-
-    def check_claim(self) -> None:
-        """Stop the task function if the job's claim may have expired."""
-        if self.context.store.mark() >= self.run.lost_at:
-            self.stop(ClaimLost(f"the claim of job {self.context.ref} may have expired"))
-
-    def park(
-        self,
-        point: Checkpoint,
-        seconds: float = layout.FOREVER_S,
-        *,
-        signal: bool = False,
-        children: tuple[str, int] | None = None,
-        error: BaseException | None = None,
-    ) -> NoReturn:
-        """Suspend the job for `seconds`, or until its signal arrives or its children end."""
-        due = self.context.store.mark() + seconds
-        self._waits.add(point.kind, point.name, due, point.name if signal else None, children)
-        self._retried = self._retried or error
-        raise _MustWait
-
-    async def finish(self, error: BaseException | None) -> None:
-        """Wait for the running steps, then raise the exception that must end the attempt, if any.
+    def finish(self, error: BaseException | None) -> None:
+        """Raise the exception that must end the attempt, if any.
 
         `error` is what the task function raised. If this method returns normally, the attempt ends
         with the function's own result or error.
         """
-        self._is_over = True
-        is_cancelled = isinstance(error, asyncio.CancelledError)
-        try:
-            if self._in_flight and not is_cancelled:
-                # Let concurrent steps finish and save their values, or the next run would repeat
-                # them.
-                await asyncio.wait(self._in_flight)
-        finally:
-            # Cancel the steps that are still running, so that none outlives the job's claim.
-            for task in self._in_flight.values():
-                if task is not None and not task.cancelling():
-                    task.cancel()
-            if self._in_flight:
-                await asyncio.wait(self._in_flight)
-            self._retried = None
-        if is_cancelled:
+        self.is_over, self._turns, self._owner = True, None, None
+        failures, self._failures = self._failures, Failures()
+        if isinstance(error, asyncio.CancelledError) and (self.run.cause or not self._is_woken):
             return
-        self._unhandled = [each for each in self.raised if _contains(error, each.error)]
-        self.raised = []
-        if self._unhandled and (self.ending is None or isinstance(self.ending, Parked)):
+        unhandled = [point for point in failures.raised if _contains(error, point.error)]
+        # A run that ended before it caught up with the earlier ones does not know what they did.
+        if (resets := failures.to_reset(unhandled)) and (unhandled or self._has_caught_up()):
+            self._resets = resets
+        first = unhandled[0].error if unhandled else None
+        for point in failures.raised:
+            if point.error is not None and point.original is not None:
+                point.error.__cause__ = point.original  # For logs and error trackers.
+            point.error = point.original = None  # Their tracebacks refer to the checkpoint.
+        if first is not None and (self.ending is None or isinstance(self.ending, Parked)):
             self.ending = None
-            raise Unhandled(first := self._unhandled[0].error) from first
-        self._unhandled = []
+            raise Unhandled(first) from first
         if (ending := self.ending) is not None:
             # Store a new exception in place of the one that is about to be raised. The raised
             # exception's traceback refers to this object, so keeping it would create a reference
@@ -213,11 +164,11 @@ class Workflow:
     def with_writes(self, decision: Decision, settlement: Settlement) -> Settlement:
         """Return `settlement` with the checkpoint records that have not been saved yet.
 
-        If the job is being suspended, also add its delay and a record of what it is waiting for.
+        If the job is being suspended, also add its delay and what it is waiting for.
         """
         context, ref = self.context, self.context.ref
         records, deletions = {**self.deferred}, []
-        is_parked = isinstance(self.ending, Parked) and bool(self._waits.checkpoints)
+        is_parked = isinstance(self.ending, Parked) and bool(self.waits.checkpoints)
         if decision.outcome is Outcome.ACKED:
             records = {}
             # Detach the children of each unfinished `gather`, so that they keep running after the
@@ -228,144 +179,103 @@ class Workflow:
                     base = json.loads(each.value)["base"]
                     deletions.append((layout.fan_outs(ref) + base, base))
         elif decision.outcome is Outcome.DEAD:
-            # Reset the failed checkpoint so that a redrive runs it again. Skip the reset if the
-            # function has entered another checkpoint since the failure, because it has then already
-            # acted on that failure.
-            for raised in self._unhandled:
-                if raised.entered == len(self.names):
-                    deletions += raised.deletions
-                    records.update({write.key: write for write in raised.records})
+            for point in self._resets:
+                for key in map(point.key, point.resets):
+                    records.pop(key, None)
+                    deletions += [(key, self.saved[key].version)] if key in self.saved else []
+                if point.has("children"):
+                    records[point.key("again")] = point.write("again")
         elif is_parked and decision.requested and decision.outcome is Outcome.RELEASED:
-            settlement = self._waits.suspend(context, self.task, settlement)
-        self._unhandled = []
+            settlement = self.waits.suspend(context, self.task, settlement)
+        self._resets = []
         merged = {write.key: write for write in (*settlement.records, *records.values())}
         return settlement._replace(
             records=list(merged.values()), deletions=(*settlement.deletions, *deletions)
         )
 
+    def _branches(self) -> Branches | None:
+        """Return the function's branches, or `None` if the caller is the only one."""
+        context, task = self.context, asyncio.current_task()
+        if context.root is None:
+            if self.task.is_async:
+                return None  # The caller is an `around` function.
+        elif (
+            task is None
+            or task.get_loop() is not context.root.get_loop()
+            or (task is context.root and context.branches is None)
+        ):
+            return None
+        branches = context.branches = context.branches or Branches(context.root)
+        if self._turns is None:
+            self._turns = Turns(self, branches, self._suspend_branches)
+            # Failures from before the first branch belong to the function's own task.
+            self._root.parent = self._root = branches.root
+        track(asyncio.get_running_loop())  # A plain function may run a loop of its own.
+        return branches
+
+    async def _work(
+        self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
+    ) -> T:
+        if not self.is_loaded:
+            async with self._loading if point.turns else contextlib.nullcontext():
+                if not self.is_loaded:
+                    self._load(await point.on_store(self._read))
+        return await work(point, *args)
+
     async def _read(self, records: Records) -> list[StoredRecord]:
         return [stored async for stored in records.scan(layout.steps(self.context.ref))]
 
-    def _check(self, kind: str, name: object) -> None:
+    def _load(self, records: Sequence[StoredRecord]) -> None:
+        self.remember(records)
+        self.lacks_turns = any(
+            each.key.endswith(_PARTS) and not each.value.startswith(FORMAT) for each in records
+        )
+        self.is_loaded = True
+        self.read_turns()
+
+    def _has_caught_up(self) -> bool:
+        reached = set(self.entered.values())
+        saved = (key for key in self.saved if key.endswith(_PARTS))
+        return all(key[: key.rindex(".") + 1] in reached for key in saved)
+
+    def _check(self, kind: str, name: object, *, blocks: bool) -> None:
         context = self.context
-        if self.ending is not None or self._is_over:
+        if self.ending is not None or (
+            # An `around` function may call checkpoints after the task function has ended.
+            self.is_over and (blocks or asyncio.current_task() is not self._owner)
+        ):
             raise Suspended
         if context.cancel_requested or context.overdue:
             self.stop(Parked(0))
-        self.check_claim()
         if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
             problem = f"needs a name of 1 to {MAX_NAME} characters as its first argument"
-        elif (outer := _inside.get()) is not None and outer.workflow is self:
+        elif (outer := inside.get()) is not None and outer.workflow is self:
             problem = f"is inside {outer}; checkpoints cannot be nested"
         elif in_atomic_block():
             problem = (
                 "is inside atomic(), which a wait would roll back; use job.transaction instead"
             )
-        elif name in self.names:
+        elif name in self.entered:
             problem = "repeats the name of another checkpoint; in a loop, add the index to it"
-        elif len(self.names) >= MAX_CHECKPOINTS:
+        elif len(self.entered) >= MAX_CHECKPOINTS:
             problem = f"exceeds the limit of {MAX_CHECKPOINTS} checkpoints; continue in a new job"
+        elif self.timed_out:
+            problem = (
+                f"follows an asyncio timeout around {self.timed_out}, which a later run would not "
+                "repeat; put the timeout inside a step's function, or use job.wait_for(timeout=...)"
+            )
         else:
             return
         self.stop(Fail(f"{kind} {name!r:.{MAX_NAME}} {problem}"))
 
 
-class Checkpoint:
-    """One call of `step`, `sleep` or another checkpoint, and its records."""
-
-    def __init__(self, workflow: Workflow, kind: str, name: str, *, blocks: bool) -> None:
-        self.workflow = workflow
-        self.kind = kind
-        self.name = name
-        self.blocks = blocks
-        self.ref: str = workflow.context.ref
-        self.store = workflow.context.store
-        self._position = len(workflow.names)
-
-    def __str__(self) -> str:
-        return f"{self.kind} {self.name!r}"
-
-    async def on_store(self, work: Callable[[Records], Coroutine[Any, Any, T]]) -> T:
-        """Run `work` on the worker's store.
-
-        A store error stops the task function instead of being raised in it, where it could be
-        mistaken for an error of the step.
-        """
-        try:
-            if self.blocks:
-                return stores.call_sync(self.store, work)
-            return await stores.call(self.store, work)
-        except InvalidArgument as error:
-            self.fail(str(error))
-        except AlkstoreError as error:
-            hint = "; is it inside an open transaction?" if "locked" in str(error) else ""
-            retry = Retry(f"{self} cannot reach the database: {error}{hint}")
-            retry.__cause__ = error
-            self.workflow.stop(retry)
-
-    async def now(self) -> int:
-        """Return the engine's time."""
-        return await self.on_store(lambda records: records.store.now())
-
-    def fail(self, problem: str) -> NoReturn:
-        """Stop the task function and dead-letter the job, because the workflow's code is wrong."""
-        self.workflow.stop(Fail(f"{self}: {problem}"))
-
-    def key(self, part: layout.Part) -> str:
-        """Return the key of one of the checkpoint's records."""
-        return layout.step(self.ref, self.name, part)
-
-    def get(self, part: layout.Part) -> dict[str, Any] | None:
-        """Return what is saved in one of the checkpoint's records."""
-        stored = self.workflow.saved.get(self.key(part))
-        return None if stored is None else json.loads(stored.value)
-
-    def write(self, part: layout.Part, text: str | None = None, **fields: Any) -> RecordWrite:
-        """Build one of the checkpoint's records. `text` is the JSON of its `value`."""
-        value = json.dumps({"name": self.name, "kind": self.kind, "n": self._position, **fields})
-        if text is not None:
-            value = f'{value[:-1]}, "value": {text}}}'
-            if self.workflow.size + len(value) > MAX_JOB_BYTES:
-                self.fail(f"the job's saved values exceed {MAX_JOB_BYTES} bytes; save ids instead")
-        return RecordWrite(self.key(part), value, new_id(), self.workflow.task.status_ttl, self.ref)
-
-    def defer(self, write: RecordWrite) -> None:
-        """Queue a record to be committed together with this attempt's outcome."""
-        self.workflow.deferred[write.key] = write
-
-    async def save(self, write: RecordWrite) -> dict[str, Any]:
-        """Store a record, unless another run of the job has already stored one with its key.
-
-        Return the parsed value of whichever record was stored first.
-        """
-
-        async def add(records: Records) -> StoredRecord | RecordWrite:
-            while not await (await records.writer()).add_records((write,)):
-                if (first := await records.get(write.key)) is not None:
-                    return first
-            return write
-
-        stored = await self.on_store(add)
-        self.workflow.remember((stored,))
-        value: dict[str, Any] = json.loads(stored.value)
-        return value
-
-    def raise_failure(
-        self, error: BaseException, parts: Sequence[layout.Part], *records: RecordWrite
-    ) -> NoReturn:
-        """Raise a checkpoint's saved failure in the task function.
-
-        If the failure makes the job dead, the checkpoint's records named in `parts` are deleted and
-        `records` are written, so that a redrive runs the checkpoint again.
-        """
-        workflow = self.workflow
-        found = [workflow.saved.get(self.key(part)) for part in parts]
-        deletions = [(stored.key, stored.version) for stored in found if stored is not None]
-        workflow.raised.append(_Raised(error, len(workflow.names), deletions, records))
-        raise error
+def _ignore_suspension(task: asyncio.Task[Any]) -> None:
+    """Keep asyncio from logging the exception that ends a branch after its function has ended."""
+    if not task.cancelled():
+        task.exception()
 
 
-def _contains(outer: BaseException | None, error: BaseException) -> bool:
+def _contains(outer: BaseException | None, error: BaseException | None) -> bool:
     if isinstance(outer, BaseExceptionGroup):
         return any(_contains(inner, error) for inner in outer.exceptions)
     return outer is error

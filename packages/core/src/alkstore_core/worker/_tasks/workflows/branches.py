@@ -1,0 +1,204 @@
+"""Track the asyncio tasks and timeouts that a task function starts.
+
+asyncio does not report which tasks a function has started, whether they can still run, or which
+timeouts surround an `await`. So the worker wraps the event loop's methods that schedule them. The
+wrappers only take notes, and pass each call on.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import time
+import weakref
+from contextvars import Context, ContextVar
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.support.exceptions import Suspended
+from alkstore_core.tasks._running.context import running_job
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+PATIENCE_S: Final = 5.0
+"""Real seconds to wait for a branch that awaits something other than a checkpoint or a branch.
+
+It is limited because the branch may be a background task that never ends.
+"""
+LOCK_PATIENCE_S: Final = 0.2
+"""The same for a branch that awaits a lock or semaphore, which a waiting branch probably holds."""
+MAX_SPINS: Final = 1000
+"""Protects `Branches.settle` from a branch that never blocks, such as a loop around `sleep(0)`."""
+
+_TIMEOUTS: Final = frozenset({"asyncio.timeouts", "asyncio.tasks", "anyio._backends._asyncio"})
+_JOINS: Final = ("TaskGroup.", "_wait", "as_completed.", "_AsCompletedIterator.")
+
+inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
+"""The checkpoint in which the current code runs."""
+tick: Final = itertools.count(1).__next__
+"""Returns increasing numbers, which tell the order of two events in this process."""
+
+
+class Branch:
+    """One asyncio task of a task function."""
+
+    def __init__(self, task: asyncio.Task[Any] | None, parent: Branch | None) -> None:
+        self.task: Callable[[], Any] = weakref.ref(task) if task else lambda: None
+        self.parent = parent
+        self.born = tick()
+        self.timeouts: list[asyncio.Handle] = []
+        self.timed_out = 0
+        """The `tick` at which one of its timeouts last expired."""
+        self.away_since: float | None = None
+
+    def lineage(self) -> Iterator[Branch]:
+        """Yield this branch, the one that started it, and so on."""
+        branch: Branch | None = self
+        while branch is not None:
+            yield branch
+            branch = branch.parent
+
+    def has_timeout(self) -> bool:
+        """Return whether an asyncio timeout limits this branch."""
+        return any(not each.cancelled() for branch in self.lineage() for each in branch.timeouts)
+
+    def patience(self) -> float:
+        """Return how long to wait for this blocked branch, or 0 if it awaits other branches."""
+        if type(self._awaited()) is not asyncio.Future:
+            return 0
+        calls = self._asyncio_calls()
+        if calls[-1] == "wait_for" or any(name.startswith(_JOINS) for name in calls):
+            return 0
+        return LOCK_PATIENCE_S if calls[-1].endswith(".acquire") else PATIENCE_S
+
+    def unwind(self) -> None:
+        """Raise `Suspended` in `gather` or `wait`, which could return it as a branch's result."""
+        awaited = self._awaited()
+        if (
+            awaited is not None
+            and not awaited.done()
+            and (
+                type(awaited).__name__ == "_GatheringFuture" or self._asyncio_calls()[-1] == "_wait"
+            )
+        ):
+            awaited.set_exception(Suspended())
+
+    def _awaited(self) -> asyncio.Future[Any] | None:
+        awaited = getattr(self.task(), "_fut_waiter", None)
+        return awaited if isinstance(awaited, asyncio.Future) else None
+
+    def _asyncio_calls(self) -> list[str]:
+        calls, call = [""], self.task().get_coro()
+        while (frame := getattr(call, "cr_frame", None)) is not None:
+            if frame.f_globals.get("__name__", "").startswith(("asyncio.", "anyio.")):
+                calls.append(frame.f_code.co_qualname)
+            call = call.cr_await
+        return calls
+
+
+class Branches:
+    """The asyncio tasks of one call of a task function, whose own task is `root`."""
+
+    def __init__(self, root: asyncio.Task[Any] | None) -> None:
+        self.root = Branch(root, None)
+        self.has_scheduled = False
+        self.tasks = weakref.WeakKeyDictionary({root: self.root} if root else {})
+
+    def current(self) -> Branch:
+        """Return the branch that is running."""
+        if (task := asyncio.current_task()) is None:
+            return self.root
+        return self.tasks.get(task) or self.tasks.setdefault(task, Branch(task, self.root))
+
+    def away(self) -> list[Branch]:
+        """Return the branches that await something other than a checkpoint or another branch."""
+        return [branch for branch in list(self.tasks.values()) if branch.patience()]
+
+    def are_coming(self) -> bool:
+        """Return whether to keep waiting for a branch that is `away`."""
+        now, are_coming = time.monotonic(), False
+        for branch in self.away():
+            branch.away_since = branch.away_since or now
+            are_coming |= now < branch.away_since + branch.patience()
+        return are_coming
+
+    async def settle(self) -> None:
+        """Return once the event loop has no callback left to run for any branch."""
+        hooks = track(asyncio.get_running_loop())
+        hooks.watch(1)
+        try:
+            for _ in range(MAX_SPINS):
+                # Callbacks run in order, so all those that are scheduled now run during the sleep.
+                self.has_scheduled = False
+                await asyncio.sleep(0)
+                if not self.has_scheduled:
+                    return
+        finally:
+            hooks.watch(-1)
+
+
+def _branches() -> Branches | None:
+    """Return the branches of the task function to which the current code belongs."""
+    attempt: Any = running_job.get(None)
+    if attempt is None or inside.get() is not None or asyncio._get_running_loop() is None:  # noqa: SLF001
+        return None
+    if attempt.branches is None and attempt.root is not None:
+        attempt.branches = Branches(attempt.root)
+    branches: Branches | None = attempt.branches
+    return branches
+
+
+class _Hooks:
+    def __init__(self, loop: Any) -> None:
+        self._loop = loop
+        self._watchers = 0
+        self._call_soon, self._create_task = loop.call_soon, loop.create_task
+        loop.create_task = self._note_task
+        loop.call_at, loop.call_later = map(_noting_timeouts, (loop.call_at, loop.call_later))
+
+    def watch(self, change: int) -> None:
+        # `call_soon` is called too often to leave it wrapped.
+        if not self._watchers:
+            self._call_soon, self._loop.call_soon = self._loop.call_soon, self._note_callback
+        self._watchers += change
+        if not self._watchers:
+            self._loop.call_soon = self._call_soon
+
+    def _note_callback(self, callback: Any, *args: Any, context: Context | None = None) -> Any:
+        attempt: Any = running_job.get(None) if context is None else context.get(running_job)
+        point = inside.get() if context is None else context.get(inside)
+        if attempt is not None and attempt.branches is not None and point is None:
+            attempt.branches.has_scheduled = True
+        return self._call_soon(callback, *args, context=context)
+
+    def _note_task(self, coro: Any, **options: Any) -> Any:
+        if (branches := _branches()) is None:
+            return self._create_task(coro, **options)
+        parent, task = branches.current(), self._create_task(coro, **options)
+        # An eager task may already have reached a checkpoint.
+        branches.tasks.setdefault(task, Branch(task, parent)).parent = parent
+        return task
+
+
+def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
+    def note(when: float, callback: Any, *args: Any, **options: Any) -> Any:
+        if getattr(callback, "__module__", "") not in _TIMEOUTS or not (branches := _branches()):
+            return schedule(when, callback, *args, **options)
+
+        def expire() -> None:
+            branch.timed_out = tick()
+            handle.cancel()
+            callback(*args)
+
+        branch, handle = branches.current(), schedule(when, expire, **options)
+        branch.timeouts = [*(each for each in branch.timeouts if not each.cancelled()), handle]
+        return handle
+
+    return note
+
+
+def track(loop: Any) -> _Hooks:
+    """Track the branches of the task functions that run on `loop`, from now on."""
+    if (hooks := getattr(loop, "alkstore_hooks", None)) is None:
+        hooks = loop.alkstore_hooks = _Hooks(loop)
+    return hooks

@@ -1,0 +1,77 @@
+"""What the checkpoints of one run of a workflow share."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, NoReturn
+
+from alkstore_core._state.flows import layout
+from alkstore_core.support.exceptions import Parked, Suspended
+from alkstore_core.worker._tasks.workflows.suspension import Waits
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.host import Host
+
+
+class RunState:
+    """The saved records of a job, and how its current run is going to end."""
+
+    def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
+        self.context = context
+        self.task = task
+        self.run = run
+        self.host = host
+        self.saved: dict[str, StoredRecord | RecordWrite] = {}
+        self.size = 0
+        self.is_loaded = False
+        self.lacks_turns = False
+        """Whether release 0.3 has run the job. It did not save the order of its branches."""
+        self.deferred: dict[str, RecordWrite] = {}
+        """Records to commit with the attempt's outcome, if the worker still holds the claim."""
+        self.entered: dict[str, str] = {}
+        """The key prefix of each checkpoint that the function has entered, by its name."""
+        self.ending: Exception | None = None
+        """The exception that will end this attempt, whatever the task function does from now on."""
+        self.is_over = False
+        """Whether the task function has returned or raised."""
+        self.timed_out = ""
+        """A checkpoint that an asyncio timeout has cancelled."""
+        self.history: dict[str, None] = {}
+        """The tokens of the saved turns that this run has not reached, in order; see `turns.py`."""
+        self.waits = Waits()
+        self._turn_records = 0
+        self._is_aborted = False
+
+    def next_turn_key(self) -> str:
+        """Return the key of the next record that lists turns."""
+        return f"{layout.steps(self.context.ref)}turn-{self._turn_records}"
+
+    def read_turns(self) -> None:
+        """Add the turns from newly saved records to `history`."""
+        while (stored := self.saved.get(self.next_turn_key())) is not None:
+            self.history.update(dict.fromkeys(json.loads(stored.value)))
+            self._turn_records += 1
+
+    def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None:
+        """Cache committed checkpoint records, and add the size of their values to the total."""
+        for each in records:
+            if each.key not in self.saved and each.key.endswith(".value"):
+                self.size += len(each.value)
+            self.saved[each.key] = each
+
+    def is_interrupted(self) -> bool:
+        """Return whether the worker is stopping the function, so that its steps must stop too."""
+        context = self.context
+        return bool(self._is_aborted or self.run.cause or context.cancel_requested)
+
+    def stop(self, ending: Exception) -> NoReturn:
+        """End the attempt with `ending`, an exception that the task function cannot catch."""
+        if self.ending is None or isinstance(self.ending, Parked):
+            self.ending = ending
+        raise Suspended

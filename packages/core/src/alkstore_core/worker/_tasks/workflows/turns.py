@@ -1,0 +1,209 @@
+"""Make concurrent branches see the outcomes of their checkpoints in the same order in every run.
+
+A checkpoint returns only in its *turn*, and the next turn begins when all branches are blocked
+again. If several checkpoints are open, the order of the turns is saved first, and later runs follow
+it. Whatever depends on that order then repeats too: which failure wins, and where a branch is
+cancelled. A turn is identified by a *token*, which changes if a redrive replaces the outcome.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from alkstore_core._records import record
+from alkstore_core._state import keys
+from alkstore_core.support.exceptions import Snooze, Suspended
+from alkstore_core.tasks._running.context import running_job
+from alkstore_core.worker._tasks.workflows.branches import inside, tick
+from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
+from alkstore_core.worker._tasks.workflows.shield import shield
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine
+
+    from alkstore_core.worker._tasks.workflows.branches import Branches
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.run_state import RunState
+
+T = TypeVar("T")
+
+POLL_S: Final = 0.01
+
+
+class Turns:
+    """The open checkpoints of one run whose function has branches."""
+
+    def __init__(
+        self, workflow: RunState, branches: Branches, suspend: Callable[[list[Checkpoint]], None]
+    ) -> None:
+        self._workflow = workflow
+        self._branches = branches
+        self._suspend = suspend
+        self.open: dict[Checkpoint, None] = {}
+        self._undecided: set[Checkpoint] = set()
+        """The checkpoints that are still finding out whether they have to wait."""
+        self._blocked: dict[Checkpoint, asyncio.Future[None]] = {}
+        self._ready: dict[str, Checkpoint] = {}
+        self._latest = ""
+        self._cause: Checkpoint | None = None
+        self._changed: asyncio.Future[None] | None = None
+        self._conductor: asyncio.Task[None] | None = None
+
+    async def run(self, point: Checkpoint, work: Coroutine[Any, Any, T]) -> T:
+        """Do a checkpoint's work, and return or raise its outcome in its turn."""
+        self.open[point] = None
+        self._undecided.add(point)
+        self._notify()
+        try:
+            return await shield(self._run(point, work), functools.partial(self._postpone, point))
+        finally:
+            del self.open[point]
+            self.start(point)
+
+    def start(self, point: Checkpoint) -> None:
+        """Let other checkpoints take their turns while this one calls its function."""
+        self._undecided.discard(point)
+        self._notify()
+
+    async def take(self, point: Checkpoint) -> None:
+        """Wait for a checkpoint's turn. One without a token waits until it is cancelled."""
+        if self._has_ended():
+            raise Suspended
+        loop = asyncio.get_running_loop()
+        self._blocked[point] = turn = loop.create_future()
+        self._offer(point)
+        try:
+            await turn
+        finally:
+            self._blocked.pop(point, None)
+            self._ready.pop(point.token, None)
+        if self._has_ended():
+            raise Suspended
+        for message in point.cancels:
+            point.branch.task().cancel(message)
+        if point.cancels:
+            await loop.create_future()
+
+    def release(self) -> None:
+        """Raise `Suspended` in the blocked checkpoints, because the run has ended."""
+        for point in list(self._blocked):
+            self._wake(point)
+
+    async def emptied(self) -> None:
+        """Wait until no checkpoint is open."""
+        while self.open and self._conductor is not None:
+            await asyncio.wait((self._conductor,))
+
+    async def _run(self, point: Checkpoint, work: Coroutine[Any, Any, T]) -> T:
+        try:
+            value = await work
+        except MustWait:
+            point.token = ""
+            await self.take(point)
+            raise AssertionError("only a cancellation or the run's end can follow") from None
+        except Exception:
+            await self.take(point)
+            raise
+        await self.take(point)
+        return value
+
+    def _postpone(self, point: Checkpoint, message: object) -> bool:
+        """Postpone a cancellation until the checkpoint's turn, if another branch asks for it."""
+        workflow = self._workflow
+        if (
+            inside.get() is point
+            or running_job.get(None) is not workflow.context
+            or workflow.is_interrupted()
+        ):
+            return False
+        point.branch.task().uncancel()
+        if not point.cancels:
+            point.cancelled_at = tick()
+            point.cause, point.cancel_token = self._cause, keys.digest(self._latest + point.name)
+        point.cancels.append(message)
+        if any(branch.timed_out > point.entered for branch in point.branch.lineage()):
+            workflow.timed_out = str(point)
+        if point in self._blocked:
+            self._ready.pop(point.token, None)
+            self._offer(point)
+        return True
+
+    def _offer(self, point: Checkpoint) -> None:
+        if point.cancels:
+            point.token, point.due = point.cancel_token, 0
+        if point.token:
+            self._ready[point.token] = point
+        self.start(point)
+
+    def _wake(self, point: Checkpoint) -> None:
+        self._ready.pop(point.token, None)
+        if not (turn := self._blocked.pop(point)).done():
+            turn.set_result(None)
+
+    def _has_ended(self) -> bool:
+        return self._workflow.ending is not None or self._workflow.is_over
+
+    def _notify(self) -> None:
+        if self._changed is not None and not self._changed.done():
+            self._changed.set_result(None)
+        if self._conductor is None and self.open:
+            token = inside.set(next(iter(self.open)))  # The new task is not a branch.
+            self._conductor = asyncio.create_task(self._conduct())
+            self._conductor.add_done_callback(self._conducted)
+            inside.reset(token)
+
+    def _conducted(self, conductor: asyncio.Task[None]) -> None:
+        self._conductor = None
+        if not conductor.cancelled() and isinstance(error := conductor.exception(), Exception):
+            self._workflow.ending = error
+        self._notify()
+
+    async def _conduct(self) -> None:
+        while self.open:
+            self._changed = changed = asyncio.get_running_loop().create_future()
+            await self._branches.settle()
+            with contextlib.suppress(Suspended):
+                if self._has_ended():
+                    self.release()
+                    await changed
+                elif self._undecided or not (self._ready or len(self._blocked) == len(self.open)):
+                    await changed
+                elif self.open and not await self._advance():
+                    await asyncio.wait((changed,), timeout=POLL_S)
+
+    async def _advance(self) -> bool:
+        """Begin or save the next turn, or suspend the job. Return false to wait for a branch."""
+        ready, history = self._ready, self._workflow.history
+        is_next_missing = next(iter(history)) not in ready if history else not ready
+        if is_next_missing and self._branches.are_coming():
+            return False
+        if not ready:
+            self._suspend(list(self._blocked))
+            return True
+        token = next((each for each in history if each in ready), None)
+        if token is None:
+            first = min(ready.values(), key=lambda point: point.due)
+            if len(self.open) > 1 or first.cancels or self._branches.away():
+                await self._save(first, [t for t, each in ready.items() if each.due == first.due])
+                return True
+            token = first.token
+        history.pop(token, None)
+        point = ready[token]
+        self._latest, self._cause = token, point.cause if point.cancels else point
+        self._wake(point)
+        return True
+
+    async def _save(self, point: Checkpoint, tokens: list[str]) -> None:
+        workflow = self._workflow
+        point.check_claim()
+        if deferred := list(workflow.deferred.values()):
+            # These turns may depend on a deadline or a failed attempt.
+            await point.put(deferred)
+        write = record(workflow.next_turn_key(), tokens, workflow.task.status_ttl, point.ref)
+        if (await point.add(write)).version != write.version:
+            # An overlapping delivery chose first. Start over, to follow its choice.
+            point.stop(Snooze(0))
+        workflow.read_turns()

@@ -1,0 +1,96 @@
+"""Encode a step's value. If no annotation can restore it, save its types beside it."""
+
+from __future__ import annotations
+
+import pkgutil
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored
+from alkstore_core.tasks._definition.annotations import codec_of, return_codec
+from alkstore_core.tasks._definition.catalog import CATALOGS
+from alkstore_core.tasks._refs.refs import TaskRef
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.tasks._definition.definition import Definition
+
+_PLAIN: Final = (type(None), bool, int, float, str)
+_COLLECTIONS: Final = {kind.__name__: kind for kind in (list, tuple, set, frozenset)}
+
+
+def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, Any]]:
+    """Return the JSON of what `function` returned, and the other fields to save with it."""
+    refs: list[object] = []
+    rejection = None
+    if not isinstance(value[0] if type(value) is list and value else value, TaskRef):
+        codec = return_codec(function)
+        try:
+            return codec.encode(value), {}
+        except CodecError as error:
+            rejection = None if codec.type is Any else str(error)
+    try:
+        data, types = _describe(value, refs)
+    except (CodecError, RecursionError) as error:
+        problem = str(error) if isinstance(error, CodecError) else "it is nested too deep"
+        raise CodecError(rejection or problem) from None
+    if rejection and not refs:
+        raise CodecError(rejection)
+    return encode_stored(data).decode(), {"types": types}
+
+
+def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition) -> Any:
+    """Rebuild a value from the fields of its record, in a job of `task`."""
+    if "types" in saved:
+        return _build(saved["value"], saved["types"], task)
+    return return_codec(function).decode(saved["value"])
+
+
+def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
+    kind = type(value)
+    if kind in _PLAIN:
+        return value, None
+    if kind is TaskRef:
+        refs.append(value)
+        return value.id, ["ref", value._task and value._task.name, value.duplicate]
+    if isinstance(value, dict):
+        pairs, types = _describe(list(value.items()), refs)
+        return dict(pairs) if all(type(key) is str for key in value) else pairs, ["dict", types]
+    if kind in _COLLECTIONS.values():
+        items = [_describe(item, refs) for item in value]
+        return [data for data, _ in items], [kind.__name__, *(types for _, types in items)]
+    return codec_of(kind).to_json(value), f"{kind.__module__}:{kind.__qualname__}"
+
+
+def _build(data: Any, types: Any, task: Definition) -> Any:
+    match types:
+        case None:
+            return data
+        case ["ref", name, duplicate]:
+            # ruff: noqa: SLF001 - internal to core.
+            apps = sorted(CATALOGS, key=lambda app: app._tasks is not task.siblings)
+            app = next((each for each in apps if name in each._tasks), apps[0])
+            return TaskRef(app._tasks.get(name), app, data, duplicate)
+        case ["dict", pairs]:
+            return dict(_build(data.items() if isinstance(data, dict) else data, pairs, task))
+        case [kind, *items]:
+            return _COLLECTIONS[kind](_build(*pair, task) for pair in zip(data, items, strict=True))
+    return codec_of(_class_named(types)).decode(data)
+
+
+def _class_named(name: str) -> type:
+    found: object = None
+    if "<locals>" in name:
+        classes: list[type] = [object]
+        for each in classes:
+            classes += type.__subclasses__(each)
+            found = each if f"{each.__module__}:{each.__qualname__}" == name else found
+    else:
+        try:
+            found = pkgutil.resolve_name(name)
+        except (ImportError, AttributeError, ValueError):
+            found = None
+    if not isinstance(found, type):
+        raise CodecError(f"class {name} is not defined; give the function a return annotation")
+    return found

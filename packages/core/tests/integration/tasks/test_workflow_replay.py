@@ -1,0 +1,462 @@
+"""Every run of a workflow sees the same outcomes, and a redrive resumes the right ones."""
+
+import asyncio
+import contextlib
+import dataclasses
+import uuid
+from datetime import UTC, datetime
+from decimal import Decimal
+
+import pytest
+from flow_rig import redrive, settle, stored_job
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core import CodecError, DatabaseError
+from alkstore_core._records import Records, record
+from alkstore_core._state.flows import layout
+from alkstore_core.fleet import Fleet
+from alkstore_core.support.timers import Backoff
+from alkstore_core.worker import Fail, Retry, TaskFailed, current_job
+from alkstore_mem.testing import drain
+
+pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+class DeclinedError(Exception):
+    """An error of the application."""
+
+
+@dataclasses.dataclass
+class Price:
+    """A value that JSON alone does not restore."""
+
+    amount: Decimal
+
+
+class Shop:
+    """Steps that note their name in `effects`, and fail while it is in `broken`."""
+
+    def __init__(self):
+        self.effects, self.broken = [], {}
+
+    async def act(self, name, after=None):
+        """Run the step `name`. If `after` is given, it ends only once that checkpoint is saved."""
+        job = current_job()
+
+        async def work():
+            self.effects.append(name)
+            if after:
+                await until(lambda: Records(job.store).get(layout.step(job.id, after, "value")))
+            if name in self.broken:
+                raise self.broken[name]
+
+        await job.step(name, work)
+
+
+@pytest.fixture
+def shop():
+    """The steps of a test."""
+    return Shop()
+
+
+async def together(*branches):
+    """Run branches in a `TaskGroup`."""
+    async with asyncio.TaskGroup() as group:
+        for branch in branches:
+            group.create_task(branch)
+
+
+async def pause():
+    """Make the function run twice more."""
+    for name in "12":
+        await current_job().sleep(name, 1000)
+
+
+class TestBranches(OnEveryEngine):
+    """Branches that fail, race or are cancelled."""
+
+    @pytest.mark.parametrize("at", ["step", "own step", "retry", "sleep", "signal", "child"])
+    async def test_cancelled_branch_goes_no_further(self, app, shop, at):
+        """Its running step is saved, and nothing of it happens after the refund."""
+        shop.broken = {"reserve": Fail(), **({"charge": Retry("", 5)} if at == "retry" else {})}
+        child = app.task(lambda: None, name="child")
+
+        async def pay(job):
+            await shop.act("charge", after="reserve" if "step" in at else None)
+            await {
+                "signal": lambda: job.wait_for("go"),
+                "child": lambda: job.call("go", child.using(delay=5).bind()),
+            }.get(at, lambda: job.sleep("go", 5 * (at == "sleep")))()
+            await shop.act("ship")
+
+        async def reserve(job):
+            await job.sleep("first", 0 if "step" in at else 1)
+            await shop.act("reserve")
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            job = current_job()
+            try:
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(together(reserve(job)))
+                    await (pay(job) if at == "own step" else together(pay(job)))
+            except* TaskFailed:
+                await shop.act("refund")
+            await pause()
+
+        ref = await order.enqueue()
+        await drain(app, advance=2, collect_errors=True)
+        await ref.signal("go")
+        await settle(app)
+        assert (shop.effects, await ref.result()) == (["charge", "reserve", "refund"], None)
+
+    async def test_branch_that_release_3_cancelled(self, app, store, shop):
+        """That release did not save the cancelled step, which must not run after the refund."""
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            try:
+                await together(shop.act("charge"), shop.act("reserve"))
+            except* TaskFailed:
+                await pause()
+
+        ref = await order.enqueue()
+        failure = {"name": "reserve", "kind": "step", "n": 2, "error": "failed"}
+        write = record(layout.step(ref.id, "reserve", "value"), failure, 60, ref.id)
+        await Records(store).replace(None, write)
+        await settle(app)
+        assert (shop.effects, await ref.result()) == ([], None)
+
+    async def test_same_failure_wins(self, app, shop):
+        """Later runs get the failure that came first, with its type and without its cause."""
+        shop.broken, seen = {"slow": Fail(), "quick": DeclinedError()}, []
+
+        @app.task(max_attempts=1)
+        async def order() -> None:
+            try:
+                await asyncio.gather(shop.act("slow", after="quick"), shop.act("quick"))
+            except TaskFailed as error:
+                seen.append((error.error_type, error.__cause__, error.__context__))
+            await pause()
+
+        await order.enqueue()
+        await settle(app)
+        assert seen == [(f"{__name__}.DeclinedError", None, None)] * 3
+
+    @pytest.mark.parametrize("winner", ["sleep", "signal"])
+    async def test_same_branch_wins_a_race(self, app, winner):
+        """The loser's event comes too, before the next run."""
+        seen = []
+
+        @app.task
+        async def order() -> None:
+            job = current_job()
+            racers = {"signal": job.wait_for("go"), "sleep": job.sleep("limit", 5)}
+            tasks = [asyncio.create_task(each, name=name) for name, each in racers.items()]
+            done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            seen.extend(task.get_name() for task in done)
+            await pause()
+
+        ref = await order.enqueue()
+        await drain(app, advance=5 if winner == "sleep" else 4)
+        await ref.signal("go")
+        await settle(app)
+        assert set(seen) == {winner}
+
+    async def test_wait_lets_a_busy_branch_reach_its_step(self, app, shop):
+        """The branch awaits a thread, many turns of the event loop and nested branches first."""
+
+        async def ask():
+            await asyncio.to_thread(int)
+            for _ in range(50):
+                await asyncio.sleep(0)
+            nested = shop.act("write")
+            for _ in range(30):
+                nested = asyncio.gather(nested)
+            await nested
+            await shop.act("send")
+
+        @app.task
+        async def order() -> None:
+            await asyncio.gather(current_job().wait_for("approval"), ask())
+
+        await order.enqueue()
+        await drain(app)
+        assert shop.effects == ["write", "send"]
+
+    async def test_return_ends_the_job(self, app, shop):
+        """A branch that still waits does not suspend the job while `around` cleans up."""
+        shop.broken = {"reserve": Fail()}
+
+        @contextlib.asynccontextmanager
+        async def session(job):
+            yield
+            await job.step("audit", shop.effects.append, "audit")
+
+        @app.task(keep_result=60, around=[session])
+        async def order() -> None:
+            with contextlib.suppress(TaskFailed):
+                await asyncio.gather(shop.act("reserve"), current_job().wait_for("go"))
+
+        ref = await order.enqueue()
+        await drain(app)
+        assert ((await ref.status()).state, shop.effects) == ("succeeded", ["reserve", "audit"])
+
+    async def test_step_keeps_its_task_and_its_own_timeout(self, app):
+        """The protection from other branches changes neither."""
+
+        async def work(task) -> bool:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(0.001):
+                    await asyncio.Event().wait()
+            return asyncio.current_task() is task
+
+        async def branch():
+            return await current_job().step("work", work, asyncio.current_task())
+
+        @app.task(keep_result=60)
+        async def order() -> list[bool]:
+            return await asyncio.gather(branch())
+
+        ref = await order.enqueue()
+        await drain(app)
+        assert await ref.result() == [True]
+
+    async def test_plain_function_with_its_own_loop(self, app, shop):
+        """Its branches take turns too."""
+
+        async def main():
+            await together(current_job().sleep("a", 5), shop.act("one"), shop.act("two"))
+
+        ref = await app.task(lambda: asyncio.run(main()), name="a", keep_result=60).enqueue()
+        await drain(app)
+        assert shop.effects == ["one", "two"]
+        await settle(app)
+        assert (await ref.result(), shop.effects) == (None, ["one", "two"])
+
+    @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "expired", "retry"])
+    async def test_asyncio_timeout(self, app, shop, how):
+        """It is rejected around a wait, and once it has expired. A step's retry may be inside."""
+        shop.broken = {"charge": Retry("", 5)}
+
+        @app.task
+        async def order() -> None:
+            job = current_job()
+            if how == "wait_for":
+                await asyncio.wait_for(job.wait_for("go"), 60)
+            elif how == "wait":
+                await asyncio.wait([asyncio.create_task(job.wait_for("go"))], timeout=60)
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(0.05 if how == "expired" else 60) as limit:
+                    if how == "expired":
+                        await job.step("slow", until, limit.expired)
+                    await (shop.act("charge") if how == "retry" else job.sleep("a", 5))
+            await shop.act("fallback")
+
+        ref = await order.enqueue()
+        await settle(app)
+        assert ("asyncio timeout" in (await ref.status()).last_error) == (how != "retry")
+        assert shop.effects == ["charge"] * 3 * (how == "retry")
+
+
+class TestRedrive(OnEveryEngine):
+    """What one redrive resumes."""
+
+    @pytest.mark.parametrize("how", ["gather", "group", "collect", "later", "wrapped"])
+    async def test_every_branch_resumes(self, app, store, shop, how):
+        """That includes a dead child that the parent has not yet heard of."""
+        shop.broken = dict.fromkeys(("a", "b", "child"), Fail())
+
+        @app.task
+        async def child() -> None:
+            await shop.act("child")
+
+        @app.task(keep_result=60, max_attempts=1)
+        async def order() -> None:
+            branches = shop.act("a"), shop.act("b", "a"), current_job().call("c", child.bind())
+            if how == "collect":
+                for error in filter(None, await asyncio.gather(*branches, return_exceptions=True)):
+                    raise error
+            elif how == "later":
+                tasks = list(map(asyncio.create_task, branches))
+                await shop.act("first", after="b")
+                await shop.act("second")
+                await asyncio.gather(*tasks)
+            elif how == "wrapped":
+                try:
+                    await asyncio.gather(*branches)
+                except TaskFailed as error:
+                    raise DeclinedError from error
+            else:
+                await (together if how == "group" else asyncio.gather)(*branches)
+
+        ref = await order.enqueue()
+        await settle(app)
+        shop.broken = {}
+        await redrive(store, ref)
+        await settle(app)
+        assert await ref.result() is None
+        assert [shop.effects.count(name) for name in ("a", "b", "child")] == [2, 2, 2]
+
+    @pytest.mark.parametrize("how", ["gather", "group", "sibling", "race"])
+    async def test_compensated_branches_do_not_resume(self, app, store, shop, how):
+        """A card that was declined is not charged after the order has been given up."""
+        shop.broken = dict.fromkeys(("charge", "notify", "reserve"), Fail())
+
+        async def release():
+            try:
+                await current_job().wait_for("go")
+            except asyncio.CancelledError:
+                await shop.act("notify")
+
+        @app.task
+        async def order() -> None:
+            if how == "sibling":
+                await together(shop.act("charge"), release())
+            with contextlib.suppress(TaskFailed, ExceptionGroup):
+                charge = shop.act("charge", after="reserve" if how != "race" else "notify")
+                if how == "race":
+                    loser = asyncio.create_task(charge)
+                    await shop.act("winner")
+                    loser.cancel()
+                else:
+                    run = together if how == "group" else asyncio.gather
+                    await run(charge, shop.act("reserve"))
+            await asyncio.gather(shop.act("notify"))
+
+        ref = await order.enqueue()
+        await settle(app)
+        await redrive(store, ref)
+        await settle(app)
+        assert (shop.effects.count("charge"), shop.effects.count("notify")) == (1, 2)
+
+    async def test_cancelled_child_runs_again(self, app, store):
+        """So does its own child, which was running and was cancelled with it."""
+        starts = []
+
+        @app.task
+        async def render() -> None:
+            starts.append(layout.parent_of(current_job().job))
+            if len(starts) == 1:
+                await asyncio.Event().wait()
+
+        chapter = app.task(lambda: current_job().call_sync("a", render.bind()), name="chapter")
+        book = app.task(lambda: current_job().call_sync("a", chapter.bind()), name="book")
+        ref = await book.enqueue()
+
+        async def is_gone(each):
+            return await stored_job(store, each) is None
+
+        async with running(app):
+            await until(lambda: starts)
+            (page,) = (await Fleet(store).workflow(starts[0])).children
+            await app.ref(starts[0]).cancel()
+            await reaches(ref, state="failed")
+            await until(lambda: is_gone(page.ref))
+            await redrive(store, ref)
+            await until(lambda: is_gone(ref))
+        assert len(starts) == 2
+
+
+class TestOutcomes(OnEveryEngine):
+    """Values, failures and signals."""
+
+    @pytest.mark.parametrize("plain", [False, True])
+    async def test_value_outlasts_an_outage(self, app, store, monkeypatch, plain):
+        """The write is retried, so the step runs once and uses no attempt."""
+        calls, writer = [], Records.writer
+
+        async def unreachable(records):
+            if 0 < len(calls) < 4:
+                calls.append("outage")
+                raise DatabaseError("down")
+            return await writer(records)
+
+        async def order() -> None:
+            await current_job().step("charge", calls.append, "charge")
+
+        def order_sync() -> None:
+            current_job().step_sync("charge", calls.append, "charge")
+
+        monkeypatch.setattr(Records, "writer", unreachable)
+        monkeypatch.setattr(Backoff, "FIRST", 0.001)
+        ref = await app.task(order_sync if plain else order, max_attempts=1).enqueue()
+        await drain(app)
+        assert (calls, await stored_job(store, ref)) == (["charge"] + ["outage"] * 3, None)
+
+    async def test_values_without_annotations(self, app):
+        """Each run gets them back with their types, and refs that work."""
+
+        @dataclasses.dataclass
+        class Local:
+            id: uuid.UUID
+
+        now, seen = datetime.now(UTC), []
+        values = [uuid.uuid4(), Price(Decimal(1)), {"at": (now, {1}), now: [b"x", None]}]
+        values += [{"local": Local(uuid.uuid4())}]
+        double = app.task(lambda number: 2 * number, name="double", keep_result=10**6)
+
+        @app.task(keep_result=60)
+        async def order() -> list[int]:
+            job = current_job()
+            seen.append([await job.step(f"v{n}", lambda n=n: values[n]) for n in range(4)])
+            refs = [await job.step("one", double.enqueue, 1)]
+            refs += await job.step("many", app.enqueue_many, [double.bind(2)])
+            await pause()
+            return [await each.result() for each in refs]
+
+        ref = await order.enqueue()
+        await drain(app, advance=True)
+        assert (await ref.result(), seen) == ([2, 4], [values] * 3)
+
+    async def test_error_type_of_children(self, app, shop):
+        """A child that is a workflow passes on the type of its step's error."""
+        shop.broken = {"charge": DeclinedError()}
+        plain = app.task(lambda: 1 / 0, name="plain", max_attempts=1)
+
+        @app.task(max_attempts=1)
+        async def flow() -> None:
+            await shop.act("charge")
+
+        @app.task(keep_result=60)
+        async def order() -> list[str]:
+            calls = [plain.bind(), flow.bind()]
+            errors = await current_job().gather("all", calls, return_exceptions=True)
+            return [each.error_type for each in errors]
+
+        ref = await order.enqueue()
+        await settle(app)
+        assert await ref.result() == ["ZeroDivisionError", f"{__name__}.DeclinedError"]
+
+    async def test_waiting_for_one_signal_again(self, app, shop):
+        """A timeout leaves the signal open, and stays a timeout after the signal has come."""
+
+        @app.task(keep_result=60)
+        async def order() -> list[object]:
+            job, rounds = current_job(), []
+            for n in range(3):
+                try:
+                    rounds.append(await job.wait_for(f"round-{n}", int, signal="go", timeout=10))
+                except TimeoutError:
+                    rounds.append(await shop.act(f"remind-{n}"))
+            await pause()
+            return rounds
+
+        ref = await order.enqueue()
+        await drain(app, advance=15)
+        assert [await ref.signal("go", value) for value in (7, 8)] == [True, False]
+        await drain(app, advance=True)
+        assert (await ref.result(), shop.effects) == ([None, 7, 7], ["remind-0"])
+
+    async def test_bad_signals_do_no_harm(self, app):
+        """One that contains itself is refused, and unread ones do not count as saved values."""
+        task = app.task(lambda: current_job().step_sync("a", int), name="a", keep_result=60)
+        ref, cycle = await task.enqueue(), []
+        cycle.append(cycle)
+        with pytest.raises(CodecError, match="contains itself"):
+            await ref.signal("go", cycle)
+        for n in range(17):
+            await ref.signal(str(n), "x" * 10**6)
+        await drain(app)
+        assert await ref.result() == 0
