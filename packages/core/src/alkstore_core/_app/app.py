@@ -181,7 +181,7 @@ class App(TaskRegistry):
         queue: str,
         *,
         concurrency: int | None = None,
-        timeout: float | timedelta | None = None,
+        timeout: float | timedelta | str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
         """Register the decorated function as the handler of a queue; see `Worker`.
@@ -200,7 +200,7 @@ class App(TaskRegistry):
         name: str,
         *,
         concurrency: int | None = None,
-        timeout: float | timedelta | None = None,
+        timeout: float | timedelta | str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> Callable[[H], H]:
         """Register the decorated function as the handler of an outbox; see `OutboxWorker`.
@@ -460,7 +460,7 @@ class App(TaskRegistry):
         self,
         name: str,
         concurrency: int | None,
-        timeout: float | timedelta | None,
+        timeout: float | timedelta | str | None,
         middlewares: Iterable[Middleware[JobHandle]],
         *,
         is_outbox: bool,

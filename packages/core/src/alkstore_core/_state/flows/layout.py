@@ -82,7 +82,6 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
-
     from alkstore_core.spi import StoredRecord
     from alkstore_core.values import Job
 

@@ -45,7 +45,7 @@ class Runner(ABC):
     def __str__(self) -> str:
         return self._label
 
-    def __init__(self, store: Store, grace: float | timedelta) -> None:
+    def __init__(self, store: Store, grace: float | timedelta | str) -> None:
         check_options(grace=grace)
         self._store = store
         self._grace = to_seconds(grace)

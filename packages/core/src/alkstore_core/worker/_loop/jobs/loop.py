@@ -99,7 +99,7 @@ class Loop(Runner):
         threads: Threads,
         *,
         concurrency: int,
-        grace: float | timedelta,
+        grace: float | timedelta | str,
         worker_id: str | None,
         log_fields: Mapping[str, str],
     ) -> None:

@@ -70,8 +70,8 @@ class Worker(Loop):
         handler: Handler,
         *,
         concurrency: int = 10,
-        timeout: float | timedelta | None = None,
-        grace: float | timedelta = 30.0,
+        timeout: float | timedelta | str | None = None,
+        grace: float | timedelta | str = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> None:
@@ -127,8 +127,8 @@ class OutboxWorker(Worker):
         handler: Handler,
         *,
         concurrency: int = 10,
-        timeout: float | timedelta | None = None,
-        grace: float | timedelta = 30.0,
+        timeout: float | timedelta | str | None = None,
+        grace: float | timedelta | str = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
     ) -> None:

@@ -91,7 +91,7 @@ class Consumer(Runner):
         max_attempts: int | None = None,
         on_poison: Literal["stop", "skip"] = "stop",
         lease: int | timedelta = 30,
-        grace: float | timedelta = 30.0,
+        grace: float | timedelta | str = 30.0,
         middlewares: Iterable[Middleware[StreamEvent]] = (),
     ) -> None:
         super().__init__(store, grace)
