@@ -106,4 +106,7 @@ async def workflow_of(store: Store, ref: str | None, offset: int = 0) -> Workflo
 async def why_not_now(store: Store, job: Job | None) -> str | None:
     """Describe the waits that would keep a job from running after `Fleet.run_now`, if any."""
     flow = await workflow_of(store, ref_of(job) if job else None)
-    return " and ".join(what for what, _, _ in waits_of(flow)) if flow and flow.blocked else None
+    if flow and flow.blocked:
+        return " and ".join(what for what, _, _ in waits_of(flow))
+    now = await store.now()
+    return job and event_of((await with_waits(store, (job,), now))[0], now)

@@ -18,6 +18,7 @@ from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._state.flows import audit
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core.cli._root import root
+from alkstore_core.fleet._waits import why_not_now
 from alkstore_core.web import status_app
 from alkstore_core.worker import Fail
 from alkstore_core.worker._tasks.drain import Drain
@@ -265,5 +266,7 @@ async def test_views_show_no_placeholder(tmp_path):
         for text in (*shown, await cli(), await cli("--id", ref.id)):
             assert "its lock" in text
             assert not re.search(r"in \d+ ?[hd]", text)
+        assert "Run now" not in shown[1]
+        assert await why_not_now(store, job) == "its lock"
         fields = json.loads(await cli("--json"))["jobs"][1]
         assert (fields["waiting"], fields["run_at"]) == (True, job.created_at)

@@ -21,14 +21,13 @@ from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.limits import RECHECK_S, Limiter
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
-from alkstore_core.spi import Wait
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
 
     from alkstore_core._records import Records
     from alkstore_core._state.flows.rechecks import Progress
-    from alkstore_core.spi import StoredRecord
+    from alkstore_core.spi import StoredRecord, Wait
     from alkstore_core.values import Job
 
 Released = dict[str, list[int]]
