@@ -203,6 +203,71 @@ class TestBranches(OnEveryEngine):
         await drain(app)
         assert ((await ref.status()).state, shop.effects) == ("succeeded", ["reserve", "audit"])
 
+    async def test_failed_group_waits_for_a_cleanup(self, app, shop):
+        """The failure is not taken for uncaught, and the group ends before any other turn."""
+        shop.broken, seen = {"reserve": Fail()}, []
+
+        async def hold(job):
+            try:
+                await job.wait_for("go")
+            finally:
+                await job.sleep("release", 5)
+
+        async def other(job):
+            seen.append(await job.sleep("other", 100))
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            job = current_job()
+            beside = asyncio.create_task(other(job))
+            with contextlib.suppress(ExceptionGroup):
+                await together(hold(job), shop.act("reserve"))
+            with contextlib.suppress(ExceptionGroup):
+                await together(job.wait_for("never"), job.wait_for("late", timeout=1))
+            seen.append(beside.done())
+            await pause()
+
+        ref = await order.enqueue()
+        await settle(app)
+        assert (await ref.result(), True in seen) == (None, False)
+
+    async def test_shutdown_starts_no_compensation(self, app, shop):
+        """The function cannot tell a shutdown from a cancellation by another branch."""
+
+        async def charge():
+            shop.effects.append("charge")
+            if len(shop.effects) == 1:
+                await asyncio.Event().wait()
+
+        @app.task
+        async def order() -> None:
+            try:
+                await current_job().step("charge", charge)
+            except asyncio.CancelledError:
+                await shop.act("refund")
+                raise
+
+        await order.enqueue()
+        async with running(app):
+            await until(lambda: shop.effects)
+        await drain(app)
+        assert shop.effects == ["charge"] * 2
+
+    @pytest.mark.parametrize("how", ["shield", "event"])
+    async def test_parent_that_needs_a_waiting_branch(self, app, monkeypatch, how):
+        """The job is suspended after the grace period, and resumes."""
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.GRACE_S", 0.01)
+
+        @app.task(keep_result=60, max_attempts=1)
+        async def order() -> None:
+            branch, done = asyncio.create_task(current_job().sleep("a", 5)), asyncio.Event()
+            branch.add_done_callback(lambda task: task.exception() or done.set())
+            await (asyncio.shield(branch) if how == "shield" else done.wait())
+
+        ref = await order.enqueue()
+        await drain(app, advance=True)
+        assert await ref.result() is None
+
     async def test_step_keeps_its_task_and_its_own_timeout(self, app):
         """The protection from other branches changes neither."""
 

@@ -253,7 +253,8 @@ class TaskExecutor(Executor):
         running_job.set(context)
         if not self._is_prepared:
             self._is_prepared = True
-            track(asyncio.get_running_loop())
+            with contextlib.suppress(AttributeError):  # Only branches need a loop that allows it.
+                track(asyncio.get_running_loop())
             watch_sessions(running_job)
         call = partial(task.function, *args, **kwargs)
         try:

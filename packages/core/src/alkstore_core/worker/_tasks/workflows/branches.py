@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import math
 import time
 import weakref
 from contextvars import Context, ContextVar
@@ -20,18 +21,14 @@ from alkstore_core.tasks._running.context import running_job
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-PATIENCE_S: Final = 5.0
-"""Real seconds to wait for a branch that awaits something other than a checkpoint or a branch.
-
-It is limited because the branch may be a background task that never ends.
-"""
-LOCK_PATIENCE_S: Final = 0.2
-"""The same for a branch that awaits a lock or semaphore, which a waiting branch probably holds."""
+GRACE_S: Final = 5.0
+"""Real seconds to wait for a task that may never go on: see `Branch.grace`."""
+LOCK_GRACE_S: Final = 0.2
+"""The same for one that awaits a lock or semaphore, which a waiting branch probably holds."""
 MAX_SPINS: Final = 1000
 """Protects `Branches.settle` from a branch that never blocks, such as a loop around `sleep(0)`."""
 
 _TIMEOUTS: Final = frozenset({"asyncio.timeouts", "asyncio.tasks", "anyio._backends._asyncio"})
-_JOINS: Final = ("TaskGroup.", "_wait", "as_completed.", "_AsCompletedIterator.")
 
 inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
 """The checkpoint in which the current code runs."""
@@ -49,7 +46,9 @@ class Branch:
         self.timeouts: list[asyncio.Handle] = []
         self.timed_out = 0
         """The `tick` at which one of its timeouts last expired."""
-        self.away_since: float | None = None
+        self.has_checkpoints = parent is None
+        self.has_children = False
+        self.busy_since: float | None = None
 
     def lineage(self) -> Iterator[Branch]:
         """Yield this branch, the one that started it, and so on."""
@@ -62,36 +61,43 @@ class Branch:
         """Return whether an asyncio timeout limits this branch."""
         return any(not each.cancelled() for branch in self.lineage() for each in branch.timeouts)
 
-    def patience(self) -> float:
-        """Return how long to wait for this blocked branch, or 0 if it awaits other branches."""
+    def grace(self) -> float:
+        """Return how long to wait for this blocked branch before the job is suspended.
+
+        That is 0 if it awaits a checkpoint or other tasks. There is no limit if it does I/O between
+        checkpoints. There is one if it may be a background task, or may need a waiting branch to
+        set an event or release a lock.
+        """
         if type(self._awaited()) is not asyncio.Future:
             return 0
         calls = self._asyncio_calls()
-        if calls[-1] == "wait_for" or any(name.startswith(_JOINS) for name in calls):
+        module, name = calls[-1]
+        joins = [n for m, n in calls if m in {"asyncio.tasks", "asyncio.taskgroups"}]
+        if name == "wait_for" or set(joins) - {"sleep", "wait_for"}:
             return 0
-        return LOCK_PATIENCE_S if calls[-1].endswith(".acquire") else PATIENCE_S
+        if name == "acquire":
+            return LOCK_GRACE_S
+        is_coupled = module.startswith(("asyncio.locks", "asyncio.queues", "anyio."))
+        is_coupled |= self.has_children and not name  # Such as `asyncio.shield`.
+        return math.inf if self.has_checkpoints and not is_coupled else GRACE_S
 
     def unwind(self) -> None:
         """Raise `Suspended` in `gather` or `wait`, which could return it as a branch's result."""
-        awaited = self._awaited()
-        if (
-            awaited is not None
-            and not awaited.done()
-            and (
-                type(awaited).__name__ == "_GatheringFuture" or self._asyncio_calls()[-1] == "_wait"
-            )
-        ):
+        if (awaited := self._awaited()) is None or awaited.done():
+            return
+        is_gather = type(awaited) is not asyncio.Future and not isinstance(awaited, asyncio.Task)
+        if is_gather or ("asyncio.tasks", "wait") in self._asyncio_calls():
             awaited.set_exception(Suspended())
 
     def _awaited(self) -> asyncio.Future[Any] | None:
         awaited = getattr(self.task(), "_fut_waiter", None)
         return awaited if isinstance(awaited, asyncio.Future) else None
 
-    def _asyncio_calls(self) -> list[str]:
-        calls, call = [""], self.task().get_coro()
+    def _asyncio_calls(self) -> list[tuple[str, str]]:
+        calls, call = [("", "")], self.task().get_coro()
         while (frame := getattr(call, "cr_frame", None)) is not None:
-            if frame.f_globals.get("__name__", "").startswith(("asyncio.", "anyio.")):
-                calls.append(frame.f_code.co_qualname)
+            if (module := frame.f_globals.get("__name__", "")).startswith(("asyncio.", "anyio.")):
+                calls.append((module, frame.f_code.co_name))
             call = call.cr_await
         return calls
 
@@ -110,17 +116,17 @@ class Branches:
             return self.root
         return self.tasks.get(task) or self.tasks.setdefault(task, Branch(task, self.root))
 
-    def away(self) -> list[Branch]:
+    def busy(self) -> list[Branch]:
         """Return the branches that await something other than a checkpoint or another branch."""
-        return [branch for branch in list(self.tasks.values()) if branch.patience()]
+        return [branch for branch in list(self.tasks.values()) if branch.grace()]
 
-    def are_coming(self) -> bool:
-        """Return whether to keep waiting for a branch that is `away`."""
-        now, are_coming = time.monotonic(), False
-        for branch in self.away():
-            branch.away_since = branch.away_since or now
-            are_coming |= now < branch.away_since + branch.patience()
-        return are_coming
+    def may_continue(self) -> bool:
+        """Return whether to keep waiting for a branch that is `busy`."""
+        now, may_continue = time.monotonic(), False
+        for branch in self.busy():
+            branch.busy_since = branch.busy_since or now
+            may_continue |= now < branch.busy_since + branch.grace()
+        return may_continue
 
     async def settle(self) -> None:
         """Return once the event loop has no callback left to run for any branch."""
@@ -175,15 +181,18 @@ class _Hooks:
         if (branches := _branches()) is None:
             return self._create_task(coro, **options)
         parent, task = branches.current(), self._create_task(coro, **options)
+        parent.has_children = True
         # An eager task may already have reached a checkpoint.
         branches.tasks.setdefault(task, Branch(task, parent)).parent = parent
         return task
 
 
 def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
-    def note(when: float, callback: Any, *args: Any, **options: Any) -> Any:
-        if getattr(callback, "__module__", "") not in _TIMEOUTS or not (branches := _branches()):
-            return schedule(when, callback, *args, **options)
+    def note(*given: Any, **options: Any) -> Any:
+        is_timeout = len(given) > 1 and getattr(given[1], "__module__", "") in _TIMEOUTS
+        if not is_timeout or (branches := _branches()) is None:
+            return schedule(*given, **options)
+        when, callback, *args = given
 
         def expire() -> None:
             branch.timed_out = tick()

@@ -52,8 +52,8 @@ class MustWait(BaseException):
 class Checkpoint:
     """A checkpoint that a branch has entered. `blocks` is true for a synchronous caller."""
 
-    turns: Any = None
-    """The run's `Turns`, or `None` if the caller is synchronous or the only branch."""
+    sequencer: Any = None
+    """The run's `Sequencer`, or `None` if the caller is synchronous or the only branch."""
     due: float = 0
     """The time at which the outcome occurred, if that is a deadline. Earlier ones go first."""
     cancel_token = ""
@@ -81,7 +81,7 @@ class Checkpoint:
         self.ref: str = workflow.context.ref
         self.store = workflow.context.store
         self.token = keys.digest(name)
-        """Identifies the checkpoint's next turn; see `turns.py`."""
+        """Identifies the checkpoint's next turn; see `sequencer.py`."""
         self.prefix = f"{layout.steps(self.ref)}{self.token}."
         self.cancels: list[Any] = []
         """The messages of the cancellations that wait for the checkpoint's turn."""
@@ -93,7 +93,7 @@ class Checkpoint:
 
     def stop(self, ending: Exception) -> NoReturn:
         """End the attempt with `ending`, an exception that the task function cannot catch."""
-        if self.turns is not None and self.workflow.is_over:
+        if self.sequencer is not None and self.workflow.is_over:
             raise Suspended
         self.workflow.stop(ending)
 
@@ -115,7 +115,7 @@ class Checkpoint:
     ) -> NoReturn:
         """Wait for `seconds`, or until a signal arrives or children end."""
         self.wait = self.store.mark() + seconds, signal, children
-        if self.turns is not None:
+        if self.sequencer is not None:
             raise MustWait
         self.suspend()
         raise Suspended

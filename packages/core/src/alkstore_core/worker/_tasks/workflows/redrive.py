@@ -50,13 +50,13 @@ class Failures:
                 self._acted[each.parent] = max(self._acted.get(each.parent, 0), each.born)
         for point, holders in list(self._open.items()):
             for holder, since in holders:
-                heir = _heir(holder)
-                if heir is branch or any(
-                    each.parent is heir and each.born > since for each in branch.lineage()
+                receiver = _receiver(holder)
+                if receiver is branch or any(
+                    each.parent is receiver and each.born > since for each in branch.lineage()
                 ):
                     self._open.pop(point, None)
-                    if heir is not holder:
-                        self._recovered[heir] = since
+                    if receiver is not holder:
+                        self._recovered[receiver] = since
 
     def to_reset(self, unhandled: list[Checkpoint]) -> list[Checkpoint]:
         """Return the checkpoints to run again. The function raised the errors of `unhandled`."""
@@ -73,7 +73,7 @@ class Failures:
         ]
 
 
-def _heir(branch: Branch) -> Branch:
+def _receiver(branch: Branch) -> Branch:
     """Return a branch that is still running, or else the ancestor that got its outcome."""
     while branch.parent is not None:
         task = branch.task()

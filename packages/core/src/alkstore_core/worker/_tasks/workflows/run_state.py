@@ -30,7 +30,7 @@ class RunState:
         self.saved: dict[str, StoredRecord | RecordWrite] = {}
         self.size = 0
         self.is_loaded = False
-        self.lacks_turns = False
+        self.is_unordered = False
         """Whether release 0.3 has run the job. It did not save the order of its branches."""
         self.deferred: dict[str, RecordWrite] = {}
         """Records to commit with the attempt's outcome, if the worker still holds the claim."""
@@ -43,20 +43,20 @@ class RunState:
         self.timed_out = ""
         """A checkpoint that an asyncio timeout has cancelled."""
         self.history: dict[str, None] = {}
-        """The tokens of the saved turns that this run has not reached, in order; see `turns.py`."""
+        """The saved order of the outcomes that this run has not reached; see `sequencer.py`."""
         self.waits = Waits()
-        self._turn_records = 0
+        self._order_records = 0
         self._is_aborted = False
 
-    def next_turn_key(self) -> str:
+    def next_order_key(self) -> str:
         """Return the key of the next record that lists turns."""
-        return f"{layout.steps(self.context.ref)}turn-{self._turn_records}"
+        return f"{layout.steps(self.context.ref)}order-{self._order_records}"
 
-    def read_turns(self) -> None:
+    def read_order(self) -> None:
         """Add the turns from newly saved records to `history`."""
-        while (stored := self.saved.get(self.next_turn_key())) is not None:
+        while (stored := self.saved.get(self.next_order_key())) is not None:
             self.history.update(dict.fromkeys(json.loads(stored.value)))
-            self._turn_records += 1
+            self._order_records += 1
 
     def remember(self, records: Sequence[StoredRecord | RecordWrite]) -> None:
         """Cache committed checkpoint records, and add the size of their values to the total."""

@@ -121,11 +121,11 @@ async def _begin(point: Checkpoint) -> None:
         is_hurried = tries.get("run_now") != _run_now(point)
         if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
             point.park(left)
-    if point.turns is not None:
+    if point.sequencer is not None:
         # An earlier run may have cancelled this branch, so let the earlier turns go first.
-        if tries is not None or workflow.lacks_turns:
-            await point.turns.take(point)
-        point.turns.start(point)
+        if tries is not None or workflow.is_unordered:
+            await point.sequencer.take(point)
+        point.sequencer.start(point)
     point.due = 0
 
 

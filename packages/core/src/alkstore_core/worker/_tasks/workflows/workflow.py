@@ -15,7 +15,7 @@ from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._running.factories import in_atomic_block
 from alkstore_core.worker._tasks.workflows.branches import (
-    LOCK_PATIENCE_S,
+    LOCK_GRACE_S,
     Branch,
     Branches,
     inside,
@@ -24,7 +24,7 @@ from alkstore_core.worker._tasks.workflows.branches import (
 from alkstore_core.worker._tasks.workflows.checkpoint import FORMAT, Checkpoint
 from alkstore_core.worker._tasks.workflows.redrive import Failures
 from alkstore_core.worker._tasks.workflows.run_state import RunState
-from alkstore_core.worker._tasks.workflows.turns import Turns
+from alkstore_core.worker._tasks.workflows.sequencer import Sequencer
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
@@ -54,7 +54,7 @@ class Workflow(RunState):
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
         self._root = Branch(None, None)
-        self._turns: Turns | None = None
+        self._sequencer: Sequencer | None = None
         self._owner: object = None
         self._loading = asyncio.Lock()
         self._failures = Failures()
@@ -71,14 +71,15 @@ class Workflow(RunState):
         branch = self._root if branches is None else branches.current()
         point = Checkpoint(self, branch, kind, name, blocks=blocks)
         point.check_claim()
-        self.entered[name], branch.away_since = point.prefix, None
+        self.entered[name] = point.prefix
+        branch.has_checkpoints, branch.busy_since = True, None
         self._failures.entered(branch)
         token = inside.set(point)
         try:
-            if self._turns is None or branches is None:
+            if self._sequencer is None or branches is None:
                 return await self._work(point, work, args)
-            point.turns = self._turns
-            return await self._turns.run(point, self._work(point, work, args))
+            point.sequencer = self._sequencer
+            return await self._sequencer.run(point, self._work(point, work, args))
         finally:
             self._failures.left(point)
             # `reset` raises if the garbage collector closes this coroutine in another context.
@@ -89,14 +90,14 @@ class Workflow(RunState):
         """End the attempt, because all of the function's branches wait at these checkpoints."""
         for point in points:
             is_retry = point.kind in {"step", "transaction"}
-            if not (is_retry or self.lacks_turns) and point.branch.has_timeout():
+            if not (is_retry or self.is_unordered) and point.branch.has_timeout():
                 point.fail(
                     "it is inside an asyncio timeout, which cannot outlast a wait; use "
                     "job.wait_for(timeout=...), or race it against job.sleep"
                 )
             point.suspend()
-        for branch in self.context.branches.away():
-            if branch.patience() != LOCK_PATIENCE_S:
+        for branch in self.context.branches.busy():
+            if branch.grace() != LOCK_GRACE_S:
                 _log.warning(
                     "%s: job %d waits without %r, which is taking too long to reach a checkpoint; "
                     "move what it awaits into a step",
@@ -112,22 +113,22 @@ class Workflow(RunState):
     async def close(self, *, abort: bool) -> None:
         """End the branches of a function that has ended. Unless `abort`, save their steps first."""
         self.is_over, self._owner = True, asyncio.current_task()
-        if (turns := self._turns) is None or self.context.branches is None:
+        if (sequencer := self._sequencer) is None or self.context.branches is None:
             return
         for task in list(self.context.branches.tasks):
             if task is not self._owner:
                 task.add_done_callback(_ignore_suspension)
-        turns.release()
+        sequencer.release()
         try:
             if not abort:
-                await turns.emptied()
+                await sequencer.emptied()
         finally:
             # Cancel the steps that are still running, so that none outlives the job's claim.
             self._is_aborted = True
-            for point in turns.open:
+            for point in sequencer.open:
                 if not point.branch.task().cancelling():
                     point.branch.task().cancel()
-            await turns.emptied()
+            await sequencer.emptied()
 
     def finish(self, error: BaseException | None) -> None:
         """Raise the exception that must end the attempt, if any.
@@ -135,7 +136,10 @@ class Workflow(RunState):
         `error` is what the task function raised. If this method returns normally, the attempt ends
         with the function's own result or error.
         """
-        self.is_over, self._turns, self._owner = True, None, None
+        # A thread that waits does not hold up a failure in another one. A branch does, if a
+        # `TaskGroup` that has failed is still waiting for it.
+        may_fail = self.ending is None or (isinstance(self.ending, Parked) and not self._sequencer)
+        self.is_over, self._sequencer, self._owner = True, None, None
         failures, self._failures = self._failures, Failures()
         if isinstance(error, asyncio.CancelledError) and (self.run.cause or not self._is_woken):
             return
@@ -148,7 +152,7 @@ class Workflow(RunState):
             if point.error is not None and point.original is not None:
                 point.error.__cause__ = point.original  # For logs and error trackers.
             point.error = point.original = None  # Their tracebacks refer to the checkpoint.
-        if first is not None and (self.ending is None or isinstance(self.ending, Parked)):
+        if first is not None and may_fail:
             self.ending = None
             raise Unhandled(first) from first
         if (ending := self.ending) is not None:
@@ -206,18 +210,23 @@ class Workflow(RunState):
         ):
             return None
         branches = context.branches = context.branches or Branches(context.root)
-        if self._turns is None:
-            self._turns = Turns(self, branches, self._suspend_branches)
+        if self._sequencer is None:
+            self._sequencer = Sequencer(self, branches, self._suspend_branches)
             # Failures from before the first branch belong to the function's own task.
             self._root.parent = self._root = branches.root
-        track(asyncio.get_running_loop())  # A plain function may run a loop of its own.
+        try:
+            track(loop := asyncio.get_running_loop())  # A plain function may run its own loop.
+        except AttributeError:
+            self.stop(
+                Fail(f"workflows with branches need asyncio's or uvloop's loop, not {loop!r}")
+            )
         return branches
 
     async def _work(
         self, point: Checkpoint, work: Callable[..., Awaitable[T]], args: Sequence[Any]
     ) -> T:
         if not self.is_loaded:
-            async with self._loading if point.turns else contextlib.nullcontext():
+            async with self._loading if point.sequencer else contextlib.nullcontext():
                 if not self.is_loaded:
                     self._load(await point.on_store(self._read))
         return await work(point, *args)
@@ -227,11 +236,11 @@ class Workflow(RunState):
 
     def _load(self, records: Sequence[StoredRecord]) -> None:
         self.remember(records)
-        self.lacks_turns = any(
+        self.is_unordered = any(
             each.key.endswith(_PARTS) and not each.value.startswith(FORMAT) for each in records
         )
         self.is_loaded = True
-        self.read_turns()
+        self.read_order()
 
     def _has_caught_up(self) -> bool:
         reached = set(self.entered.values())
@@ -245,7 +254,7 @@ class Workflow(RunState):
             self.is_over and (blocks or asyncio.current_task() is not self._owner)
         ):
             raise Suspended
-        if context.cancel_requested or context.overdue:
+        if context.cancel_requested or context.overdue or self.run.cause:
             self.stop(Parked(0))
         if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
             problem = f"needs a name of 1 to {MAX_NAME} characters as its first argument"

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._records import record
 from alkstore_core._state import keys
-from alkstore_core.support.exceptions import Snooze, Suspended
+from alkstore_core.support.exceptions import Retry, Snooze, Suspended
 from alkstore_core.tasks._running.context import running_job
 from alkstore_core.worker._tasks.workflows.branches import inside, tick
 from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
@@ -33,7 +33,7 @@ T = TypeVar("T")
 POLL_S: Final = 0.01
 
 
-class Turns:
+class Sequencer:
     """The open checkpoints of one run whose function has branches."""
 
     def __init__(
@@ -50,7 +50,7 @@ class Turns:
         self._latest = ""
         self._cause: Checkpoint | None = None
         self._changed: asyncio.Future[None] | None = None
-        self._conductor: asyncio.Task[None] | None = None
+        self._dispatcher: asyncio.Task[None] | None = None
 
     async def run(self, point: Checkpoint, work: Coroutine[Any, Any, T]) -> T:
         """Do a checkpoint's work, and return or raise its outcome in its turn."""
@@ -85,6 +85,7 @@ class Turns:
         for message in point.cancels:
             point.branch.task().cancel(message)
         if point.cancels:
+            self._branches.has_scheduled = True  # The cancellation needs one more callback.
             await loop.create_future()
 
     def release(self) -> None:
@@ -94,8 +95,8 @@ class Turns:
 
     async def emptied(self) -> None:
         """Wait until no checkpoint is open."""
-        while self.open and self._conductor is not None:
-            await asyncio.wait((self._conductor,))
+        while self.open and self._dispatcher is not None:
+            await asyncio.wait((self._dispatcher,))
 
     async def _run(self, point: Checkpoint, work: Coroutine[Any, Any, T]) -> T:
         try:
@@ -113,11 +114,11 @@ class Turns:
     def _postpone(self, point: Checkpoint, message: object) -> bool:
         """Postpone a cancellation until the checkpoint's turn, if another branch asks for it."""
         workflow = self._workflow
-        if (
-            inside.get() is point
-            or running_job.get(None) is not workflow.context
-            or workflow.is_interrupted()
-        ):
+        if inside.get() is point or workflow.is_interrupted():
+            return False
+        if running_job.get(None) is not workflow.context:
+            # The function must not go on without this checkpoint, even if it catches the error.
+            workflow.ending = workflow.ending or Retry(f"{point} was cancelled from outside")
             return False
         point.branch.task().uncancel()
         if not point.cancels:
@@ -149,19 +150,19 @@ class Turns:
     def _notify(self) -> None:
         if self._changed is not None and not self._changed.done():
             self._changed.set_result(None)
-        if self._conductor is None and self.open:
+        if self._dispatcher is None and self.open:
             token = inside.set(next(iter(self.open)))  # The new task is not a branch.
-            self._conductor = asyncio.create_task(self._conduct())
-            self._conductor.add_done_callback(self._conducted)
+            self._dispatcher = asyncio.create_task(self._dispatch())
+            self._dispatcher.add_done_callback(self._dispatched)
             inside.reset(token)
 
-    def _conducted(self, conductor: asyncio.Task[None]) -> None:
-        self._conductor = None
-        if not conductor.cancelled() and isinstance(error := conductor.exception(), Exception):
+    def _dispatched(self, dispatcher: asyncio.Task[None]) -> None:
+        self._dispatcher = None
+        if not dispatcher.cancelled() and isinstance(error := dispatcher.exception(), Exception):
             self._workflow.ending = error
         self._notify()
 
-    async def _conduct(self) -> None:
+    async def _dispatch(self) -> None:
         while self.open:
             self._changed = changed = asyncio.get_running_loop().create_future()
             await self._branches.settle()
@@ -178,7 +179,7 @@ class Turns:
         """Begin or save the next turn, or suspend the job. Return false to wait for a branch."""
         ready, history = self._ready, self._workflow.history
         is_next_missing = next(iter(history)) not in ready if history else not ready
-        if is_next_missing and self._branches.are_coming():
+        if is_next_missing and self._branches.may_continue():
             return False
         if not ready:
             self._suspend(list(self._blocked))
@@ -186,7 +187,7 @@ class Turns:
         token = next((each for each in history if each in ready), None)
         if token is None:
             first = min(ready.values(), key=lambda point: point.due)
-            if len(self.open) > 1 or first.cancels or self._branches.away():
+            if len(self.open) > 1 or first.cancels or self._branches.busy():
                 await self._save(first, [t for t, each in ready.items() if each.due == first.due])
                 return True
             token = first.token
@@ -202,8 +203,8 @@ class Turns:
         if deferred := list(workflow.deferred.values()):
             # These turns may depend on a deadline or a failed attempt.
             await point.put(deferred)
-        write = record(workflow.next_turn_key(), tokens, workflow.task.status_ttl, point.ref)
+        write = record(workflow.next_order_key(), tokens, workflow.task.status_ttl, point.ref)
         if (await point.add(write)).version != write.version:
             # An overlapping delivery chose first. Start over, to follow its choice.
             point.stop(Snooze(0))
-        workflow.read_turns()
+        workflow.read_order()

@@ -1,0 +1,126 @@
+"""The parts of asyncio on which the branches of workflows rely, on each version of Python."""
+
+import asyncio
+import contextlib
+
+import pytest
+
+from alkstore_core import ManualClock
+from alkstore_core.worker import App, Fail, TaskFailed, current_job
+from alkstore_core.worker._tasks.workflows import branches
+from alkstore_mem import MemStore
+from alkstore_mem.testing import drain
+
+FACTORIES = {None, getattr(asyncio, "eager_task_factory", None)}
+
+
+@pytest.fixture(params=sorted(FACTORIES, key=bool))
+async def app(request, monkeypatch):
+    """An App on a manual clock, with and without eager tasks. No test may need a grace period."""
+    monkeypatch.setattr(branches, "GRACE_S", 3600)
+    asyncio.get_running_loop().set_task_factory(request.param)
+    async with MemStore(clock=ManualClock(1_700_000_000)) as store, asyncio.timeout(60):
+        yield App(store)
+    asyncio.get_running_loop().set_task_factory(None)
+
+
+async def fail():
+    """Fail for good."""
+    raise Fail
+
+
+@pytest.mark.parametrize("how", ["gather", "group", "wait", "as_completed", "task", "semaphore"])
+async def test_parent_waits_with_its_branches(app, how):
+    """The job is suspended, and the parent does not go on before its branches have ended."""
+    ends, limit = [], asyncio.Semaphore(1 if how == "semaphore" else 2)
+
+    async def branch(seconds):
+        async with limit:
+            await current_job().sleep(f"sleep-{seconds}", seconds)
+
+    @app.task(keep_result=60)
+    async def order() -> None:
+        if how == "group":
+            async with asyncio.TaskGroup() as group:
+                group.create_task(branch(1))
+        elif how == "wait":
+            await asyncio.wait([asyncio.create_task(branch(1))])
+        elif how == "as_completed":
+            for each in asyncio.as_completed([branch(1), branch(2)]):
+                await each
+        elif how == "task":
+            await asyncio.create_task(branch(1))
+        else:
+            await asyncio.gather(branch(1), branch(2), return_exceptions=True)
+        ends.append(1)
+
+    ref = await order.enqueue()
+    await drain(app, advance=True)
+    assert (await ref.result(), ends) == (None, [1])
+
+
+@pytest.mark.parametrize("how", ["gather", "group"])
+async def test_compensation_beside_a_waiting_branch(app, how):
+    """The running step is finished, and the parent may do I/O before it compensates."""
+    effects, failed = [], asyncio.Event()
+
+    async def charge():
+        await failed.wait()
+        effects.append("charge")
+
+    async def reserve():
+        try:
+            await current_job().step("reserve", fail)
+        finally:
+            failed.set()
+
+    @app.task(keep_result=60)
+    async def order() -> None:
+        job = current_job()
+        work = job.step("charge", charge), reserve(), job.wait_for("go")
+        with contextlib.suppress(TaskFailed, ExceptionGroup):
+            async with asyncio.TaskGroup() as group:
+                for each in work if how == "group" else ():
+                    group.create_task(each)
+                await asyncio.gather(*(work if how == "gather" else ()))
+        await asyncio.to_thread(int)
+        await job.step("refund", effects.append, "refund")
+        await job.sleep("pause", 1)
+
+    ref = await order.enqueue()
+    await drain(app, advance=True)
+    assert (await ref.result(), effects) == (None, ["charge", "refund"])
+
+
+async def test_failure_that_the_parent_has_not_received(app):
+    """A redrive resumes it, although the parent ran other steps meanwhile."""
+    steps = [int, fail]
+
+    @app.task(name="order", keep_result=60)
+    async def order() -> int:
+        beside = asyncio.create_task(current_job().step("a", steps[-1]))
+        await asyncio.wait([beside])
+        await current_job().step("b", int)
+        return await beside
+
+    ref = await order.enqueue()
+    await drain(app, collect_errors=True)
+    steps.pop()
+    queue = (await app._source.open()).queue("order")
+    await queue.redrive((await queue.dead_jobs())[0].id)
+    await drain(app)
+    assert await ref.result() == 0
+
+
+@pytest.mark.parametrize("how", ["timeout", "wait_for"])
+async def test_timeout_around_a_wait(app, how):
+    """It makes the job dead."""
+
+    @app.task
+    async def order() -> None:
+        async with asyncio.timeout(60 if how == "timeout" else None):
+            await asyncio.wait_for(current_job().wait_for("go"), None if how == "timeout" else 60)
+
+    ref = await order.enqueue()
+    await drain(app, collect_errors=True)
+    assert "asyncio timeout" in (await ref.status()).last_error
