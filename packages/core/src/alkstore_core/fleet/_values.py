@@ -119,6 +119,8 @@ class WorkflowStep:
     """The time of a sleep's end, a signal's deadline, or a waiting step's next attempt."""
     preview: str | None
     """The saved value as JSON, cut after 200 characters."""
+    signal: str | None = None
+    """The signal that a waiting `wait_for` needs, if that differs from the checkpoint's name."""
 
 
 @frozen(kw_only=True)

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import gc
 import threading
 
 import pytest
@@ -143,6 +144,7 @@ class TestBranches(OnEveryEngine):
         ref = await order.enqueue()
         async with running(app):
             await ended.wait()
+            gc.collect(1)  # Only the worker refers to the step's task now.
             await ref.cancel()
             await reaches(ref, state="cancelled")
             assert stopped == [1]

@@ -494,7 +494,7 @@ class TestOutcomes(OnEveryEngine):
         await settle(app)
         assert await ref.result() == ["ZeroDivisionError", f"{__name__}.DeclinedError"]
 
-    async def test_waiting_for_one_signal_again(self, app, shop):
+    async def test_waiting_for_one_signal_again(self, app, store, shop):
         """A timeout leaves the signal open, and stays a timeout after the signal has come."""
 
         @app.task(keep_result=60)
@@ -510,6 +510,8 @@ class TestOutcomes(OnEveryEngine):
 
         ref = await order.enqueue()
         await drain(app, advance=15)
+        (waiting,) = (await Fleet(store).workflow(ref.id)).waiting_for
+        assert (waiting.name, waiting.signal) == ("round-1", "go")
         assert [await ref.signal("go", value) for value in (7, 8)] == [True, False]
         await drain(app, advance=True)
         assert (await ref.result(), shop.effects) == ([None, 7, 7], ["remind-0"])

@@ -58,7 +58,8 @@ async def _send(url: str | None, queue: str | None, job: int | str, name: str, d
             raise click.UsageError(str(error)) from None
         if not sent:
             raise Refused(await _reason(fleet, ref, job, name))
-        awaited = [s.name for s in before.waiting_for if s.kind == "wait_for"] if before else []
+        steps = before.waiting_for if before else ()
+        awaited = [each.signal or each.name for each in steps if each.kind == "wait_for"]
         # Warn if the job waits for another signal, because the name may be mistyped.
         if awaited and name not in awaited:
             say(f"the job keeps the signal for later; it now waits for signal {awaited[0]!r}")

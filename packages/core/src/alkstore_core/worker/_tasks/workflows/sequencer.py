@@ -42,7 +42,8 @@ class Sequencer:
         self._workflow = workflow
         self._branches = branches
         self._suspend = suspend
-        self.open: dict[Checkpoint, None] = {}
+        self.open: dict[Checkpoint, Any] = {}
+        """The asyncio task at each checkpoint, which this keeps from being garbage collected."""
         self._undecided: set[Checkpoint] = set()
         """The checkpoints that are still finding out whether they have to wait."""
         self._blocked: dict[Checkpoint, asyncio.Future[None]] = {}
@@ -54,7 +55,7 @@ class Sequencer:
 
     async def run(self, point: Checkpoint, work: Coroutine[Any, Any, T]) -> T:
         """Do a checkpoint's work, and return or raise its outcome in its turn."""
-        self.open[point] = None
+        self.open[point] = asyncio.current_task()
         self._undecided.add(point)
         self._notify()
         try:
@@ -83,7 +84,7 @@ class Sequencer:
         if self._has_ended():
             raise Suspended
         for message in point.cancels:
-            point.branch.task().cancel(message)
+            self.open[point].cancel(message)
         if point.cancels:
             self._branches.has_scheduled = True  # The cancellation needs one more callback.
             await loop.create_future()
@@ -120,7 +121,7 @@ class Sequencer:
             # The function must not go on without this checkpoint, even if it catches the error.
             workflow.ending = workflow.ending or Retry(f"{point} was cancelled from outside")
             return False
-        point.branch.task().uncancel()
+        self.open[point].uncancel()
         if not point.cancels:
             point.cancelled_at = tick()
             point.cause, point.cancel_token = self._cause, keys.digest(self._latest + point.name)

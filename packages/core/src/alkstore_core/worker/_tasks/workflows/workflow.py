@@ -125,9 +125,9 @@ class Workflow(RunState):
         finally:
             # Cancel the steps that are still running, so that none outlives the job's claim.
             self._is_aborted = True
-            for point in sequencer.open:
-                if not point.branch.task().cancelling():
-                    point.branch.task().cancel()
+            for task in sequencer.open.values():
+                if not task.cancelling():
+                    task.cancel()
             await sequencer.emptied()
 
     def finish(self, error: BaseException | None) -> None:
@@ -214,8 +214,9 @@ class Workflow(RunState):
             self._sequencer = Sequencer(self, branches, self._suspend_branches)
             # Failures from before the first branch belong to the function's own task.
             self._root.parent = self._root = branches.root
+        loop = asyncio.get_running_loop()  # A plain function may run its own.
         try:
-            track(loop := asyncio.get_running_loop())  # A plain function may run its own loop.
+            track(loop)
         except AttributeError:
             self.stop(
                 Fail(f"workflows with branches need asyncio's or uvloop's loop, not {loop!r}")
