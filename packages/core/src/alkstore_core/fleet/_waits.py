@@ -92,7 +92,7 @@ def waits_of(flow: WorkflowDetails | None) -> list[tuple[str, str, int | None]]:
     waits = []
     for step in flow.waiting_for:
         what, verb = _WORDS.get(step.kind, (f"the next attempt of {step.kind}", "due"))
-        waits.append((f"{what} {step.name!r}", verb, step.until))
+        waits.append((f"{what} {step.signal or step.name!r}", verb, step.until))
     return waits
 
 

@@ -67,8 +67,10 @@ async def read_workflow(
         # job is still waiting.
         if current and current.reason not in PLACEHOLDERS:
             parked = {name for _, name in wait["for"]}
+        signals = iter(wait["signals"])
         for kind, name in wait["for"]:
-            found[keys.digest(name)]["wait"] = {"name": name, "kind": kind}
+            signal = next(signals, name) if kind == "wait_for" else name
+            found[keys.digest(name)]["wait"] = {"name": name, "kind": kind, "signal": signal}
     ordered = sorted(found.values(), key=_position)
     due = current.until if current and not is_placeholder(current) else None
     steps = tuple(_step(parts, parked, now, due) for parts in ordered)
@@ -144,6 +146,7 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         state = "done"
     else:
         state = "waiting" if head["name"] in parked else "unfinished"
+    signal = parts["wait"]["signal"] if state == "waiting" else None
     if calls and state == "waiting":
         until = due
     return WorkflowStep(
@@ -154,6 +157,7 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         error=error[1:] + "…" if isinstance(error, _Cut) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
         preview=_preview(saved["value"]) if "value" in saved else None,
+        signal=None if signal == head["name"] else signal,
     )
 
 

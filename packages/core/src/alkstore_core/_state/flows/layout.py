@@ -16,7 +16,7 @@ that it waits for. A subject that must be checked at a certain time gets a *due*
 | `step/REF/wait` | the checkpoints, signals and children that the job last waited for |
 | `step/REF/trace` | the trace context of the first run, if it is traced |
 | `code/QUEUE/VERSION/REF` | none; lists a suspended job under the version of its code |
-| `step/REF/turn-N` | the order in which concurrent checkpoints returned |
+| `step/REF/order-N` | the order in which concurrent checkpoints returned |
 | `step/REF/run-now` | none; each request to run the job now replaces it |
 | `step/REF/error` | the type of the error with which a child died |
 | `child/REF` | the result of a child, owned by its parent |
