@@ -44,14 +44,14 @@ SABOTEURS = {
             "ops.inspection:QUEUE_NAMES",
             lambda _: union(
                 *(
-                    inspection._distinct(name, jobs.c.queue, jobs.c.state == state)
+                    inspection.distinct(name, jobs.c.queue, jobs.c.state == state)
                     for name, state in (
                         ("ready", READY),
                         ("delayed", DELAYED),
                         ("processing", PROCESSING),
                     )
                 ),
-                inspection._distinct("dead", dead_jobs.c.queue),
+                inspection.distinct("dead", dead_jobs.c.queue),
             ),
         ),
         stateful=True,

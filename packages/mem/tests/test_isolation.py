@@ -160,7 +160,7 @@ async def test_a_repetition_that_differs_is_refused(store, database, then):
     database.connection.execute("UPDATE sqlite_sequence SET seq = 41")
     database.connection.execute(
         "INSERT INTO __alkstore_jobs SELECT 41, 'q', '1', NULL, 'ready', 0, 0, 0, NULL, 0, 1, 1, 1,"
-        " NULL, NULL, NULL, NULL, NULL"
+        " NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL"
     )
 
     with pytest.raises(DatabaseError, match="differently"):
