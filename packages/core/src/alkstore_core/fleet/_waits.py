@@ -109,4 +109,4 @@ async def why_not_now(store: Store, job: Job | None) -> str | None:
     if flow and flow.blocked:
         return " and ".join(what for what, _, _ in waits_of(flow))
     now = await store.now()
-    return job and event_of((await with_waits(store, (job,), now))[0], now)
+    return event_of((await with_waits(store, (job,), now))[0], now) if job else None
