@@ -128,6 +128,56 @@ class TestBranches(OnEveryEngine):
         await settle(app)
         assert (shop.effects, await ref.result()) == ([], None)
 
+    @pytest.mark.parametrize("added", ["step", "child"])
+    async def test_deploy_does_not_revive_a_branch(self, app, shop, added):
+        """The wait at which it was cancelled is gone, but its next checkpoint does not start."""
+        shop.broken, has_wait = {"reserve": Fail()}, [True]
+        child = app.task(lambda: shop.effects.append("ship"), name="child")
+
+        async def ship(job):
+            if has_wait:
+                await job.sleep("first", 5)
+            await (shop.act("ship") if added == "step" else job.call("ship", child.bind()))
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            with contextlib.suppress(ExceptionGroup):
+                await together(ship(current_job()), shop.act("reserve"))
+            await pause()
+
+        ref = await order.enqueue()
+        await drain(app)
+        has_wait.clear()
+        await settle(app)
+        assert (await ref.result(), shop.effects) == (None, ["reserve"])
+
+    async def test_cancelled_step_is_finished_after_a_restart(self, app, shop):
+        """Its worker stopped while the failed group was waiting for it."""
+        shop.broken, failed = {"reserve": Fail()}, []
+
+        async def charge():
+            shop.effects.append("charge")
+            if shop.effects.count("charge") == 1:
+                await asyncio.Event().wait()
+
+        async def reserve():
+            try:
+                await shop.act("reserve")
+            finally:
+                failed.append(1)
+
+        @app.task
+        async def order() -> None:
+            with contextlib.suppress(ExceptionGroup):
+                await together(current_job().step("charge", charge), reserve())
+            await shop.act("refund")
+
+        await order.enqueue()
+        async with running(app):
+            await until(lambda: failed)
+        await drain(app)
+        assert shop.effects == ["charge", "reserve", "charge", "refund"]
+
     async def test_same_failure_wins(self, app, shop):
         """Later runs get the failure that came first, with its type and without its cause."""
         shop.broken, seen = {"slow": Fail(), "quick": DeclinedError()}, []

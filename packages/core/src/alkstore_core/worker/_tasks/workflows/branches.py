@@ -10,7 +10,6 @@ from __future__ import annotations
 import asyncio
 import itertools
 import math
-import time
 import weakref
 from contextvars import Context, ContextVar
 from typing import TYPE_CHECKING, Any, Final
@@ -68,7 +67,8 @@ class Branch:
         checkpoints. There is one if it may be a background task, or may need a waiting branch to
         set an event or release a lock.
         """
-        if type(self._awaited()) is not asyncio.Future:
+        awaited = self._awaited()
+        if awaited is None or isinstance(awaited, asyncio.Task) or _is_gather(awaited):
             return 0
         calls = self._asyncio_calls()
         module, name = calls[-1]
@@ -85,8 +85,7 @@ class Branch:
         """Raise `Suspended` in `gather` or `wait`, which could return it as a branch's result."""
         if (awaited := self._awaited()) is None or awaited.done():
             return
-        is_gather = type(awaited) is not asyncio.Future and not isinstance(awaited, asyncio.Task)
-        if is_gather or ("asyncio.tasks", "wait") in self._asyncio_calls():
+        if _is_gather(awaited) or ("asyncio.tasks", "wait") in self._asyncio_calls():
             awaited.set_exception(Suspended())
 
     def _awaited(self) -> asyncio.Future[Any] | None:
@@ -122,7 +121,7 @@ class Branches:
 
     def may_continue(self) -> bool:
         """Return whether to keep waiting for a branch that is `busy`."""
-        now, may_continue = time.monotonic(), False
+        now, may_continue = asyncio.get_running_loop().time(), False
         for branch in self.busy():
             branch.busy_since = branch.busy_since or now
             may_continue |= now < branch.busy_since + branch.grace()
@@ -141,6 +140,10 @@ class Branches:
                     return
         finally:
             hooks.watch(-1)
+
+
+def _is_gather(future: asyncio.Future[Any]) -> bool:
+    return type(future).__module__ == "asyncio.tasks" and not isinstance(future, asyncio.Task)
 
 
 def _branches() -> Branches | None:

@@ -80,8 +80,8 @@ class Checkpoint:
         self.blocks = blocks
         self.ref: str = workflow.context.ref
         self.store = workflow.context.store
-        self.token = keys.digest(name)
-        """Identifies the checkpoint's next turn; see `sequencer.py`."""
+        self.digest = self.token = keys.digest(name)
+        """`token` identifies the checkpoint's next turn; see `sequencer.py`."""
         self.prefix = f"{layout.steps(self.ref)}{self.token}."
         self.cancels: list[Any] = []
         """The messages of the cancellations that wait for the checkpoint's turn."""
@@ -126,6 +126,11 @@ class Checkpoint:
         workflow.waits.add(self.kind, self.name, *self.wait)
         workflow.ending = ending = workflow.ending or Parked(0)
         ending.__cause__, self.original = ending.__cause__ or self.original, None
+
+    async def begin(self, *, is_retry: bool = False) -> None:
+        """Wait until the checkpoint may have an effect; see `Sequencer.begin`."""
+        if self.sequencer is not None:
+            await self.sequencer.begin(self, is_retry=is_retry)
 
     def had_turn(self) -> bool:
         """Return whether an earlier run got past this wait, whatever the clock says now."""

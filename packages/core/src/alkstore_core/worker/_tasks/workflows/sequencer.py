@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import math
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_core._records import record
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-POLL_S: Final = 0.01
+POLL_S: Final = 0.02
 
 
 class Sequencer:
@@ -48,6 +49,8 @@ class Sequencer:
         """The checkpoints that are still finding out whether they have to wait."""
         self._blocked: dict[Checkpoint, asyncio.Future[None]] = {}
         self._ready: dict[str, Checkpoint] = {}
+        self._unlisted: set[Checkpoint] = set()
+        """The checkpoints that have begun, although the saved order does not say so yet."""
         self._latest = ""
         self._cause: Checkpoint | None = None
         self._changed: asyncio.Future[None] | None = None
@@ -62,17 +65,37 @@ class Sequencer:
             return await shield(self._run(point, work), functools.partial(self._postpone, point))
         finally:
             del self.open[point]
-            self.start(point)
+            self._unlisted.discard(point)
+            self.unblock(point)
 
-    def start(self, point: Checkpoint) -> None:
+    async def begin(self, point: Checkpoint, *, is_retry: bool) -> None:
+        """Wait until a checkpoint may have an effect.
+
+        The saved outcomes go first, because one of them may cancel its branch. If an earlier run
+        had already begun the step, the saved order says so, and it begins at that place again.
+        """
+        workflow = self._workflow
+        if not is_retry:
+            point.token = _start_of(point)
+            point.due = math.inf if workflow.is_unordered else -math.inf
+        if is_retry or workflow.history or workflow.is_unordered:
+            await self._take(point)
+            self._undecided.add(point)
+        else:
+            self._unlisted.add(point)
+        point.due = 0
+
+    def unblock(self, point: Checkpoint) -> None:
         """Let other checkpoints take their turns while this one calls its function."""
         self._undecided.discard(point)
         self._notify()
 
-    async def take(self, point: Checkpoint) -> None:
+    async def _take(self, point: Checkpoint) -> None:
         """Wait for a checkpoint's turn. One without a token waits until it is cancelled."""
         if self._has_ended():
             raise Suspended
+        if point.token != (start := _start_of(point)):
+            self._workflow.history.pop(start, None)  # It has no need to begin again.
         loop = asyncio.get_running_loop()
         self._blocked[point] = turn = loop.create_future()
         self._offer(point)
@@ -104,12 +127,12 @@ class Sequencer:
             value = await work
         except MustWait:
             point.token = ""
-            await self.take(point)
+            await self._take(point)
             raise AssertionError("only a cancellation or the run's end can follow") from None
         except Exception:
-            await self.take(point)
+            await self._take(point)
             raise
-        await self.take(point)
+        await self._take(point)
         return value
 
     def _postpone(self, point: Checkpoint, message: object) -> bool:
@@ -131,6 +154,7 @@ class Sequencer:
         if point in self._blocked:
             self._ready.pop(point.token, None)
             self._offer(point)
+        self._notify()
         return True
 
     def _offer(self, point: Checkpoint) -> None:
@@ -138,7 +162,7 @@ class Sequencer:
             point.token, point.due = point.cancel_token, 0
         if point.token:
             self._ready[point.token] = point
-        self.start(point)
+        self.unblock(point)
 
     def _wake(self, point: Checkpoint) -> None:
         self._ready.pop(point.token, None)
@@ -170,11 +194,22 @@ class Sequencer:
             with contextlib.suppress(Suspended):
                 if self._has_ended():
                     self.release()
-                    await changed
+                    await self._wait(changed)
                 elif self._undecided or not (self._ready or len(self._blocked) == len(self.open)):
-                    await changed
+                    await self._wait(changed)
                 elif self.open and not await self._advance():
                     await asyncio.wait((changed,), timeout=POLL_S)
+
+    async def _wait(self, changed: asyncio.Future[None]) -> None:
+        # A `TaskGroup` cancels its tasks only once, so it does not pass on the worker's own
+        # cancellation to those that have postponed the first one.
+        while not changed.done() and (late := [each for each in self.open if each.cancels]):
+            if self._workflow.is_interrupted():
+                for point in late:
+                    self.open[point].cancel(point.cancels[0])
+                    point.cancels = []
+            await asyncio.wait((changed,), timeout=POLL_S)
+        await changed
 
     async def _advance(self) -> bool:
         """Begin or save the next turn, or suspend the job. Return false to wait for a branch."""
@@ -201,11 +236,22 @@ class Sequencer:
     async def _save(self, point: Checkpoint, tokens: list[str]) -> None:
         workflow = self._workflow
         point.check_claim()
+        begun = [_start_of(each) for each in self._unlisted if each not in self._blocked]
+        self._unlisted.clear()
         if deferred := list(workflow.deferred.values()):
             # These turns may depend on a deadline or a failed attempt.
             await point.put(deferred)
-        write = record(workflow.next_order_key(), tokens, workflow.task.status_ttl, point.ref)
+        write = record(
+            workflow.next_order_key(), begun + tokens, workflow.task.status_ttl, point.ref
+        )
         if (await point.add(write)).version != write.version:
             # An overlapping delivery chose first. Start over, to follow its choice.
             point.stop(Snooze(0))
         workflow.read_order()
+        for token in begun:
+            del workflow.history[token]
+
+
+def _start_of(point: Checkpoint) -> str:
+    """Return the token of the turn in which a checkpoint begins its first attempt."""
+    return "+" + point.digest

@@ -7,7 +7,6 @@ import functools
 import inspect
 import json
 import logging
-import math
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
 
@@ -113,7 +112,6 @@ async def transaction(
 async def _begin(point: Checkpoint) -> None:
     """Wait until a step may call its function. A job can be resumed before a retry is due."""
     workflow, tries = point.workflow, point.get("tries")
-    point.due = math.inf
     if tries is not None:
         point.token, point.resets = workflow.saved[point.key("tries")].version, ("tries",)
         point.due = due = tries.get("due", 0)
@@ -121,12 +119,9 @@ async def _begin(point: Checkpoint) -> None:
         is_hurried = tries.get("run_now") != _run_now(point)
         if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
             point.park(left)
+    await point.begin(is_retry=tries is not None)
     if point.sequencer is not None:
-        # An earlier run may have cancelled this branch, so let the earlier turns go first.
-        if tries is not None or workflow.is_unordered:
-            await point.sequencer.take(point)
-        point.sequencer.start(point)
-    point.due = 0
+        point.sequencer.unblock(point)
 
 
 def _run_now(point: Checkpoint) -> str | None:
