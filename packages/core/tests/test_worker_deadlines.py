@@ -268,6 +268,20 @@ async def test_a_late_heartbeat_does_not_interrupt_the_clean_up(engine, store, w
     assert 1 == cancellations
 
 
+async def test_a_slow_claim_does_not_use_up_the_timeout(engine, store, work, clock, endless):
+    """The timeout counts from the handler's start, not from the request for the job."""
+    await store.queue("q").enqueue(1)
+    gate = engine.hold("before", "claim")
+
+    work(endless, timeout=5)
+    await until(gate.reached.is_set)
+    await clock.advance(6)
+    gate.open()
+    await asleep(clock, 1_011)
+
+    assert ([1], []) == (endless.begun, endless.cancelled)
+
+
 async def test_a_heartbeat_that_failed_is_tried_again(
     engine, store, work, clock, endless, monkeypatch, caplog
 ):

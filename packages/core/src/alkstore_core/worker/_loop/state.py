@@ -295,7 +295,7 @@ class Run:
         self.begun: bool = False
         self.finished: bool = False
         self.began_at: float = mark
-        self.ends_at: float = math.inf if timeout is None else mark + timeout
+        self.ends_at: float = math.inf
         self._heard_at: float = mark
         seconds = job.visibility_timeout_s
         self._keep(mark + seconds, seconds)

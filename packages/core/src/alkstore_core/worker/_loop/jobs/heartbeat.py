@@ -60,8 +60,13 @@ class Heartbeat:
         self._beating: asyncio.Task[None] | None = None
 
     def add(self, runs: Sequence[Run]) -> None:
-        """Start sending heartbeats for these claims."""
+        """Start sending heartbeats for these claims, and start their timeouts."""
         self.runs.update(runs)
+        # Count from now: the claim or a limit's check may have waited for the write lock.
+        now = self._store.mark()
+        for run in runs:
+            if run.timeout is not None:
+                run.ends_at = now + run.timeout
         if min(map(_beat_at, runs)) < self._armed or min(map(_ends_at, runs)) < self._armed:
             self._alarm.ring()
 
