@@ -22,23 +22,20 @@ def simulate(*arguments, **environment):
     return done.stdout
 
 
-WITHOUT = ["--without", "workflows", "idle", "copy", "schedules", "jump_back", "groups"]
-
-
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("engine", "seed", "count"), [("mem", 0, 20), ("sqlite", 200, 2), ("postgres", 300, 2)]
+    ("engine", "seed", "count"), [("mem", 0, 150), ("sqlite", 200, 12), ("postgres", 300, 12)]
 )
 def test_promises_hold(engine, seed, count, request):
     """Generated applications keep the guides' promises through generated faults."""
     server = request.getfixturevalue("server_url") if engine == "postgres" else ""
-    arguments = ("--engine", engine, "--seed", seed, "--count", count, "--no-shrink", *WITHOUT)
+    arguments = ("--engine", engine, "--seed", seed, "--count", count, "--no-shrink")
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
 
 
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
     """Two processes give the same log for the same seeds."""
-    arguments = ("--seed", 100, "--count", 5, "--verbose", "--no-shrink", *WITHOUT)
+    arguments = ("--seed", 100, "--count", 5, "--verbose", "--no-shrink")
     first, second = (simulate(*arguments).splitlines()[:-1] for _ in range(2))
     assert first == second

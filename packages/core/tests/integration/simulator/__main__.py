@@ -26,6 +26,7 @@ def _arguments():
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
     add("--seconds", type=float, help="how long to run (default: 60 without --seed or --count)")
+    add("--always", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
     add("--without", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
@@ -47,7 +48,7 @@ def _scenarios(options):
     for seed in itertools.islice(itertools.count(first), count):
         if seconds is not None and real_time() - began > seconds:
             return
-        yield generate(seed, options.without)
+        yield generate(seed, options.without, options.always)
 
 
 def _show(scenario, violations, log, *, with_source):
@@ -59,12 +60,13 @@ def _show(scenario, violations, log, *, with_source):
 
 def _report(scenario, promise, runner, options):
     def fails(candidate):
-        return any(broken == promise for broken, _ in simulate(candidate, runner)[0])
+        violations, _ = simulate(candidate, runner, cleans_up=promise == "leftovers")
+        return any(broken == promise for broken, _ in violations)
 
-    without = "".join(
-        f" {name}" for name in ["--without"] * bool(options.without) + options.without
-    )
-    arguments = f"--engine {options.engine} --seed {scenario['seed']}{without}"
+    arguments = f"--engine {options.engine} --seed {scenario['seed']}"
+    for flag in ("always", "without"):
+        if features := getattr(options, flag):
+            arguments += f" --{flag} {' '.join(features)}"
     print(f'To repeat it: make simulate ARGS="{arguments}"\nA minimal scenario, for --replay:')
     scenario = shrink(scenario, fails)
     _show(scenario, *simulate(scenario, runner), with_source=options.verbose)

@@ -15,7 +15,16 @@ _LOST_CLAIM = ("max attempts exceeded", "ClaimLost", "claim")
 def check_jobs(history):
     """Run this module's checks."""
     for job in history.jobs.values():
-        for check in (_ending, _deaths, _repeats, _attempts, _times, _cancellation, _alerts):
+        for check in (
+            _ending,
+            _deaths,
+            _repeats,
+            _attempts,
+            _times,
+            _queues,
+            _cancellation,
+            _alerts,
+        ):
             yield from check(history, job)
     yield from _ledger(history)
     yield from _transactions(history)
@@ -66,7 +75,9 @@ def _deaths(history, job):
     deaths = [(each.began, each.answer) for each in job.redrives]
     for at, error in deaths + [(math.inf, job.error)] * (job.state == "dead"):
         runs = [run for run in job.runs if run.began < at]
-        is_scripted = any(text in error for text in ("scripted", "child", "sub-exception"))
+        is_scripted = any(
+            text in error for text in ("scripted", "child", "sub-exception", "in time")
+        )
         is_troubled = any(each.began < at for each in history.troubles)
         if not (
             (is_scripted and any(run.ending == "raised" for run in runs))
@@ -130,6 +141,14 @@ def _times(history, job):
             is_reset = job.was_redriven(call.began, later.began) or later.run.is_disturbed
             if is_delayed and not is_reset and later.wall < call.wall + RETRY_DELAY_S:
                 yield "early", f"{job} retried {name} after {later.wall - call.wall:.1f} s"
+
+
+def _queues(history, job):
+    """A job runs only on a worker that serves its queue."""
+    queue = history.options(job).get("queue")
+    for run in job.runs if job.enqueue else ():
+        if not run.worker.serves(queue):
+            yield "queues", f"{job} ran on {run.worker}, which does not serve {queue}"
 
 
 def _cancellation(history, job):

@@ -12,6 +12,9 @@ from .check_jobs import may_be_cancelled
 PROMPT_S = 12
 """How long an idle worker may take to start a job that is free to run."""
 
+LIMITS = {"lock", "unique_key", "rate_limit", "global_concurrency", "group_rate_limit"}
+"""The options that can hold a job back for a time that the checks do not compute."""
+
 _RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
 
 
@@ -145,8 +148,12 @@ def _unique_keys(history, stays):
 def _free_since(history, stay, stays):
     """Return when nothing but a free slot was needed to start a job, or `None` if unknown."""
     options = history.options(stay.job)
-    unknown = {"lock", "unique_key", "rate_limit", "global_concurrency", "group_rate_limit"}
-    if unknown & options.keys() or "delay" in options or options.get("group_concurrency", 1) > 1:
+    if (
+        stay.job.cancels
+        or LIMITS & options.keys()
+        or "delay" in options
+        or options.get("group_concurrency", 1) > 1
+    ):
         return None
     since = stay.entry.ended
     for other in stays if "group" in options else ():

@@ -4,7 +4,8 @@ import itertools
 import math
 
 from .check_jobs import body_of, may_be_cancelled
-from .model import Model, enclosing, find, signal_of
+from .check_limits import LIMITS, PROMPT_S
+from .model import Model, are_concurrent, enclosing, find, signal_of, walk
 
 _STEPS = ("step", "transaction")
 _ERROR_TYPES = {"error": "ServiceError", "other": "LookupError"}
@@ -17,8 +18,14 @@ def check_workflows(history):
         for check in (
             *(workflow.agreement, workflow.effects, workflow.abandoned_branches, workflow.outcomes),
             *(workflow.meaning, workflow.endings, workflow.redrives, workflow.signals),
+            *(workflow.needless_runs, workflow.resumption),
         ):
             yield from check()
+
+
+def _has_failure(seen):
+    """Return whether a checkpoint raised, or returned the failure of a child in its list."""
+    return seen.failed or (isinstance(seen.value, list) and str in map(type, seen.value))
 
 
 class _Workflow:
@@ -37,44 +44,52 @@ class _Workflow:
             each.sort(key=lambda pair: pair[0].at)
 
     def _acted_at(self, name):
-        """Return when the function first acted on a checkpoint's failure."""
-        node = find(self._body, name)
-        times = [seen.at for seen, _ in self._seen.get(name, ()) if node["do"] == "wait"]
-        handlers = [each for _, each, _ in enclosing(self._body, name, "body")]
-        handlers += [name] * (node["do"] == "try")
-        for handler in handlers:
-            times += [seen.at for seen, _ in self._seen.get(f"{handler}:handled", ())]
-            times += [
-                pairs[0][0].at
-                for other, pairs in self._seen.items()
-                if any(each == handler for _, each, _ in enclosing(self._body, other, "handler"))
-            ]
-        first = self._seen[name][0][0].at if name in self._seen else 0
-        return min((at for at in times if at >= first), default=math.inf)
+        """Return when a checkpoint first followed the handling of this checkpoint's failure."""
+        node, body = find(self._body, name), self._body
+        handlers = [each for _, each, _ in enclosing(body, name, "body")]
+        is_handled = node["do"] == "wait" and not node.get("raises")
+        if is_handled or node["do"] == "try" or node.get("style") == "collect":
+            handlers.append(name)
+        times = [
+            seen.at
+            for handler in handlers
+            for caught, run in self._seen.get(handler, ())
+            if _has_failure(caught) and name in run.seen and run.seen[name].at <= caught.at
+            for other, seen in run.seen.items()
+            if run.entered.get(other, [0])[0] > caught.at and not are_concurrent(body, name, other)
+        ]
+        return min(times, default=math.inf)
+
+    def _changes_branches(self, name):
+        nodes = walk([find(self._body, name)])
+        return any(
+            "only" in node and any("branches" in outer for outer, _ in path) for node, path in nodes
+        )
 
     def _is_uncaught(self, name):
         tries = enclosing(self._body, name, "body")
         return all(node.get("reraise") and not node.get("handler") for node, _, _ in tries)
 
-    def _may_be_reset(self, after, before):
-        job = self._job
-        # A parent's redrive may redrive its children.
-        family = [
-            each for each in self._history.jobs.values() if f"{job.key}/".startswith(f"{each.key}/")
-        ]
-        return any(each.was_redriven(after - 20 * (each is not job), before) for each in family)
-
     def agreement(self):
         """Every run gets the same from a checkpoint, unless a redrive resumes an open failure."""
         for name, pairs in self._seen.items():
             for (seen, run), (later, later_run) in itertools.pairwise(pairs):
-                if seen[2:] == later[2:]:
+                # New code may change which branch finishes first.
+                is_race = name.startswith(("try", "parallel")) and self._changes_branches(name)
+                if seen[2:] == later[2:] or (
+                    is_race and run.worker.version != later_run.worker.version
+                ):
                     continue
                 # A run that lost its claim can go on with what it read before a redrive.
                 is_stale = run.is_disturbed or later_run.is_disturbed
-                is_reset = self._may_be_reset(min(run.began, later_run.began), later.at)
-                is_open = seen.failed and self._acted_at(name) > later_run.began
-                if not (is_reset and (is_open or (is_stale and (seen.failed or later.failed)))):
+                is_reset = self._job.was_redriven(min(run.began, later_run.began), later.at)
+                is_open = (_has_failure(seen) or name.startswith("parallel")) and self._acted_at(
+                    name
+                ) > later_run.began
+                if not (
+                    is_reset
+                    and (is_open or (is_stale and (_has_failure(seen) or _has_failure(later))))
+                ):
                     kind = find(self._body, name)["do"]
                     text = f"{name} of {self._job} gave {seen.value!r}, and then {later.value!r}"
                     yield f"runs disagree at {kind}", text
@@ -142,7 +157,7 @@ class _Workflow:
         if not (fatal & set(failed) or len(failed) >= limit or is_troubled):
             return f"only {len(failed)} of {limit} attempts failed"
         is_exact = not (self._history.troubles or "timeout" in self._options or self._job.cancels)
-        if len(failed) > limit and is_exact and not self._may_be_reset(0, seen.at):
+        if len(failed) > limit and is_exact and not self._job.was_redriven(0, seen.at):
             return f"it had {len(failed)} of {limit} attempts"
         kind = _ERROR_TYPES.get(node.get("error", "error"), "")
         has_type = "[type None" not in seen.value or "error_type" in self._history.scenario
@@ -175,8 +190,9 @@ class _Workflow:
             began = min(each.entered[name][0] for each in self._job.runs if name in each.entered)
             first = min(each.began for each in self._job.runs if name in each.entered)
             return any(each.ended < min(began, first) for each in sent) and "the signal came first"
-        is_open = self._job.was_redriven(run.began, math.inf) or self._job.state == "dead"
-        return sent and not (is_open and run.is_disturbed) and "the signal was accepted"
+        # A redrive opens the signal again.
+        sent = [each for each in sent if not self._job.was_redriven(run.began, each.ended)]
+        return sent and not run.is_disturbed and "the signal was accepted"
 
     def _children_problem(self, node, name, seen, _run):
         history, count = self._history, len(node.get("tasks", []))
@@ -204,7 +220,7 @@ class _Workflow:
                 return f"{task} did not fail"
             if not isinstance(value, str) and value not in [run.value for run in runs]:
                 return f"{task} returned {[run.value for run in runs]}"
-            if len(jobs) > 1 and not self._may_be_reset(0, math.inf):
+            if len(jobs) > 1 and not self._job.was_redriven(0, math.inf):
                 return f"it started {task} {len(jobs)} times"
         return None
 
@@ -219,7 +235,7 @@ class _Workflow:
                     yield "result differs", f"{job} returned {run.value} instead of {verdict}"
         reached = set()
         # A redrive moves a failure on, so each run may have been the last before one.
-        ends = [run.began for run in job.runs if self._may_be_reset(0, run.began)]
+        ends = [run.began for run in job.runs if self._job.was_redriven(0, run.began)]
         for end, version in itertools.product(
             [*ends, math.inf], {r.worker.version for r in job.runs}
         ):
@@ -238,10 +254,10 @@ class _Workflow:
         """A function that has raised a checkpoint's failure has ended the job."""
         for run, later in itertools.pairwise(self._job.runs):
             is_final = run.ending == "raised" and run.value.startswith(
-                ("TaskFailed", "TaskCancelled")
+                ("TaskFailed", "TaskCancelled", "TimeoutError")
             )
             is_sound = not (run.is_disturbed or later.is_disturbed)
-            if is_final and is_sound and not self._may_be_reset(run.began, later.began):
+            if is_final and is_sound and not self._job.was_redriven(run.began, later.began):
                 yield "runs after raising", f"{self._job} raised {run.value}, and ran again"
 
     def redrives(self):
@@ -280,6 +296,34 @@ class _Workflow:
                         news += [each.ended for each in history.troubles if kind == "transaction"]
                     if not any(at > redrive.began for at in news):
                         yield f"redrive of {kind}", f"{name} of {job} failed again without running"
+
+    def needless_runs(self):
+        """Nothing wakes a waiting job without a reason, not even a deploy of other code."""
+        job, history = self._job, self._history
+        is_changed = any("only" in node for node, _ in walk(self._body))
+        if job.signals or job.hurried or history.troubles or is_changed:
+            return
+        for run, later in itertools.pairwise(job.runs):
+            is_same = run.waits == later.waits and run.seen.keys() == later.seen.keys()
+            is_idle = not later.calls and not any("children" in name for name in run.waits)
+            if run.ending == later.ending == "suspended" and is_same and is_idle:
+                yield "needless run", f"{job} ran only to wait at {run.waits} again"
+
+    def resumption(self):
+        """A signal resumes its job at once if a worker is free."""
+        job, history = self._job, self._history
+        if self._options.keys() & LIMITS or history.pauses or history.stops[:1] < [history.ended]:
+            return
+        runs = [run for each in history.jobs.values() for run in each.runs]
+        for signal, (run, later) in itertools.product(job.signals, itertools.pairwise(job.runs)):
+            is_awaited = signal.answer and any(
+                signal_of(find(self._body, name), name) == signal.name for name in run.waits
+            )
+            since = max(signal.ended, run.busy_until)
+            is_late = run.ending == "suspended" and later.began > since + PROMPT_S
+            is_busy = any(since < each.busy_until and each.began < later.began for each in runs)
+            if is_awaited and is_late and not is_busy and history.is_calm(0, later.began):
+                yield "stalled", f"{job} resumed {later.began - since:.0f} s after its signal"
 
     def signals(self):
         """A name takes one signal, and only while the job exists."""

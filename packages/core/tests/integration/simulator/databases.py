@@ -20,6 +20,7 @@ from alkstore_core.sql.op import Mode
 from alkstore_core.sql.tables import PREFIX, metadata
 
 from .determinism import real_time
+from .loop import outside
 
 # ruff: noqa: PLC0415 - a run loads only its own engine.
 
@@ -85,20 +86,26 @@ class Sqlite:
 
     async def call(self, function):
         """Await `function()`, which calls an engine."""
+        loop, context = asyncio.get_running_loop(), contextvars.copy_context()
+        future, tasks = loop.create_future(), []
 
         async def run():
             return await function()
 
-        loop = asyncio.get_running_loop()
-        task = self._loop.create_task(run())
-        future = self._pending[task] = loop.create_future()
-        loop.call_soon(self._run_pending, loop, context=contextvars.Context())
+        def start():
+            if not future.done():
+                tasks.append(self._loop.create_task(run(), context=context))
+                self._pending[tasks[0]] = future
+                self._run_pending(loop)
+
+        # The real loop cannot run inside a task of another loop.
+        loop.call_soon(start, context=outside())
         try:
             await future
         finally:
-            if task.cancel():
-                loop.call_soon(self._run_pending, loop, context=contextvars.Context())
-        return task.result()
+            if tasks and tasks[0].cancel():
+                loop.call_soon(self._run_pending, loop, context=outside())
+        return tasks[0].result()
 
     def _run_pending(self, loop):
         """Run the calls until each has ended or waits for an open transaction."""

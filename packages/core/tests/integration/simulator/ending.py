@@ -109,7 +109,9 @@ class _Operator:
                 if job.options.get("delay") == LONG_S:
                     deadlines.append(job.enqueue.value + LONG_S)
                 continue
-            waits = job.runs[-1].waits if job.runs[-1].ending == "suspended" else []
+            run = job.runs[-1]
+            is_redriven = any(each.ended > run.began for each in job.redrives)
+            waits = run.waits if run.ending == "suspended" and not is_redriven else []
             body = history.scenario["tasks"][job.task].get("body", [])
             must_wait |= (is_orphan := await self._is_orphan(job))
             for name in () if is_orphan else waits:
@@ -117,10 +119,7 @@ class _Operator:
                 if node.get("only", world.version) != world.version:
                     must_wait = True
                 elif LONG_S in {node.get("seconds"), node.get("timeout")}:
-                    began = next(
-                        run.entered[name][1] for run in job.runs[::-1] if name in run.entered
-                    )
-                    deadlines.append(began + LONG_S)
+                    deadlines.append(run.entered[name][1] + LONG_S)
                 elif node["do"] == "wait" and node.get("timeout") is None:
                     signal = signal_of(node, name)
                     if not any(each.name == signal and each.answer for each in job.signals):
@@ -173,6 +172,8 @@ async def _read_outcomes(world):
 
 async def check_leftovers(world):
     """Let every retention period pass, and check that a worker deletes all that is left."""
+    for ref in await stored_jobs(world):
+        await world.client.app.ref(ref).cancel()  # A schedule may have left a backlog.
     for _ in range(4):
         world.jump(400 * 86_400)
         worker = world.start_worker({"schedules": False})

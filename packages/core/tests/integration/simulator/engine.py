@@ -5,13 +5,14 @@ It has no injected clock, so workers take the same paths as in production.
 
 import asyncio
 import contextlib
-import contextvars
 import functools
 import re
 
 from alkstore_core import Closed, DatabaseError
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Engine
+
+from .loop import outside
 
 _READS = re.compile(r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds)")
 
@@ -75,6 +76,7 @@ class FaultyEngine(Engine):
     def __init__(self, database, latency):
         self.database = database
         self.single_writer = database.real.single_writer
+        self.stores_waits = getattr(database.real, "stores_waits", False)
         self.signals = Hub()
         self.auto = _Session(self, database.real.auto)
         self.is_closed = False
@@ -111,7 +113,7 @@ class FaultyEngine(Engine):
             for transaction in tuple(self.transactions):
                 await transaction.rollback()
 
-        self._loop.create_task(roll_back(), context=contextvars.Context())
+        self._loop.create_task(roll_back(), context=outside())
 
     async def send(self, function, *, locks=False, commits=False):
         """Make one call, with the latency and the faults that are due."""
@@ -194,7 +196,7 @@ class _Transaction(_Session):
         self._engine.transactions.remove(self)
         loop = asyncio.get_running_loop()
         # The database ends the transaction even if the process is halted meanwhile.
-        await asyncio.shield(loop.create_task(self._finish(method), context=contextvars.Context()))
+        await asyncio.shield(loop.create_task(self._finish(method), context=outside()))
 
     async def _finish(self, method):
         database = self._database

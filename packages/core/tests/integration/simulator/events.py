@@ -2,21 +2,41 @@
 
 import asyncio
 import contextlib
-import contextvars
 import json
 import math
+from types import SimpleNamespace
 
 from alkstore_core import CopyRefused, DatabaseError, copy_store
+from alkstore_core._tx_methods import TxOps
 from alkstore_core.fleet import Fleet
 from alkstore_core.headers import REF_HEADER
 
 from .databases import read_table
 from .history import Job, Request
+from .loop import outside
 from .probe import LEDGER
 
 
 class _RollbackError(Exception):
     pass
+
+
+class _Joined(TxOps):
+    """Presents a store's own transaction as an application's, as Django's integration joins it."""
+
+    in_transaction = True
+    _store = None
+    _owner = SimpleNamespace(is_per_thread=False)
+
+    def __init__(self, handle):
+        self._handle = handle
+
+    def _use_session(self):
+        return self._handle._use_session()
+
+    @property
+    def _runtime(self):
+        return self._handle._runtime
 
 
 async def stored_jobs(world, table="jobs"):
@@ -150,9 +170,21 @@ class Events:
     # -- the operator ---------------------------------------------------------------------
 
     async def cancel(self, event):
-        if job := self._job(event):
-            ref = self._world.client.app.ref(job.id)
-            job.cancels.append(await self.request(f"cancel {job}", ref.cancel))
+        for _ in range(20 if event.get("running") else 0):
+            if (job := self._job(event)) and job.runs and job.runs[-1].ended == math.inf:
+                break
+            await asyncio.sleep(0.2)
+        if (job := self._job(event)) is None:
+            return
+        app = self._world.another_app() if "tx" in event else self._world.client.app
+
+        async def work(tx):
+            with app.use_store(_Joined(tx)) if tx else contextlib.nullcontext():
+                return await app.ref(job.id).cancel()
+
+        text = f"cancel {job} {event.get('tx', '')}"
+        done = await self.request(text, lambda: self._write(event, work))
+        job.cancels.append(done._replace(answer=None) if event.get("tx") == "rollback" else done)
 
     async def redrive(self, _event):
         for ref, row in (await stored_jobs(self._world, "dead_jobs")).items():
@@ -211,14 +243,17 @@ class Events:
             self._world.start_worker(worker.options)
 
     async def deploy(self, event):
+        """Replace the workers one by one."""
         world = self._world
         old, world.version = world.workers, 2
-        for worker in old:
+        for worker in old[::-1]:
             world.start_worker(worker.options)
-        await asyncio.sleep(event.get("overlap", 0))
-        for worker in [worker for worker in old if worker.is_serving]:
-            worker.kill() if event.get("ending") == "kill" else world.in_background(worker.stop())
-        await asyncio.sleep(0)
+            await asyncio.sleep(event.get("overlap", 0))
+            if worker.is_serving and event.get("ending") == "kill":
+                worker.kill()
+            elif worker.is_serving:
+                world.in_background(worker.stop())
+            await asyncio.sleep(0)
 
     async def copy(self, _event):
         world = self._world
@@ -257,7 +292,7 @@ class Events:
         is_replaced = worker.is_serving
         worker.kill()
         if is_replaced:
-            contextvars.Context().run(self._world.start_worker, worker.options)
+            outside().run(self._world.start_worker, worker.options)
 
     async def freeze(self, event):
         for worker in self._workers(event):
@@ -294,26 +329,27 @@ class Events:
         self._world.jump(-seconds)
 
     async def idle(self, _event):
-        """Let an hour and more pass, and check that the records of idle jobs are not rewritten."""
+        """Check that the records of waiting and dead jobs are not rewritten hour after hour."""
         world, history = self._world, self._history
         await self.calm_down()
         await asyncio.sleep(3)
-        began, before = history.now(), await stored_rows(world, "records")
-        world.jump(4000)
-        await self._restart_workers()
-        after = {row["key"]: row for row in await stored_rows(world, "records")}
-        for row in before:
+        if history.troubles:
+            return
+        began, snapshots = history.now(), []
+        for _ in range(2):
+            world.jump(4000)
+            # A new worker cleans up at once.
+            for worker in world.workers:
+                await worker.stop()
+                world.start_worker(worker.options)
+            await asyncio.sleep(2)
+            snapshots.append({row["key"]: row for row in await stored_rows(world, "records")})
+        for key, row in snapshots[0].items():
             job = history.jobs.get(row["owner"])
-            if job and job.runs and after.get(row["key"], row) != row:
-                is_idle = max(run.busy_until for run in job.runs) < began - 2
-                if is_idle and history.is_calm(-math.inf, began) and "expires" not in job.options:
-                    history.violate("idle writes", f"{row['key']} of the idle {job} was rewritten")
-
-    async def _restart_workers(self):
-        for worker in self._world.workers:
-            await worker.stop()
-            self._world.start_worker(worker.options)
-        await asyncio.sleep(2)
+            if job and snapshots[1].get(key, row) != row and "expires" not in job.options:
+                times = [began - 3, *(run.busy_until for run in job.runs)]
+                if max(times) < began - 2:
+                    history.violate("idle writes", f"{key} of the idle {job} was rewritten")
 
 
 def timetable_of(options):

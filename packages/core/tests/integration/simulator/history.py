@@ -95,6 +95,8 @@ class Job:
     options: dict = field(default_factory=dict)
     enqueue: Request | None = None
     """Its answer is whether the transaction committed, and its value the wall time."""
+    root: "Job | None" = None
+    """For a child, the job that the application enqueued."""
     scheduled_at: int | None = None
     runs: list[Run] = field(default_factory=list)
     redrives: list[Request] = field(default_factory=list)
@@ -117,7 +119,10 @@ class Job:
         return [call for run in self.runs for call in run.calls]
 
     def was_redriven(self, after, before):
-        """Return whether a redrive may have committed between two times."""
+        """Return whether the job or its root may have been redriven between two times."""
+        if self.root is not None:
+            # The parent resumes a dead child when it next reaches it, which can be much later.
+            return self.root.was_redriven(0, before)
         return any(after < each.ended and each.began < before for each in self.redrives)
 
 

@@ -3,7 +3,7 @@
 import asyncio
 import heapq
 import itertools
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 
 from .threads import Thread
 
@@ -12,6 +12,12 @@ PROCESS = ContextVar("process", default=None)
 
 EPOCH = 1_700_000_000
 MAX_ITERATIONS = 400_000
+
+
+def outside():
+    """Return a context that belongs to no process, for work that goes on if the caller halts."""
+    (context := Context()).run(PROCESS.set, None)
+    return context
 
 
 class StuckError(Exception):
@@ -26,6 +32,9 @@ class _Future(asyncio.Future):
 class _Task(asyncio.Task):
     def __init__(self, coro, *, loop, **options):
         self.number = next(loop.numbers)
+        # A task with a fresh context still belongs to the process that starts it.
+        if (context := options.get("context")) is not None and PROCESS not in context:
+            context.run(PROCESS.set, PROCESS.get())
         super().__init__(coro, loop=loop, **options)
 
     def __hash__(self):

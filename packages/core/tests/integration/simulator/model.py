@@ -6,7 +6,7 @@ A task's body is a list of nodes. Each is a dict with a kind in `do` and a uniqu
 from typing import NamedTuple
 
 RETRY_DELAY_S = 3
-LONG_S = 7200
+LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
 _BLOCKS = ("body", "handler", "then", "otherwise")
@@ -23,13 +23,13 @@ def walk(nodes, path=()):
         yield node, path
         for block in _BLOCKS:
             yield from walk(node.get(block, []), (*path, (node, block)))
-        for branch in node.get("branches", []):
-            yield from walk(branch, (*path, (node, "branches")))
+        for index, branch in enumerate(node.get("branches", [])):
+            yield from walk(branch, (*path, (node, index)))
 
 
 def locate(nodes, name):
     """Return the node and path of a checkpoint. In a loop, its name ends with the indexes."""
-    base = name.partition("-")[0].partition(":")[0]
+    base = name.partition("-")[0]
     return next(found for found in walk(nodes) if found[0]["name"] == base)
 
 
@@ -40,11 +40,17 @@ def find(nodes, name):
 
 def enclosing(nodes, name, block):
     """Yield each `try` node with the checkpoint in `block`, its name, and the rest of the path."""
-    path, indexes = locate(nodes, name)[1], name.partition(":")[0].split("-")[1:]
+    path, indexes = locate(nodes, name)[1], name.split("-")[1:]
     for depth, (node, inside) in enumerate(path):
         if node["do"] == "try" and inside == block:
             loops = sum(outer["do"] == "loop" for outer, _ in path[:depth])
             yield node, "-".join([node["name"], *indexes[:loops]]), path[depth + 1 :]
+
+
+def are_concurrent(nodes, name, other):
+    """Return whether two checkpoints are in different branches of one node."""
+    steps = zip(locate(nodes, name)[1], locate(nodes, other)[1], strict=False)
+    return any(a is b and "branches" in a and i != j for (a, i), (b, j) in steps)
 
 
 def signal_of(node, name):
@@ -98,7 +104,7 @@ class Model:
 
     def _wait(self, node, at):
         first = self._checkpoint(node, at)
-        if first.ending == "waiting":
+        if first.ending == "waiting" or node.get("raises"):
             return first
         rest = self.run(node.get("then" if first.ending == "returned" else "otherwise", []), at)
         return rest._replace(values=first.values + rest.values)
@@ -113,6 +119,9 @@ class Model:
 
     def _parallel(self, node, at):
         verdicts = [self.run(branch, at) for branch in node.get("branches", [])]
+        if node.get("style") == "race" and verdicts:
+            winner = self._outcomes.get(node["name"] + at)
+            return Verdict("waiting") if winner is None else verdicts[winner.value]
         for ending in ("raised", "waiting"):
             if any(verdict.ending == ending for verdict in verdicts):
                 return Verdict(ending)

@@ -60,7 +60,10 @@ async def as_tenant_async(job):
     """Serve as an asynchronous `around` function."""
     with as_tenant(job):
         await asyncio.sleep(0.01)
-        yield
+        try:
+            yield
+        finally:
+            await asyncio.sleep(0.01)
 
 
 def describe(value):
@@ -87,6 +90,9 @@ class Probe:
         self._body = history.scenario["tasks"][task].get("body", [])
         self._current = current = current_job()
         job = history.jobs.setdefault(current.id, Job(current.id, key or task, task))
+        if "/" in key:
+            roots = (each for each in history.jobs.values() if each.key == key.partition("/")[0])
+            job.root = next(roots)
         if current.scheduled_at is not None:
             job.scheduled_at = int(current.scheduled_at.timestamp())
         self._run = Run(job, worker, current.attempt, history.now(), history.wall())
@@ -137,9 +143,10 @@ class Probe:
         self.got(name, error)
         return f"caught {name}"
 
-    def handled(self, name):
-        """Record that the function continues after an `except` clause."""
-        self.got(f"{name}:handled", None)
+    def won(self, name, index, task):
+        """Record which branch won a race, unless the run is ending."""
+        if not task.cancelled() and isinstance(task.exception(), Exception | None):
+            self.got(name, index)
 
     def children(self, name):
         """Return the calls of a `gather`."""

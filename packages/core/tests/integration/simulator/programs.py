@@ -125,6 +125,8 @@ class Programs:
         if self.coin():
             return fields
         timeout = self.rng.choice([1, 2, 4, LONG_S])
+        if self.has("failures", 0.3):
+            return fields | {"timeout": timeout, "raises": True}
         return fields | {"timeout": timeout, "then": block(0), "otherwise": block(0)}
 
     def _children_fields(self, _block, _risk):
@@ -141,12 +143,17 @@ class Programs:
 
     def _parallel_fields(self, block, risk):
         branches = [block(risk=max(risk, 0.4)) for _ in range(self.rng.choice([2, 2, 3]))]
-        return {"style": self.rng.choice(["gather", "group"]), "branches": branches}
+        style = "race" if self.has("races", 0.5) else self.rng.choice(["gather", "group"])
+        return {"style": style, "branches": branches}
 
     def _try_fields(self, block, _risk):
+        if self.has("parallel", 0.4) and not self._is_plain:
+            body = [self._node("parallel", **self._parallel_fields(block, 0.4))]
+        else:
+            body = block(risk=0.55)
         return {
             "star": self.coin(),
-            "body": block(risk=0.55),
+            "body": body,
             "handler": block(self.rng.choice([0, 1, 1]), risk=0.1),
             "reraise": self.rng.random() < 0.25,
         }

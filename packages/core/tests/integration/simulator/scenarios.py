@@ -17,7 +17,7 @@ FEATURES = {
     **dict.fromkeys(["plain", "children", "loops", "transactions", "groups", "on_dead"], 0.3),
     **dict.fromkeys(["queues", "locks", "limits", "unique", "delays", "around", "commits"], 0.2),
     **dict.fromkeys(["schedules", "timeouts", "expiry", "values", "backlog", "priority"], 0.12),
-    **dict.fromkeys(["signal_names", "overlap", "schedule_pause"], 0.4),
+    **dict.fromkeys(["signal_names", "overlap", "schedule_pause", "races"], 0.4),
     # The events
     **dict.fromkeys(["cancel", "stop", "kill", "outage", "traps", "deploy"], 0.2),
     **dict.fromkeys(["freeze", "pause", "run_now", "jump", "copy"], 0.12),
@@ -26,10 +26,11 @@ FEATURES = {
 """The share of the seeds that use each feature."""
 
 
-def generate(seed, without=()):
-    """Return the scenario of a seed, leaving out the features named in `without`."""
+def generate(seed, without=(), always=()):
+    """Return the scenario of a seed, with some features turned off or on."""
     rng = random.Random(seed)
-    features = {name for name, share in FEATURES.items() if rng.random() < share} - set(without)
+    features = {name for name, share in FEATURES.items() if rng.random() < share}
+    features = (features | set(always)) - set(without)
     return {"seed": seed, **_Generator(rng, features).scenario()}
 
 
@@ -108,7 +109,7 @@ class _Generator(Programs):
 
     def _job(self):
         return {"job": self.rng.choice(list(self.jobs))} | self.maybe(
-            "children", 0.5, child=self.rng.randrange(3)
+            "children", 0.7, child=self.rng.randrange(3)
         )
 
     def _worker(self):
@@ -125,7 +126,7 @@ class _Generator(Programs):
         return {"do": "signal", "job": job, "signal": name} | self._transaction()
 
     def _cancel_event(self):
-        return {"do": "cancel", **self._job()}
+        return {"do": "cancel", "running": self.coin(), **self._job(), **self._transaction()}
 
     def _redrive_event(self):
         return {"do": "redrive"}
@@ -184,7 +185,7 @@ class _Generator(Programs):
 
     def _deploy(self):
         ending = "kill" if self.has("kill", 0.5) else "stop"
-        return {"do": "deploy", "overlap": self.rng.choice([0, 0, 3]), "ending": ending}
+        return {"do": "deploy", "overlap": self.rng.choice([0, 0, 3, 8]), "ending": ending}
 
     def _copy(self):
         return {"do": "copy"}

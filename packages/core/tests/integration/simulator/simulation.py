@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import faulthandler
 import logging
 import tempfile
 import traceback
@@ -18,9 +19,13 @@ from .events import Events
 from .loop import StuckError, VirtualLoop
 from .world import World
 
+HANG_S = 120
 
-def simulate(scenario, runner):
+
+def simulate(scenario, runner, *, cleans_up=True):
     """Run a scenario on the engines of `runner`. Return the violations and the log."""
+    # Virtual time cannot end a wait for something that is not simulated.
+    faulthandler.dump_traceback_later(HANG_S, exit=True)
     loop = VirtualLoop()
     # Warnings and errors are expected, and formatting them would take most of the time.
     logging.disable()
@@ -28,7 +33,7 @@ def simulate(scenario, runner):
         world = World(loop, runner, Path(folder), scenario)
         history = world.history
         try:
-            loop.run_until_complete(_run(world))
+            loop.run_until_complete(_run(world, cleans_up))
         except StuckError as error:
             history.violate("progress", str(error))
         except Exception as error:  # noqa: BLE001 - reported with the scenario that caused it.
@@ -38,7 +43,7 @@ def simulate(scenario, runner):
     return found
 
 
-async def _run(world):
+async def _run(world, cleans_up):
     history, events = world.history, Events(world)
     world.client = await world.new_client()
     for options in world.scenario.get("workers") or [{}]:
@@ -50,7 +55,7 @@ async def _run(world):
     checks = [check_workflows, check_jobs, check_limits, check_schedules]
     for check in checks if not history.violations else ():
         history.violations += check(history)
-    if not history.violations:
+    if cleans_up and not history.violations:
         await check_leftovers(world)
 
 

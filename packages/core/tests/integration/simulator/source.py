@@ -14,7 +14,7 @@ import asyncio
 from alkstore_core.worker import TaskCancelled, TaskFailed, current_job
 from simulator.probe import Probe
 """
-_CAUGHT = "(TaskFailed, TaskCancelled)"
+_CAUGHT = "(TaskFailed, TaskCancelled, TimeoutError)"
 
 
 def source_of(name, task, version):
@@ -106,6 +106,8 @@ class _Writer:
         arguments = f"int, timeout={node.get('timeout')}"
         if "signal" in node:
             arguments += f", signal={node['signal']!r}"
+        if node.get("raises"):
+            return self._checkpoint("wait_for", name, arguments)
         return [
             "try:",
             *(f"    {line}" for line in self._checkpoint("wait_for", name, arguments)),
@@ -127,10 +129,20 @@ class _Writer:
         run = self._run(node.get("body", []), in_loop=True).replace("at)", "f'{at}-{n}')")
         return [f"for n in range({node.get('times', 1)}):", f"    {run}"]
 
-    def _parallel(self, node, _name, in_loop):
+    def _parallel(self, node, name, in_loop):
         calls = [self.block(branch, in_loop=in_loop) for branch in node.get("branches", [])]
         if self._is_plain:
             return [f"out += {call}" for call in calls]
+        if node.get("style") == "race" and calls:
+            return [
+                f"tasks = [asyncio.create_task(each) for each in [{', '.join(calls)}]]",
+                "done, rest = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)",
+                "for task in rest:",
+                "    task.cancel()",
+                "first = next(task for task in tasks if task in done)",
+                f"probe.won({name}, tasks.index(first), first)",
+                "out += first.result()",
+            ]
         if node.get("style") != "group":
             return [f"out += sum(await asyncio.gather({', '.join(calls)}), [])"]
         tasks = ", ".join(f"group.create_task({call})" for call in calls)
@@ -148,5 +160,5 @@ class _Writer:
             f"{clause} as error:",
             f"    out.append(probe.caught({name}, error))",
             f"    {self._run(node.get('handler', []), in_loop)}",
-            "    raise" if node.get("reraise") else f"    probe.handled({name})",
+            *["    raise"] * node.get("reraise", False),
         ]

@@ -1,7 +1,6 @@
 """The processes of a simulation: the workers, and a client that never fails."""
 
 import asyncio
-import contextvars
 import random
 
 from alkstore_core import StopToken, Store
@@ -11,9 +10,9 @@ from alkstore_core.worker import App, DeadJob, current_job
 from . import probe, source
 from .engine import Database, FaultyEngine
 from .history import VISIBILITY_S, History, Trouble
-from .loop import PROCESS
+from .loop import PROCESS, outside
 
-KEEP_S = 20 * 86_400
+KEEP_S = 28 * 86_400
 
 _AROUND = {"sync": probe.as_tenant, "async": probe.as_tenant_async}
 
@@ -51,6 +50,10 @@ class World:
         client = Process(self, database, latency=0)
         await client.store.open()
         return client
+
+    def another_app(self):
+        """Return an App for the client, in which `use_store` affects no other event."""
+        return App(self.client.store)
 
     def start_worker(self, options):
         """Start a worker with the current version of the code."""
@@ -150,7 +153,6 @@ class Process:
         world.history.note(f"{self} starts with version {self.version} {options or ''}")
 
         async def run():
-            PROCESS.set(self)
             SPAWN.set(world.loop.spawn)
             try:
                 async with self.store:
@@ -158,7 +160,7 @@ class Process:
             except Exception as error:  # noqa: BLE001 - reported as a violation.
                 world.history.violate("worker survives", f"{self} ended with {error!r}")
 
-        context = contextvars.Context()
+        context = outside()
         context.run(PROCESS.set, self)
         self.task = world.loop.create_task(run(), context=context)
 
@@ -210,7 +212,7 @@ class Process:
             self.world.history.note(f"{self} freezes for {seconds} s")
             self.world.trouble(self, seconds)
             self.is_halted = True
-            self.world.loop.call_later(seconds, thaw, context=contextvars.Context())
+            self.world.loop.call_later(seconds, thaw, context=outside())
 
     def cut_off(self, seconds):
         """Make the process's database calls fail for a while."""
