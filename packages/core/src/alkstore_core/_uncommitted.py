@@ -81,25 +81,28 @@ def watch_sessions(jobs: ContextVar[Any]) -> None:
         _listen_to_sessions(jobs)
 
 
-def _kind_of(holder: object) -> tuple[str, str] | None:
+@functools.lru_cache(maxsize=256)
+def _kind_of(cls: type) -> tuple[str, str] | None:
     # Recognize connections by class: probing an unknown object's attributes can have side effects.
-    for each in type(holder).__mro__:
+    for each in cls.__mro__:
         if (kind := (str(each.__module__).partition(".")[0], each.__name__.lower())) in _CHECKS:
             return kind
     return None
 
 
 def _is_open(holder: Any) -> bool:
+    cls: type = type(holder)
     try:
-        return (kind := _kind_of(holder)) is not None and bool(_CHECKS[kind](holder))
+        return (kind := _kind_of(cls)) is not None and bool(_CHECKS[kind](holder))
     except Exception:  # noqa: BLE001 - each driver has its own "connection closed" error.
         return False
 
 
 async def _may_have_written(holder: Any, *, blocks: bool) -> bool:
     """Rule out the transactions that a driver begins by itself, without any write."""
+    cls: type = type(holder)
     with contextlib.suppress(Exception):  # If the connection is lost, so are its changes.
-        match _kind_of(holder):
+        match _kind_of(cls):
             case ("sqlite3", _):
                 # In this mode a transaction is open even right after a commit.
                 return getattr(holder, "autocommit", None) is not False

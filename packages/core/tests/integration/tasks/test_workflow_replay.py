@@ -350,10 +350,11 @@ class TestBranches(OnEveryEngine):
         await settle(app)
         assert (await ref.result(), shop.effects) == (None, ["one", "two"])
 
-    @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "expired", "retry"])
+    @pytest.mark.parametrize("how", ["timeout", "wait_for", "wait", "child", "expired", "retry"])
     async def test_asyncio_timeout(self, app, shop, how):
         """It is rejected around a wait, and once it has expired. A step's retry may be inside."""
         shop.broken = {"charge": Retry("", 5)}
+        child = app.task(lambda: shop.effects.append("child"), name="child")
 
         @app.task
         async def order() -> None:
@@ -366,6 +367,8 @@ class TestBranches(OnEveryEngine):
                 async with asyncio.timeout(0.05 if how == "expired" else 60) as limit:
                     if how == "expired":
                         await job.step("slow", until, limit.expired)
+                    elif how == "child":
+                        await job.call("child", child.bind())
                     await (shop.act("charge") if how == "retry" else job.sleep("a", 5))
             await shop.act("fallback")
 

@@ -56,10 +56,6 @@ class Branch:
             yield branch
             branch = branch.parent
 
-    def has_timeout(self) -> bool:
-        """Return whether an asyncio timeout limits this branch."""
-        return any(not each.cancelled() for branch in self.lineage() for each in branch.timeouts)
-
     def grace(self) -> float:
         """Return how long to wait for this blocked branch before the job is suspended.
 

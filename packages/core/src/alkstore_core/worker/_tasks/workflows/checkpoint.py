@@ -30,7 +30,7 @@ from alkstore_core.tasks._stores import stores
 from alkstore_core.worker._tasks.workflows.branches import tick
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
+    from collections.abc import Callable, Coroutine, Iterable, Sequence
 
     from alkstore_core._records import Records
     from alkstore_core.spi import StoredRecord
@@ -131,6 +131,15 @@ class Checkpoint:
         """Wait until the checkpoint may have an effect; see `Sequencer.begin`."""
         if self.sequencer is not None:
             await self.sequencer.begin(self, is_retry=is_retry)
+
+    def reject_timeouts(self, branches: Iterable[Branch]) -> None:
+        """Fail the job if an asyncio timeout limits one of these branches."""
+        timeouts = (each for branch in branches for each in branch.timeouts)
+        if not (self.workflow.is_unordered or all(each.cancelled() for each in timeouts)):
+            self.fail(
+                "it is inside an asyncio timeout, which cannot outlast a wait; use "
+                "job.wait_for(timeout=...), or race it against job.sleep"
+            )
 
     def had_turn(self) -> bool:
         """Return whether an earlier run got past this wait, whatever the clock says now."""

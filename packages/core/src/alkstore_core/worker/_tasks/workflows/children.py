@@ -105,6 +105,7 @@ async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any
     again, now = workflow.saved.get(point.key("again")), workflow.context.job.claimed_at or 0
     if started is not None and again is None:
         return started
+    point.reject_timeouts((point.branch,))
     await point.begin()
     names = itertools.groupby(call.name for call in calls)
     tasks = [[name, len(list(same))] for name, same in names]

@@ -89,12 +89,8 @@ class Workflow(RunState):
     def _suspend_branches(self, points: Sequence[Checkpoint]) -> None:
         """End the attempt, because all of the function's branches wait at these checkpoints."""
         for point in points:
-            is_retry = point.kind in {"step", "transaction"}
-            if not (is_retry or self.is_unordered) and point.branch.has_timeout():
-                point.fail(
-                    "it is inside an asyncio timeout, which cannot outlast a wait; use "
-                    "job.wait_for(timeout=...), or race it against job.sleep"
-                )
+            if point.kind not in {"step", "transaction"}:
+                point.reject_timeouts(point.branch.lineage())
             point.suspend()
         for branch in self.context.branches.busy():
             if branch.grace() != LOCK_GRACE_S:
