@@ -43,6 +43,7 @@ class Inheriting(SabotagedHarness):
 
         await real.open()
         inherit(real.engine.auto)
+        real.engine.stores_waits = False
         real.engine.begin = begin
 
 

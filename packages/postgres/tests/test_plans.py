@@ -8,7 +8,7 @@ import pytest
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.ops import inspection, job_control
+from alkstore_core.sql.ops import inspection, job_control, record_pruning, upkeep
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import (
     claims,
@@ -77,6 +77,9 @@ PLANS |= {
     "claim sized": (claims.CLAIM_SIZED, PLANS["claim"][1]),
     "claim anyway sized": (claims.CLAIM_ANYWAY_SIZED, PLANS["claim anyway"][1]),
     "claim behind sized": (claims.CLAIM_BEHIND_SIZED, PLANS["claim behind"][1]),
+    "with due jobs": (upkeep.WITH_DUE_JOBS, {DELAYED}),
+    "to sweep": (upkeep.TO_SWEEP, {EXPIRY, "__alkstore_dead_jobs_retention"}),
+    "flag sleeping": (record_pruning.FLAG_SLEEPING, {"__alkstore_jobs_ref", BY_ID}),
     "snooze": (queues.SNOOZE, {BY_ID}),
     "promote one": (job_control.PROMOTE, {BY_ID}),
     "delete unclaimed": (job_control.DELETE_UNCLAIMED, {BY_ID}),
@@ -118,6 +121,7 @@ ARGUMENTS = {
     "priority": 0,
     "queue": "q",
     "queues": '["q"]',
+    "refs": '["r"]',
     "run_at": 10,
     "seconds": 10,
     "since": 10,

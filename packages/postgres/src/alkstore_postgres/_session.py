@@ -203,8 +203,8 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def insert_many(
         self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        if self._stores_waits and bulk.has_waits(jobs):
-            return await self._write(wake, my_queues.insert_many_as_json, jobs, self._stores_waits)
+        if self._is_upgraded and bulk.has_waits(jobs):
+            return await self._write(wake, my_queues.insert_many_as_json, jobs, self._is_upgraded)
         return await self._write(wake, self._insert_many, jobs)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
@@ -246,7 +246,7 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         if not settlements:
             return 0
         await self._check_records(settlements)
-        arguments = (settlements, self._arrays_as_text, self._stores_waits)
+        arguments = (settlements, self._arrays_as_text, self._is_upgraded)
         return await self._write(wake, settling.settle, *arguments)
 
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
@@ -265,7 +265,7 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         return await self._write(wake, _promote_many, jobs)
 
     async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
-        return await self._write(wake, _end_waits, ends, self._stores_waits)
+        return await self._write(wake, _end_waits, ends, self._is_upgraded)
 
     async def reserve_jobs(self, ids: Sequence[int]) -> set[int]:
         return await self._driver.run(Mode.WRITE, waits.reserve_jobs, ids)

@@ -107,10 +107,10 @@ WHERE alkstore.__alkstore_dead_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_
 SELECT times.queue, (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_1, times.run_at, times.deadline
 FROM (SELECT (queues.value #>> '{}') AS queue, (SELECT alkstore.__alkstore_jobs.run_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) ORDER BY alkstore.__alkstore_jobs.run_at
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND coalesce(alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), true) ORDER BY alkstore.__alkstore_jobs.run_at
  LIMIT 1 OFFSET 0) AS run_at, (SELECT alkstore.__alkstore_jobs.claim_expires_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = (queues.value #>> '{}') AND coalesce(alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), true) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
  LIMIT 1 OFFSET 0) AS deadline
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($2::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS queues
  LIMIT 9223372036854775807 OFFSET 0) AS times

@@ -19,32 +19,32 @@ WHERE alkstore.__alkstore_dead_jobs.queue = (queues.value #>> '{}') AND alkstore
  LIMIT 1 OFFSET 0) IS NOT NULL;
 
 -- COUNT_READY
-WITH RECURSIVE ready(name) AS
+SELECT alkstore.__alkstore_jobs.queue, count(*) AS count_1
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) GROUP BY alkstore.__alkstore_jobs.queue;
+
+-- WITH_DUE_JOBS
+WITH RECURSIVE delayed(name) AS
 (SELECT min(alkstore.__alkstore_jobs.queue) AS name
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_1
+WHERE alkstore.__alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_1
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue > ready.name) AS anon_2
-FROM ready
-WHERE ready.name IS NOT NULL),
-delayed(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_2
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name) AS anon_3
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name) AS anon_1
 FROM delayed
 WHERE delayed.name IS NOT NULL)
- SELECT pending.name, (SELECT count(*) AS count_1
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = pending.name AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AND alkstore.__alkstore_jobs.state = 'ready') + (SELECT count(*) AS count_2
-FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = pending.name AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS anon_1
-FROM (SELECT ready.name AS name
-FROM ready
-WHERE ready.name IS NOT NULL UNION SELECT delayed.name AS name
+ SELECT queues.name
+FROM (SELECT delayed.name AS name
 FROM delayed
-WHERE delayed.name IS NOT NULL) AS pending;
+WHERE delayed.name IS NOT NULL) AS queues
+WHERE (SELECT alkstore.__alkstore_jobs.run_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.queue = queues.name AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
+ LIMIT 1 OFFSET 0) IS NOT NULL;
+
+-- COUNT_DUE
+SELECT count(*) AS count_1
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND alkstore.__alkstore_jobs.queue = $2::VARCHAR AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)));
 
 -- UNREPORTED
 SELECT alkstore.__alkstore_dead_jobs.id, alkstore.__alkstore_dead_jobs.queue, (''::bytea) AS payload, alkstore.__alkstore_dead_jobs.headers, alkstore.__alkstore_dead_jobs.state, alkstore.__alkstore_dead_jobs.priority, alkstore.__alkstore_dead_jobs.run_at, alkstore.__alkstore_dead_jobs.created_at, alkstore.__alkstore_dead_jobs.expires_at, alkstore.__alkstore_dead_jobs.attempts, alkstore.__alkstore_dead_jobs.max_attempts, alkstore.__alkstore_dead_jobs.visibility_timeout_s, alkstore.__alkstore_dead_jobs.backoff_base_s, alkstore.__alkstore_dead_jobs.dead_letter_retention_s, alkstore.__alkstore_dead_jobs.worker_id, alkstore.__alkstore_dead_jobs.claimed_at, alkstore.__alkstore_dead_jobs.claim_expires_at, alkstore.__alkstore_dead_jobs.last_error, alkstore.__alkstore_dead_jobs.died_at

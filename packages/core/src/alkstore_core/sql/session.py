@@ -113,7 +113,7 @@ class SqlSession(Session):
         return signals.notify(topics)
 
     @property
-    def _stores_waits(self) -> bool:
+    def _is_upgraded(self) -> bool:
         return self.schema_revision >= WAITS_REVISION
 
     def _woke(self, topic: Topic, mark: int | None) -> None:
@@ -172,13 +172,13 @@ class SqlSession(Session):
     async def insert_many(
         self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        return await self._change(wake, bulk.insert_many, jobs, self._stores_waits)
+        return await self._change(wake, bulk.insert_many, jobs, self._is_upgraded)
 
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         if not settlements:
             return 0
         await self._check_records(settlements)
-        return await self._change(wake, settling.settle, settlements, self._stores_waits)
+        return await self._change(wake, settling.settle, settlements, self._is_upgraded)
 
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
         if not claims:
@@ -196,12 +196,12 @@ class SqlSession(Session):
         return await self._change(wake, job_control.promote_many, jobs)
 
     async def locate_waits(self, refs: Sequence[str]) -> list[tuple[Job, Wait | None]]:
-        if not self._stores_waits:
+        if not self._is_upgraded:
             return await super().locate_waits(refs)
         return await self._reads.run(Mode.READ, waits.locate_waits, refs)
 
     async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
-        return await self._change(wake, waits.end_waits, ends, self._stores_waits)
+        return await self._change(wake, waits.end_waits, ends, self._is_upgraded)
 
     async def sweep_unclaimed(self, queue: str, limit: int) -> int:
         return await self._driver.run(Mode.WRITE, dead_letters.sweep_unclaimed, queue, limit)
@@ -213,17 +213,13 @@ class SqlSession(Session):
         arguments = (queue, since, limit, after_id)
         return await self._reads.run(Mode.READ, dead_letters.list_deaths, *arguments)
 
-    @property
-    def _has_revision_3(self) -> bool:
-        return self.schema_revision >= 3  # noqa: PLR2004
-
     async def list_unreported(self, queues: Sequence[str], since: int, limit: int) -> list[Job]:
-        if not self._has_revision_3:
+        if not self._is_upgraded:
             return await super().list_unreported(queues, since, limit)
         return await self._reads.run(Mode.READ, upkeep.list_unreported, queues, since, limit)
 
     async def mark_reported(self, ids: Sequence[int]) -> int:
-        if not self._has_revision_3:
+        if not self._is_upgraded:
             return 0
         return await self._driver.run(Mode.WRITE, upkeep.mark_reported, ids)
 
@@ -335,7 +331,7 @@ class SqlSession(Session):
     # -- records --------------------------------------------------------------------------
 
     async def prune_records(self, limit: int) -> int:
-        if self._has_revision_3 and (gone := await self.scan_records("gone/", "", limit)):
+        if self._is_upgraded and (gone := await self.scan_records("gone/", "", limit)):
             pairs = [(each.key, each.version) for each in gone]
             await self._driver.run(Mode.WRITE, record_pruning.unpin, pairs)
         # Find the expired records and their sizes without the write lock. Then delete them in
@@ -345,7 +341,7 @@ class SqlSession(Session):
 
     async def _prune(self, keys: Sequence[str]) -> int:
         return await self._driver.run(
-            Mode.WRITE, record_pruning.prune_records, keys, self._has_revision_3
+            Mode.WRITE, record_pruning.prune_records, keys, self._is_upgraded
         )
 
     async def _on_records(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:

@@ -107,10 +107,10 @@ WHERE __alkstore_dead_jobs.queue = :queue AND __alkstore_dead_jobs.id > :after_i
 SELECT times.queue, :now AS anon_1, times.run_at, times.deadline
 FROM (SELECT queues.value AS queue, (SELECT __alkstore_jobs.run_at
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = queues.value AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.run_at
+WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = queues.value AND coalesce(__alkstore_jobs.expires_at > :now, 1) = 1 ORDER BY __alkstore_jobs.run_at
  LIMIT 1 OFFSET 0) AS run_at, (SELECT __alkstore_jobs.claim_expires_at
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = queues.value AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) ORDER BY __alkstore_jobs.claim_expires_at
+WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = queues.value AND coalesce(__alkstore_jobs.expires_at > :now, 1) = 1 ORDER BY __alkstore_jobs.claim_expires_at
  LIMIT 1 OFFSET 0) AS deadline
 FROM json_each(:queues) AS queues
  LIMIT 9223372036854775807 OFFSET 0) AS times

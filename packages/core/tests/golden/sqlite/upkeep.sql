@@ -19,32 +19,32 @@ WHERE __alkstore_dead_jobs.queue = queues.value AND __alkstore_dead_jobs.retaine
  LIMIT 1 OFFSET 0) IS NOT NULL;
 
 -- COUNT_READY
-WITH RECURSIVE ready(name) AS
+SELECT __alkstore_jobs.queue, count(*) AS count_1
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) GROUP BY __alkstore_jobs.queue;
+
+-- WITH_DUE_JOBS
+WITH RECURSIVE delayed(name) AS
 (SELECT min(__alkstore_jobs.queue) AS name
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_1
+WHERE __alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_1
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue > ready.name) AS anon_2
-FROM ready
-WHERE ready.name IS NOT NULL),
-delayed(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
-FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_2
-FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name) AS anon_3
+WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name) AS anon_1
 FROM delayed
 WHERE delayed.name IS NOT NULL)
- SELECT pending.name, (SELECT count(*) AS count_1
-FROM __alkstore_jobs
-WHERE __alkstore_jobs.queue = pending.name AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) AND __alkstore_jobs.state = 'ready') + (SELECT count(*) AS count_2
-FROM __alkstore_jobs
-WHERE __alkstore_jobs.queue = pending.name AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now) AND __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.run_at <= :now) AS anon_1
-FROM (SELECT ready.name AS name
-FROM ready
-WHERE ready.name IS NOT NULL UNION SELECT delayed.name AS name
+ SELECT queues.name
+FROM (SELECT delayed.name AS name
 FROM delayed
-WHERE delayed.name IS NOT NULL) AS pending;
+WHERE delayed.name IS NOT NULL) AS queues
+WHERE (SELECT __alkstore_jobs.run_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue = queues.name AND __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.run_at <= :now ORDER BY __alkstore_jobs.run_at
+ LIMIT 1 OFFSET 0) IS NOT NULL;
+
+-- COUNT_DUE
+SELECT count(*) AS count_1
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.run_at <= :now AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now);
 
 -- UNREPORTED
 SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, (x'') AS payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at

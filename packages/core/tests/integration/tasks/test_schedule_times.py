@@ -233,7 +233,6 @@ async def test_a_paused_task_is_still_scheduled(site, store, clock, kind):
         ({"exclude_queues": ["mail"]}, {"plain", "saved"}),
         ({"queues": ["mail", "other"]}, {"plain", "saved", "periodic@mail"}),
     ],
-    ids=str,
 )
 async def test_which_workers_fire(site, store, clock, options, fired):
     """Every worker with schedules on does, but only those of its queue fire a periodic task."""

@@ -151,9 +151,11 @@ _queues = Elements("queues")
 
 
 def _first(column: Column[int], *conditions: ColumnElement[bool]) -> ScalarSelect[int]:
+    # With `unexpired`, Postgres may combine two indexes and then sort all of a queue's jobs.
+    is_unexpired = func.coalesce(jobs.c.expires_at > NOW, true())
     return (
         select(column)
-        .where(*conditions, jobs.c.queue == _queues.text, unexpired)
+        .where(*conditions, jobs.c.queue == _queues.text, is_unexpired)
         .order_by(column)
         .limit(ONE)
         .offset(ZERO)

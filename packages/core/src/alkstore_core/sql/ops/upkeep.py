@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from sqlalchemy import func, select, update
@@ -13,6 +14,7 @@ from alkstore_core.sql.expressions import (
     argument,
     as_json,
     expired,
+    of_queue,
     unexpired,
     up_to,
     without_payload,
@@ -41,10 +43,13 @@ if TYPE_CHECKING:
 _queues = Elements("queues")
 
 
-def _any(column: Column[int], *conditions: ColumnElement[bool]) -> ColumnElement[bool]:
+def _any(
+    column: Column[int], *conditions: ColumnElement[bool], queue: ColumnElement[str] = _queues.text
+) -> ColumnElement[bool]:
     # The order makes the planner use the index on `column`, even if it expects many rows.
-    first = select(column).where(column.table.c.queue == _queues.text, *conditions).order_by(column)
-    return first.limit(ONE).offset(ZERO).correlate(_queues.table).scalar_subquery().is_not(None)
+    first = select(column).where(column.table.c.queue == queue, *conditions).order_by(column)
+    found = first.limit(ONE).offset(ZERO).correlate_except(column.table)
+    return found.scalar_subquery().is_not(None)
 
 
 TO_SWEEP = select(_queues.text).where(
@@ -55,22 +60,18 @@ TO_SWEEP = select(_queues.text).where(
     | _any(dead_jobs.c.retained_until, dead_jobs.c.retained_until < NOW)
 )
 
-_pending = (
-    distinct("ready", jobs.c.queue, jobs.c.state == READY)
-    .union(distinct("delayed", jobs.c.queue, jobs.c.state == DELAYED))
-    .subquery("pending")
+COUNT_READY = (
+    select(jobs.c.queue, func.count())
+    .where(jobs.c.state == READY, unexpired)
+    .group_by(jobs.c.queue)
 )
 
-
-def _count(*conditions: ColumnElement[bool]) -> ColumnElement[int]:
-    rows = select(func.count()).where(jobs.c.queue == _pending.c.name, unexpired, *conditions)
-    return rows.correlate(_pending).scalar_subquery()
-
-
-COUNT_READY = select(
-    _pending.c.name,
-    _count(jobs.c.state == READY) + _count(jobs.c.state == DELAYED, jobs.c.run_at <= NOW),
-)
+# Few queues have delayed jobs that are due, so find those first. As one statement, this would look
+# so costly to Postgres that it would compile it each time.
+_is_due = (jobs.c.state == DELAYED, jobs.c.run_at <= NOW)
+_delayed = distinct("delayed", jobs.c.queue, jobs.c.state == DELAYED).subquery("queues").c
+WITH_DUE_JOBS = select(_delayed.name).where(_any(jobs.c.run_at, *_is_due, queue=_delayed.name))
+COUNT_DUE = select(func.count()).where(*_is_due, of_queue, unexpired)
 
 _dead = marked_dead_jobs.c
 UNREPORTED = up_to(
@@ -97,7 +98,10 @@ def queues_to_sweep(queues: Sequence[str]) -> Op[set[str]]:
 
 def count_ready() -> Op[dict[str, int]]:
     """Count the jobs that are due in each queue that has any."""
-    return {queue: count for queue, count in (yield COUNT_READY, {}).rows if count}
+    counts = Counter({queue: count for queue, count in (yield COUNT_READY, {}).rows})  # noqa: C416
+    for (queue,) in (yield WITH_DUE_JOBS, {}).rows:
+        counts[queue] += (yield COUNT_DUE, {"queue": queue}).rows[0][0]
+    return dict(+counts)
 
 
 def list_unreported(queues: Sequence[str], since: int, limit: int) -> Op[list[Job]]:
