@@ -2,12 +2,13 @@
 
 | Module | Role |
 |---|---|
-| `scenarios` | Generates a scenario, which is plain data |
+| `scenarios`, `programs` | Generate a scenario, which is plain data |
 | `source` | Writes the scenario's tasks as Python modules |
 | `probe` | What those tasks call: the outside world, which records what it sees in `history` |
-| `world`, `events`, `ending` | Start the workers, apply the events, and let every job finish |
+| `simulation`, `world` | Run one scenario, on workers and a client |
+| `events`, `faults`, `ending` | Apply the events, and then let every job finish |
 | `loop`, `threads`, `determinism` | Virtual time, and an order of execution that a seed fixes |
 | `engine`, `databases` | Inject faults between a worker and a real engine |
-| `model`, `check_*` | Compare the history with the guides' promises |
+| `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
 | `shrinking` | Reduces a failing scenario |
 """

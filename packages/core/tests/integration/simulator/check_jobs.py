@@ -31,22 +31,6 @@ def check_jobs(history):
     yield from _pauses(history)
 
 
-def body_of(history, job):
-    """Return the nodes of a job's task."""
-    return history.scenario["tasks"][job.task].get("body", [])
-
-
-def relatives(history, job):
-    """Return the job's ancestors."""
-    return [each for each in history.jobs.values() if job.key.startswith(f"{each.key}/")]
-
-
-def may_be_cancelled(history, job, before=math.inf):
-    """Return whether anyone asked to cancel the job or an ancestor."""
-    family = [job, *relatives(history, job)]
-    return any(each.began < before for member in family for each in member.cancels)
-
-
 def _ending(history, job):
     """A committed job ends in a way that its runs explain, and a rolled back one never runs."""
     if job.enqueue and not job.enqueue.answer:
@@ -57,7 +41,7 @@ def _ending(history, job):
             )
         return
     returned = [run.value for run in job.runs if run.ending == "returned"]
-    if job.state in {"dead", "live"} or may_be_cancelled(history, job):
+    if job.state in {"dead", "live"} or history.may_be_cancelled(job):
         return
     if job.key != job.task and not job.enqueue and job.state == "unknown":
         return  # A redrive of its parent replaces a dead child.
@@ -91,7 +75,7 @@ def _deaths(history, job):
 
 
 def _uses_transactions(history, job):
-    return any(node["do"] in {"once", "transaction"} for node, _ in walk(body_of(history, job)))
+    return any(node["do"] in {"once", "transaction"} for node, _ in walk(history.body(job)))
 
 
 def _repeats(history, job):
@@ -117,7 +101,7 @@ def _attempts(history, job):
             yield "attempts", f"{job} used an attempt by waiting"
     if job.state == "dead" and job.runs and job.runs[-1].calls and "scripted" in job.error:
         run, call = job.runs[-1], job.runs[-1].calls[-1]
-        is_work = find(body_of(history, job), call.name)["do"] in {"work", "once"}
+        is_work = find(history.body(job), call.name)["do"] in {"work", "once"}
         if is_work and call.outcome in {"error", "retry"} and run.attempt < limit:
             yield "attempts", f"{job} died at attempt {run.attempt} of {limit}"
 
@@ -133,7 +117,7 @@ def _times(history, job):
         for run in job.runs:
             if run.began > deadline and not (run.is_disturbed or job.was_redriven(0, run.began)):
                 yield "expiry", f"{job} started {run.began - deadline + 2:.1f} s after it expired"
-    if job.hurried or any(seconds < 0 for _, seconds in history.jumps):
+    if job.hurried or history.went_back:
         return
     for name in {call.name for call in job.calls}:
         for call, later in itertools.pairwise(each for each in job.calls if each.name == name):
@@ -180,7 +164,7 @@ def _ledger(history):
     for job in history.jobs.values():
         for run in job.runs:
             if run.ending == "returned":
-                (model := Model(run.seen, run.worker.version)).run(body_of(history, job))
+                (model := Model(run.seen, run.worker.version)).run(history.body(job))
                 for name in model.reached:
                     if name.startswith("once") and not counts[job.id, name]:
                         yield "exactly once", f"{name} of {job} never committed"

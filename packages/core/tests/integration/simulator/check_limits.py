@@ -7,8 +7,6 @@ import math
 from collections import defaultdict
 from typing import NamedTuple
 
-from .check_jobs import may_be_cancelled
-
 PROMPT_S = 12
 """How long an idle worker may take to start a job that is free to run."""
 
@@ -163,7 +161,7 @@ def _free_since(history, stay, stays):
                 continue
             if (
                 not other.runs
-                or may_be_cancelled(history, other.job)
+                or history.may_be_cancelled(other.job)
                 or "expires" in other.job.options
             ):
                 return None

@@ -6,7 +6,6 @@ import json
 from alkstore_core._state.keys import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
-from .events import stored_jobs, stored_rows
 from .history import Trouble
 from .model import LONG_S, find, signal_of
 from .probe import LEDGER
@@ -61,7 +60,7 @@ class _Operator:
         state, changed_at, pause = None, history.now(), 0.25
         while history.now() - changed_at < PATIENCE_S and not history.violations:
             await asyncio.sleep(pause)
-            live = await stored_jobs(world)
+            live = await world.stored_jobs()
             live = {
                 ref: row for ref, row in live.items() if not row["queue"].startswith(_SCHEDULED)
             }
@@ -89,7 +88,7 @@ class _Operator:
     async def _redrive(self):
         """Redrive each dead job once after the events. Return whether there was one."""
         history, found = self._history, False
-        for ref, row in (await stored_jobs(self._world, "dead_jobs")).items():
+        for ref, row in (await self._world.stored_jobs("dead_jobs")).items():
             job = history.jobs.get(ref)
             is_due = job and job.enqueue and not job.was_redriven(history.calm_from, history.now())
             if is_due and int(job.key[1:]) % 4 != 3:
@@ -112,7 +111,7 @@ class _Operator:
             run = job.runs[-1]
             is_redriven = any(each.ended > run.began for each in job.redrives)
             waits = run.waits if run.ending == "suspended" and not is_redriven else []
-            body = history.scenario["tasks"][job.task].get("body", [])
+            body = history.body(job)
             must_wait |= (is_orphan := await self._is_orphan(job))
             for name in () if is_orphan else waits:
                 node = find(body, name)
@@ -139,7 +138,7 @@ class _Operator:
 async def _wait_for_alerts(world):
     history = world.history
     for _ in range(PATIENCE_S // 2):
-        dead = [history.jobs.get(ref) for ref in await stored_jobs(world, "dead_jobs")]
+        dead = [history.jobs.get(ref) for ref in await world.stored_jobs("dead_jobs")]
         if all(job.alerts for job in dead if job and job.task not in _SCHEDULED):
             break
         await asyncio.sleep(2)
@@ -149,8 +148,8 @@ async def _wait_for_alerts(world):
 
 async def _read_outcomes(world):
     history = world.history
-    dead = await stored_jobs(world, "dead_jobs")
-    live = await stored_jobs(world)
+    dead = await world.stored_jobs("dead_jobs")
+    live = await world.stored_jobs()
     for row in [*dead.values(), *live.values()]:
         if at := json.loads(row["headers"]).get(SCHEDULED_HEADER):
             history.occurrences[row["queue"].partition("@")[0]].add(int(at))
@@ -166,13 +165,13 @@ async def _read_outcomes(world):
                 job.result = await ref.result(0)
             except ResultUnavailable:
                 job.result = None
-    rows = await stored_rows(world, "jobs")
+    rows = await world.stored_rows("jobs")
     history.ledger = [json.loads(row["payload"]) for row in rows if row["queue"] == LEDGER]
 
 
 async def check_leftovers(world):
     """Let every retention period pass, and check that a worker deletes all that is left."""
-    for ref in await stored_jobs(world):
+    for ref in await world.stored_jobs():
         await world.client.app.ref(ref).cancel()  # A schedule may have left a backlog.
     for _ in range(4):
         world.jump(400 * 86_400)
@@ -188,10 +187,10 @@ async def check_leftovers(world):
 
 
 async def _leftovers(world):
-    left = [f"job of {row['queue']}" for row in (await stored_jobs(world)).values()]
-    left += [f"dead job of {row['queue']}" for row in await stored_rows(world, "dead_jobs")]
+    left = [f"job of {row['queue']}" for row in (await world.stored_jobs()).values()]
+    left += [f"dead job of {row['queue']}" for row in await world.stored_rows("dead_jobs")]
     now = world.loop.now()
-    for row in await stored_rows(world, "records"):
+    for row in await world.stored_rows("records"):
         is_current = (row["expires_at"] or 0) > now and not row["owner"]
         if not (is_current or row["key"].startswith(_OF_WORKERS)):
             left.append(row["key"])

@@ -179,6 +179,20 @@ class History:
         if (now := self.now()) - began > 0.5 and (blocks_all or self.troubles):
             self.troubles.append(Trouble(None, began, now))
 
+    @property
+    def went_back(self):
+        """Whether the wall clock has jumped backwards."""
+        return any(seconds < 0 for _, seconds in self.jumps)
+
+    def may_be_cancelled(self, job, before=math.inf):
+        """Return whether anyone asked to cancel a job or one of its ancestors."""
+        family = [each for each in self.jobs.values() if job.key.startswith(f"{each.key}/")]
+        return any(each.began < before for member in (job, *family) for each in member.cancels)
+
+    def body(self, job):
+        """Return the nodes of a job's task."""
+        return self.scenario["tasks"][job.task].get("body", [])
+
     def options(self, job):
         """Return the options of a job's task, overridden by its own."""
         return self.scenario["tasks"].get(job.task, {}).get("options", {}) | job.options

@@ -39,10 +39,13 @@ def find(nodes, name):
 
 
 def enclosing(nodes, name, block):
-    """Yield each `try` node with the checkpoint in `block`, its name, and the rest of the path."""
+    """Yield each `try` or `parallel` node that has the checkpoint in a block or numbered branch.
+
+    It comes with its name and the rest of the path.
+    """
     path, indexes = locate(nodes, name)[1], name.split("-")[1:]
     for depth, (node, inside) in enumerate(path):
-        if node["do"] == "try" and inside == block:
+        if node["do"] in {"try", "parallel"} and inside == block:
             loops = sum(outer["do"] == "loop" for outer, _ in path[:depth])
             yield node, "-".join([node["name"], *indexes[:loops]]), path[depth + 1 :]
 

@@ -71,8 +71,8 @@ def describe(value):
     if isinstance(value, BaseExceptionGroup):
         return min(describe(each) for each in value.exceptions)
     if isinstance(value, BaseException):
-        kind, cause = getattr(value, "error_type", None), type(value.__cause__).__name__
-        return f"{type(value).__name__}: {value} [type {kind}, cause {cause}]"
+        kind = f" [type {value.error_type}]" if hasattr(value, "error_type") else ""
+        return f"{type(value).__name__}: {value} [cause {type(value.__cause__).__name__}]{kind}"
     if isinstance(value, list):
         return [describe(each) for each in value]
     if hasattr(value, "signal"):

@@ -1,13 +1,16 @@
 """The processes of a simulation: the workers, and a client that never fails."""
 
 import asyncio
+import json
 import random
 
 from alkstore_core import StopToken, Store
+from alkstore_core.headers import REF_HEADER
 from alkstore_core.support.native_threads import SPAWN
 from alkstore_core.worker import App, DeadJob, current_job
 
 from . import probe, source
+from .databases import read_table
 from .engine import Database, FaultyEngine
 from .history import VISIBILITY_S, History, Trouble
 from .loop import PROCESS, outside
@@ -50,6 +53,16 @@ class World:
         client = Process(self, database, latency=0)
         await client.store.open()
         return client
+
+    async def stored_rows(self, table):
+        """Return the rows of a table."""
+        database = self.client.engine.database
+        return await database.call(lambda: read_table(database.real, table))
+
+    async def stored_jobs(self, table="jobs"):
+        """Return the rows of the live or dead jobs by ref."""
+        rows = [row for row in await self.stored_rows(table) if row["queue"] != probe.LEDGER]
+        return {json.loads(row["headers"])[REF_HEADER]: row for row in rows}
 
     def another_app(self):
         """Return an App for the client, in which `use_store` affects no other event."""

@@ -1,0 +1,108 @@
+"""What a checkpoint gives to the function is what happened in the outside world.
+
+Each function returns what is wrong with an outcome, or something false.
+"""
+
+import math
+
+from .model import signal_of
+
+_ERROR_TYPES = {"error": "ServiceError", "other": "LookupError"}
+
+
+def outcomes(workflow):
+    """Check every outcome that a run of the job has seen."""
+    for name, pairs in workflow.seen.items():
+        kind = workflow.node(name)["do"]
+        for seen, run in pairs if kind in _PROBLEMS else ():
+            if problem := _PROBLEMS[kind](workflow, name, seen, run):
+                text = f"{name} of {workflow.job} gave {seen.value!r}, but {problem}"
+                yield f"outcome of {kind}", text
+
+
+def _step(workflow, name, seen, _run):
+    node, options, job = workflow.node(name), workflow.options, workflow.job
+    calls = [call for call in workflow.calls if call.name == name and call.began < seen.at]
+    if not seen.failed:
+        values = [call.value for call in calls if call.outcome == "ok"]
+        return seen.value not in values and f"it returned {values}"
+    troubles = workflow.history.troubles
+    if node["do"] == "transaction" and troubles:
+        return None  # The failure of a transaction's own statements uses an attempt.
+    fatal = {"fail", "other"} if options.get("retry_on") else {"fail"}
+    failed = [call.outcome for call in calls if call.outcome not in {"ok", "snooze"}]
+    limit = options.get("max_attempts", 3)
+    may_repeat = troubles or "timeout" in options or job.cancels or job.was_redriven(0, seen.at)
+    if (len(failed) < limit and not fatal & set(failed)) or (
+        len(failed) > limit and not may_repeat
+    ):
+        return f"{len(failed)} of {limit} attempts failed"
+    kind = _ERROR_TYPES.get(node.get("error", "error"), "")
+    described, error_type = seen.value.partition("[type ")[1:]
+    return described and kind not in error_type and f"it raised {kind}"
+
+
+def _too_soon(workflow, name, seen, seconds):
+    entered = min(run.entered[name][1] for run in workflow.job.runs if name in run.entered)
+    is_early = seen.wall - entered < seconds and not workflow.history.went_back
+    return is_early and f"only {seen.wall - entered:.1f} s had passed"
+
+
+def _sleep(workflow, name, seen, _run):
+    return _too_soon(workflow, name, seen, workflow.node(name).get("seconds", 1))
+
+
+def _wait(workflow, name, seen, run):
+    node, job = workflow.node(name), workflow.job
+    sent = workflow.accepted(signal_of(node, name))
+    if not seen.failed:
+        return seen.value not in [each.value for each in sent] and "nobody sent that"
+    if "signal" in node:
+        # The signal stays open, so only one that came before the wait must win.
+        closes_at = min(each.began for each in job.runs if name in each.entered)
+    else:
+        # The job's death opens the signal again.
+        deaths = [each.ended for each in job.runs if each.ending == "raised"]
+        closes_at = min((at for at in deaths if at > seen.at), default=math.inf)
+    if any(each.ended < closes_at for each in sent) and not run.is_disturbed:
+        return "the signal was accepted"
+    return _too_soon(workflow, name, seen, node.get("timeout") or math.inf)
+
+
+def _children(workflow, name, seen, _run):
+    node = workflow.node(name)
+    tasks = node.get("tasks", [])
+    children = [
+        [job for job in workflow.children(name) if job.key == f"{workflow.job.key}/{name}/{n}"]
+        for n in range(len(tasks))
+    ]
+    may_fail = [_may_fail(workflow, *each) for each in zip(children, tasks, strict=True)]
+    if seen.failed:
+        return not any(may_fail) and "no child failed"
+    values = [seen.value] if node.get("style") == "call" and tasks else seen.value
+    for jobs, task, value, is_fragile in zip(children, tasks, values, may_fail, strict=True):
+        returned = [run.value for job in jobs for run in job.runs if run.ending == "returned"]
+        if not (is_fragile if isinstance(value, str) else value in returned):
+            return f"{task} returned {returned}"
+        if len(jobs) > 1 and not workflow.job.was_redriven(0, math.inf):
+            return f"it started {task} {len(jobs)} times"
+    return None
+
+
+def _may_fail(workflow, jobs, task):
+    history = workflow.history
+    return (
+        history.troubles
+        or "timeout" in history.scenario["tasks"][task].get("options", {})
+        or history.may_be_cancelled(workflow.job)
+        or any(job.cancels or any(run.ending == "raised" for run in job.runs) for job in jobs)
+    )
+
+
+_PROBLEMS = {
+    "step": _step,
+    "transaction": _step,
+    "sleep": _sleep,
+    "wait": _wait,
+    "children": _children,
+}

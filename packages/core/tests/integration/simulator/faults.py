@@ -1,0 +1,136 @@
+"""The events that happen to workers, the database and the clock."""
+
+import asyncio
+import contextlib
+
+from alkstore_core import CopyRefused, DatabaseError, copy_store
+
+from .loop import outside
+
+
+class Faults:
+    """Has a method for each kind of such an event."""
+
+    def __init__(self, world):
+        self._world = world
+        self._history = world.history
+
+    def _workers(self, event):
+        workers = self._world.workers
+        return [workers[event.get("worker", 0) % len(workers)]] if workers else []
+
+    async def start(self, _event):
+        self._world.start_worker({})
+
+    async def stop(self, event):
+        for worker in self._workers(event):
+            self._world.in_background(worker.stop())
+            await asyncio.sleep(0)
+            self._world.start_worker(worker.options)
+
+    async def deploy(self, event):
+        """Replace the workers one by one."""
+        world = self._world
+        old, world.version = world.workers, 2
+        for worker in old[::-1]:
+            world.start_worker(worker.options)
+            await asyncio.sleep(event.get("overlap", 0))
+            if worker.is_serving and event.get("ending") == "kill":
+                worker.kill()
+            elif worker.is_serving:
+                world.in_background(worker.stop())
+            await asyncio.sleep(0)
+
+    async def copy(self, _event):
+        world = self._world
+        await self.calm_down()
+        workers = world.workers
+        await asyncio.gather(*(worker.stop() for worker in workers))
+        target = await world.new_client()
+        for _ in range(100):
+            with contextlib.suppress(CopyRefused):
+                await copy_store(world.client.store, target.store)
+                break
+            world.jump(1000 if self._history.went_back else 10)
+        else:
+            self._history.violate("copy", "it is still refused after all claims have expired")
+        self._history.note("the store is copied")
+        world.client = target
+        for worker in workers:
+            world.start_worker(worker.options)
+
+    async def calm_down(self):
+        """Disarm the traps, and wait until all faults and background events have ended."""
+        world, history = self._world, self._history
+        for process in world.processes:
+            process.engine.traps.clear()
+        while world.background:
+            await world.background.pop()
+        await asyncio.sleep(max((t.ended for t in history.troubles), default=0) - history.now())
+
+    async def kill(self, event):
+        for worker in self._workers(event):
+            self._crash(worker)
+
+    def _crash(self, worker):
+        is_replaced = worker.is_serving
+        worker.kill()
+        if is_replaced:
+            outside().run(self._world.start_worker, worker.options)
+
+    async def freeze(self, event):
+        for worker in self._workers(event):
+            worker.freeze(event.get("seconds", 2))
+
+    async def outage(self, event):
+        for worker in self._workers(event) if "worker" in event else self._world.workers:
+            worker.cut_off(event.get("seconds", 1))
+
+    async def trap(self, event):
+        """Make a fault happen just before or after one of a worker's next commits."""
+        when, effect = event.get("when", "before"), event.get("effect", "error")
+
+        def spring(worker):
+            self._history.note(f"{worker}: {effect} {when} a commit")
+            if effect == "kill":
+                self._crash(worker)
+            elif effect == "freeze":
+                worker.freeze(event.get("seconds", 2))
+            else:
+                worker.cut_off(event.get("seconds", 2) if effect == "outage" else 0)
+                raise DatabaseError("the connection was lost")
+
+        for worker in self._workers(event):
+            worker.engine.traps.append([event.get("writes", 0), when, lambda w=worker: spring(w)])
+
+    async def jump(self, event):
+        self._world.jump(event.get("seconds", 5))
+
+    async def jump_back(self, event):
+        """Let the clock run ahead for a while, and then correct it."""
+        self._world.jump(seconds := event.get("seconds", 7))
+        await asyncio.sleep(event.get("lasts", 4))
+        self._world.jump(-seconds)
+
+    async def idle(self, _event):
+        """Check that the records of waiting and dead jobs are not rewritten hour after hour."""
+        world, history = self._world, self._history
+        await self.calm_down()
+        await asyncio.sleep(3)
+        if history.troubles:
+            return
+        began, snapshots = history.now(), []
+        for _ in range(2):
+            world.jump(4000)
+            # A new worker cleans up at once.
+            for worker in world.workers:
+                await worker.stop()
+                world.start_worker(worker.options)
+            await asyncio.sleep(2)
+            snapshots.append({row["key"]: row for row in await world.stored_rows("records")})
+        for key, row in snapshots[0].items():
+            job = history.jobs.get(row["owner"])
+            if job and snapshots[1].get(key, row) != row and "expires" not in job.options:
+                times = [began - 3, *(run.busy_until for run in job.runs)]
+                if max(times) < began - 2:
+                    history.violate("idle writes", f"{key} of the idle {job} was rewritten")

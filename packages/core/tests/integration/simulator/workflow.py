@@ -1,0 +1,61 @@
+"""The history of one job, arranged by checkpoint."""
+
+import math
+from collections import defaultdict
+
+from .model import are_concurrent, enclosing, find
+
+
+def has_failure(seen):
+    """Return whether a checkpoint raised, or returned the failure of a child in its list."""
+    return seen.failed or (isinstance(seen.value, list) and str in map(type, seen.value))
+
+
+class Workflow:
+    """A job with its code, its calls in order, and what its runs got from each checkpoint."""
+
+    def __init__(self, history, job):
+        self.history = history
+        self.job = job
+        self.body = history.body(job)
+        self.options = history.options(job)
+        self.calls = sorted(job.calls, key=lambda call: call.began)
+        pairs = defaultdict(list)
+        for run in job.runs:
+            for name, seen in run.seen.items():
+                pairs[name].append((seen, run))
+        self.seen = {
+            name: sorted(each, key=lambda pair: pair[0].at) for name, each in pairs.items()
+        }
+
+    def node(self, name):
+        """Return the node of a checkpoint."""
+        return find(self.body, name)
+
+    def children(self, name, index=""):
+        """Return the jobs that a `gather` has started, or those for one of its calls."""
+        prefix = f"{self.job.key}/{name}/{index}"
+        return [job for job in self.history.jobs.values() if job.key.startswith(prefix)]
+
+    def accepted(self, signal):
+        """Return the requests that sent a signal successfully."""
+        return [each for each in self.job.signals if each.name == signal and each.answer]
+
+    def final_at(self, name):
+        """Return when a checkpoint's failure became final, because another checkpoint followed."""
+        node = self.node(name)
+        handlers = [each for _, each, _ in enclosing(self.body, name, "body")]
+        is_handled = node["do"] == "wait" and not node.get("raises")
+        if is_handled or node["do"] == "try" or node.get("style") == "collect":
+            handlers.append(name)
+        times = [
+            seen.at
+            for handler in handlers
+            for caught, run in self.seen.get(handler, ())
+            if has_failure(caught) and name in run.seen and run.seen[name].at <= caught.at
+            for other, seen in run.seen.items()
+            if other in run.entered
+            and run.entered[other][0] > caught.at
+            and not are_concurrent(self.body, name, other)
+        ]
+        return min(times, default=math.inf)
