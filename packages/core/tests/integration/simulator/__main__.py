@@ -8,6 +8,7 @@ import itertools
 import os
 import pprint
 import secrets
+import signal
 import sys
 from pathlib import Path
 
@@ -44,9 +45,11 @@ def _scenarios(options):
         count, seconds = (None, 60) if options.seed is None else (1, None)
     first = secrets.randbelow(10**9) if options.seed is None else options.seed
     print(f"{options.engine}: seeds from {first}")
-    began = real_time()
+    began, interrupts = real_time(), []
+    # Ctrl-C lets the current seed finish, so that the count is printed. A second one does not.
+    signal.signal(signal.SIGINT, lambda n, _: interrupts.append(signal.signal(n, signal.SIG_DFL)))
     for seed in itertools.islice(itertools.count(first), count):
-        if seconds is not None and real_time() - began > seconds:
+        if interrupts or (seconds is not None and real_time() - began > seconds):
             return
         yield generate(seed, options.without, options.always)
 
