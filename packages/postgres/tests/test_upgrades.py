@@ -2,9 +2,11 @@
 
 import asyncio
 import contextlib
+import secrets
 import signal
 import sqlite3
 import sys
+from urllib.parse import urlsplit
 
 import pytest
 from join_clients import KINDS, connect, done
@@ -246,3 +248,19 @@ async def test_sqlite_without_migrate_creates_no_tables(tmp_path):
     """The error names the remedy."""
     with pytest.raises(DatabaseError, match=r"no alkstore tables.*migrate=True"):
         await SqliteStore(tmp_path / "app.db", opts=SqliteOpts(migrate=False)).open()
+
+
+async def test_postgres_role_that_may_not_upgrade(postgres_url, sql, caplog):
+    """It is refused before it asks for a lock that would hold up other statements."""
+    await old_postgres(postgres_url, to="0002")
+    role, parts = f"app_{secrets.token_hex(4)}", urlsplit(postgres_url)
+    await sql.execute(
+        f"CREATE ROLE {role} LOGIN PASSWORD 'x' IN ROLE pg_read_all_data, pg_write_all_data"
+    )
+    url = parts._replace(netloc=f"{role}:x@{parts.netloc.rpartition('@')[2]}").geturl()
+    await sql.execute("BEGIN; SELECT FROM alkstore.__alkstore_jobs")
+    try:
+        async with PostgresStore(url):
+            assert "must be owner" in caplog.text
+    finally:
+        await sql.execute(f"COMMIT; DROP ROLE {role}")

@@ -114,7 +114,7 @@ class Records:
             async for stored in load_previews(self.reader, page):
                 yield stored
 
-    async def scan(self, prefix: str, after: str = "") -> AsyncIterator[StoredRecord]:
+    async def scan(self, prefix: str, after: str = "") -> AsyncGenerator[StoredRecord]:
         """Yield every record with a prefix, in key order, loading limited bytes per query."""
         while True:
             page = await self.reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH)

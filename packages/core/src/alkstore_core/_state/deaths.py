@@ -60,7 +60,7 @@ class Horizons:
     def __init__(self) -> None:
         self._since: dict[str, int] = {}
         self._default = 0
-        self._read_at = -math.inf
+        self._read_at = self._advanced_at = -math.inf
 
     def of(self, queue: str) -> int:
         """Return the earliest time of death to report in a queue."""
@@ -70,7 +70,7 @@ class Horizons:
         self, records: Records, queues: Collection[str], usual: Collection[str], now: int
     ) -> None:
         """Store a horizon for the `usual` queues, and for the other `queues` that have jobs."""
-        if 0 <= now - self._read_at < DAY:
+        if max(self._read_at, self._advanced_at) <= now < self._read_at + DAY:
             return
         names = {*usual, *set(queues).intersection(await records.reader().names("queue"))}
         wanted = {horizon_key(queue): queue for queue in sorted(names)}
@@ -79,10 +79,19 @@ class Horizons:
             since[stored.key] = min(json.loads(stored.value) - OVERLAP_S, now - RECENT_S)
         self._since = {wanted[key]: time for key, time in since.items()}
         self._default = now - RECENT_S
-        # Store the horizon that the previous day's checks have covered. A first read only renews
-        # the stored one, because this worker has yet to report what died since then.
-        covered = now - 2 * DAY if now - self._read_at < 2 * DAY else -math.inf
-        writes = [record(k, max(t + OVERLAP_S, covered), HORIZON_TTL) for k, t in since.items()]
+        await self._store(records)
+        self._read_at, self._advanced_at = now, -math.inf
+
+    async def advance(self, records: Records, now: int) -> None:
+        """Leave the deaths before `now` out of later checks, if the engine cannot mark them."""
+        if now - self._advanced_at >= OVERLAP_S:
+            self._default, self._advanced_at = now - OVERLAP_S, now
+            self._since = dict.fromkeys(self._since, self._default)
+            await self._store(records)
+
+    async def _store(self, records: Records) -> None:
+        writes = [
+            record(horizon_key(q), t + OVERLAP_S, HORIZON_TTL) for q, t in self._since.items()
+        ]
         for start in range(0, len(writes), PAGE):
             await (await records.writer()).put_records(writes[start : start + PAGE])
-        self._read_at = now

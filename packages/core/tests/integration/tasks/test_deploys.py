@@ -1,9 +1,11 @@
 """A deploy never strands a waiting workflow, and costs nothing for those it did not change."""
 
+import asyncio
 import contextlib
 import importlib
 import json
 import sys
+import zipfile
 
 import pytest
 from flow_rig import engine_independent
@@ -61,6 +63,26 @@ async def test_after_the_last_old_worker(store):
             assert await resumed(store, skips) == 0
             await new.enter_async_context(running(release(store, skips)[0]))
         await reaches(ref, state="succeeded")
+
+
+@engine_independent
+async def test_old_worker_is_killed(store, clock, monkeypatch):
+    """It suspends its first job after the new worker has looked, and announces nothing."""
+    monkeypatch.setattr(deploys, "ROLLING_RECHECK_S", 0.01)
+    old, order = release(store, waits)
+    entry = {"queues": [["order"]], "versions": [versions.version_of(waits)]}
+    await Records(store).reader().put_records([record("worker/old", entry, 45)])
+    new = deploys.Deploys(Records(store), release(store, skips)[0].runners(store)[0].tasks)
+    checking = asyncio.create_task(new.run())
+    try:
+        await until(lambda: Records(store).get("chore/code-indexed"))
+        await order.enqueue()
+        await drain(old)
+        await clock.advance(46)
+        await counts(store.queue("order"), ready=1)
+    finally:
+        checking.cancel()
+        await asyncio.wait([checking])
 
 
 @engine_independent
@@ -161,5 +183,13 @@ def test_version_follows_the_package(tmp_path, monkeypatch):
         first = after_writing("other.py")
         assert after_writing("shop/notes.txt") == after_writing("other.py") == first
         assert after_writing("shop/rules/names.py") != first
+        # An editable install adds an entry that is no folder, and a package may be in a zip file.
+        second = after_writing("other.py")
+        sys.modules["shop"].__path__.append("__editable__.shop.finder.__path_hook__")
+        assert after_writing("other.py") == second
+        with zipfile.ZipFile(tmp_path / "more.zip", "w") as archive:
+            archive.writestr("shop/more.py", "")
+        sys.modules["shop"].__path__.append(str(tmp_path / "more.zip/shop"))
+        assert after_writing("other.py") != second
     finally:
         del sys.modules["shop"], sys.modules["shop.tasks"]

@@ -192,3 +192,21 @@ async def test_invalid_options(options, message):
         with pytest.raises(InvalidArgument, match=message):
             await App(store).task(lambda: None, name="a").using(**options).enqueue()
         assert await store.queues() == []
+
+
+async def test_a_middleware_acknowledges(store):
+    """The group's next job starts although the worker did not save the outcome."""
+    app, ran = App(store, grace=0), []
+
+    async def at_most_once(job, call_next):
+        await job.ack()
+        return await call_next()
+
+    @app.task(middlewares=[at_most_once])
+    async def pay(n: int) -> None:
+        ran.append(n)
+
+    await app.enqueue_many([pay.using(group="account").bind(n) for n in range(4)])
+    async with running(app):
+        await until(lambda: len(ran) == 4)
+    assert ran == [0, 1, 2, 3]

@@ -11,6 +11,7 @@ from alkstore_core import App, EnqueueOpts, InvalidArgument, ManualClock, curren
 from alkstore_core._records import Records
 from alkstore_core._state import timetable
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker._tasks.scheduling import firing
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_mem.testing import drain
 
@@ -306,3 +307,16 @@ async def test_every_job_passes_the_hooks_once(store):
     await store.queue("t").enqueue({}, EnqueueOpts(headers={"who": "operator"}))
     handled += await drain(app)
     assert [each.result for each in handled] == ["1 app", "2 app", "3 operator"]
+
+
+async def test_workers_of_different_tasks_share_a_lease(store, monkeypatch):
+    """Taking over the lease is what ends the transaction of a worker that froze while firing."""
+    leases, leased = [], firing.leased
+    monkeypatch.setattr(firing, "leased", lambda r, name: leases.append(name) or leased(r, name))
+    for names in (["tick"], ["tick", "bill"]):
+        app = App(store)
+        for name in names:
+            app.task(lambda: None, name=name, every=MINUTE)
+        tasks = app.runners(store)[0].tasks().values()
+        await ScheduleRunner(Records(store), periodic=tasks).fire_due(await store.now())
+    assert leases == [leases[0]] * 2

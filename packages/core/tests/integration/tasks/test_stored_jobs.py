@@ -113,3 +113,23 @@ class TestDeaths(OnEveryEngine):
             await (await store.queue("order").claim_one("supervisor")).fail("crashed")
             await drain(app)
         assert alerts == [ref.id]
+
+    async def test_engine_that_cannot_mark_them(self, store, clock, monkeypatch):
+        """Its checks read only recent deaths, however often its workers restart."""
+        session, read = Records(store).reader(), []
+        monkeypatch.setattr(session, "schema_revision", 2)
+        list_unreported = session.list_unreported
+
+        async def spy(*args):
+            read[:] = await list_unreported(*args)
+            return list(read)
+
+        monkeypatch.setattr(session, "list_unreported", spy)
+        app, order = declare(store, alerts := [])
+        for _ in range(3):
+            await order.enqueue(True)
+            await drain(app)
+            await clock.advance(DAY)
+            await drain(app)
+        await drain(app)
+        assert (len(alerts), read) == (3, [])

@@ -71,6 +71,11 @@ END $alkstore$"""
 
 def upgrade(operations: Operations, schema: str) -> None:
     """Add the columns. This changes only the catalog, so it is quick on a table of any size."""
+    name = '"' + schema.replace('"', '""').replace(":", r"\:") + '"'
+    for table in _ALTERED:
+        # This sets the default again, under a lock that blocks no reads or writes. It fails at once
+        # for a role that does not own the table, and waits long enough to cancel an autovacuum.
+        operations.execute(f"ALTER TABLE {name}.{table} ALTER backoff_base_s SET STATISTICS -1")
     tables = ", ".join(table_literal(schema, table) for table in _ALTERED)
     operations.execute(_LOCK.format(tables=tables))
     for column in (
@@ -80,7 +85,6 @@ def upgrade(operations: Operations, schema: str) -> None:
     ):
         operations.add_column("__alkstore_jobs", column, schema=schema)
     operations.add_column("__alkstore_dead_jobs", Column("reported", BigInteger), schema=schema)
-    name = '"' + schema.replace('"', '""').replace(":", r"\:") + '"'
     operations.execute(_UNPIN.format(schema=name))
     operations.execute(_OWN_UNPIN.format(jobs=table_literal(schema, "__alkstore_jobs")))
     for table in _ALTERED:

@@ -112,6 +112,8 @@ async def report_deaths(
         for job in unmarked.values():
             count += await _uninterrupted(_report(records, routes[job.queue].executor, job))
         marked = await (await records.writer()).mark_reported([job.id for job in page])
+        if not marked:
+            await horizons.advance(records, now)
         if not marked or len(page) < PAGE:
             break
     return count

@@ -166,6 +166,9 @@ class TaskAdmission(Admission):
                 # to wait for it. The holder may have finished just before that delay was committed,
                 # and so found no waiting job to wake.
                 self._check_gate(lock)
+            if run.finished and headers and not layout.HEADERS.isdisjoint(headers):
+                # No watch was written if a middleware has saved the job's outcome itself.
+                self.watcher.check(layout.subjects_of(run.job))
             if self._parking and (gate := self._parking.pop(run, None)):
                 self._check_gate(gate)
                 if keys.KEY_HEADER not in (headers or ()):

@@ -47,7 +47,8 @@ RECHECK_S: Final = 30
 RETRY_S: Final = 0.2
 
 _LEASE: Final = f"{RESERVED_PREFIX}task-schedules"
-_PERIODIC_LEASE: Final = f"{RESERVED_PREFIX}periodic:"
+_PERIODIC_LEASE: Final = f"{RESERVED_PREFIX}periodic"
+"""One lease for all periodic tasks, so that any worker can take over from one that is frozen."""
 _AFTER_BROKEN: Final = keys.due(keys.BROKEN_TIME + 1, "")
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -79,7 +80,6 @@ class ScheduleRunner:
         self._remote: dict[str, RemoteTask] = {}
         self._writing = writing
         self._periodic = {periodic_key(task.name): task for task in periodic}
-        self._periodic_lease = _PERIODIC_LEASE + keys.digest(repr(sorted(self._periodic)))
         self._reads = dict.fromkeys(self._periodic, 0)
         """When to read each periodic task's record next. Without an entry, only after a notice."""
         self._now = 0
@@ -142,7 +142,7 @@ class ScheduleRunner:
                 has_news |= new.exists != old.exists or (new.exists and new.spec != old.spec)
         if not firings:
             return current
-        async with self._transaction(self._periodic_lease) as session:
+        async with self._transaction(_PERIODIC_LEASE) as session:
             done = [] if session is None else await commit(session, firings, now)
         if done and has_news:
             await self._announce()

@@ -22,6 +22,7 @@ from alkstore_core._state.waits import PLACEHOLDERS, end_waits, locate_waits
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event, warner
+from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
@@ -47,6 +48,8 @@ GRACE_S: Final = 4.0
 """Seconds for which a version must have had no worker. A worker's entry may be written late."""
 RECHECK_S: Final = 600.0
 """Seconds between searches for other versions, if no worker has announced that it left."""
+ROLLING_RECHECK_S: Final = 30.0
+"""The same while other code serves these tasks too, since its worker may be killed."""
 
 _STARTS_0_3: Final = "chore/code"
 """Workers of release 0.3 write records under this prefix when they start."""
@@ -88,10 +91,13 @@ class Deploys:
                 async with retrier, self._records.listen(LEFT_CHANNEL) as wakes:
                     fired, search_at = None, 0.0
                     while fired is not Fired.CLOSED:
-                        if fired or _time() >= search_at:
+                        if is_due := _time() >= search_at:
+                            # First, so that a search follows the end of the last such worker.
+                            is_rolling = await self._is_rolling()
+                            search_at = _time() + (ROLLING_RECHECK_S if is_rolling else RECHECK_S)
+                        if is_due or fired:
                             await self._search()
-                            search_at = _time() + RECHECK_S
-                        fired, pause = None, await self._resume_batches()
+                        fired, pause = None, min(await self._resume_batches(), search_at - _time())
                         with contextlib.suppress(TimeoutError):
                             async with asyncio.timeout(pause):
                                 fired = await wakes.wait()
@@ -122,6 +128,23 @@ class Deploys:
     def _versions(self) -> set[str]:
         return {*self._others.values(), *([RELEASE_0_3] if self._lacks_index else [])}
 
+    def _versions_in(self, entry: StoredRecord) -> set[str]:
+        """Return the versions in a worker's entry, if it serves any of these tasks."""
+        worker = json.loads(entry.value)
+        names = {*worker.get("tasks", ()), *(row[0] for row in worker["queues"])}
+        ours = {name for queue, task in self._tasks().items() for name in (queue, task.name)}
+        shared = {split_task_queue(name)[0] for name in names} & ours or names & ours
+        return set(worker.get("versions", [RELEASE_0_3])) if shared else set()
+
+    async def _is_rolling(self) -> bool:
+        """Return whether a worker of other code serves any of these tasks."""
+        ours = {version_of(task.function) for task in self._tasks().values()}
+        async with contextlib.aclosing(self._records.scan(WORKERS)) as entries:
+            async for entry in entries:
+                if (theirs := self._versions_in(entry)) - ours and ours - theirs:
+                    return True
+        return False
+
     async def _search(self) -> None:
         """Find the other versions that have suspended jobs, reading one record of each."""
         records, after = self._records, ""
@@ -145,9 +168,8 @@ class Deploys:
         alive = {each.record.key for each in await reader.get_previews(known, 1)} if known else ()
         self._holders = {version: key for version, key in self._holders.items() if key in alive}
         if versions - self._holders.keys():
-            served = {name for queue, task in self._tasks().items() for name in (queue, task.name)}
             async for entry in self._records.scan(WORKERS):
-                self._holders |= dict.fromkeys(_versions_in(entry, served), entry.key)
+                self._holders |= dict.fromkeys(self._versions_in(entry), entry.key)
         now, absent = _time(), versions - self._holders.keys()
         self._absent_since = {each: self._absent_since.get(each, now) for each in absent}
         return {each for each, since in self._absent_since.items() if now - since >= grace}
@@ -200,11 +222,3 @@ def _time() -> float:
 
 def _version_in(wait: StoredRecord) -> str:
     return str(json.loads(wait.value).get("version", RELEASE_0_3))
-
-
-def _versions_in(entry: StoredRecord, served: set[str]) -> list[str]:
-    worker = json.loads(entry.value)
-    if "versions" in worker:
-        return list(worker["versions"])
-    names = {*worker.get("tasks", ()), *(row[0] for row in worker["queues"])}
-    return [] if names.isdisjoint(served) else [RELEASE_0_3]

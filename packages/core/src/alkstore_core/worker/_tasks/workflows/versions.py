@@ -5,8 +5,9 @@ from __future__ import annotations
 import functools
 import hashlib
 import inspect
+import os
 import sys
-from importlib import resources
+import zipfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -41,8 +42,8 @@ def version_of(function: Callable[..., object]) -> str:
 def _source_digest(package: str) -> str:
     module, total = sys.modules.get(package), hashlib.sha256()
     files: Iterator[tuple[str, Traversable]] = iter(())
-    if module is not None and hasattr(module, "__path__") and module.__spec__ is not None:
-        files = _source_files(resources.files(module), "")
+    if module is not None and hasattr(module, "__path__"):
+        files = (each for entry in module.__path__ for each in _source_files(_folder(entry), ""))
     elif file := getattr(module, "__file__", None):
         files = iter([("", Path(file))])
     for name, path in files:
@@ -52,6 +53,15 @@ def _source_digest(package: str) -> str:
             continue
         total.update(name.encode("utf-8", "surrogatepass") + hashlib.sha256(content).digest())
     return total.hexdigest()
+
+
+def _folder(entry: str) -> Traversable:
+    """Return a folder of a package's `__path__`. It may be in a zip file, or not exist at all."""
+    path = Path(entry)
+    for archive in path.parents:
+        if os.path.isfile(archive) and zipfile.is_zipfile(archive):  # noqa: PTH113 - never raises.
+            return zipfile.Path(archive, f"{path.relative_to(archive).as_posix()}/")
+    return path
 
 
 def _source_files(folder: Traversable, prefix: str) -> Iterator[tuple[str, Traversable]]:
