@@ -18,6 +18,8 @@ FACTORIES = {None, getattr(asyncio, "eager_task_factory", None)}
 async def app(request, monkeypatch):
     """An App on a manual clock, with and without eager tasks. No test may need a grace period."""
     monkeypatch.setattr(branches, "GRACE_S", 3600)
+    monkeypatch.setattr(branches, "MAX_GRACE_S", 3600)
+    monkeypatch.setattr(branches, "LOCK_SHARE", 0)
     asyncio.get_running_loop().set_task_factory(request.param)
     async with MemStore(clock=ManualClock(1_700_000_000)) as store, asyncio.timeout(60):
         yield App(store)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
     import weakref
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
 _WRITE: Final = re.compile(
     r"(\s|--[^\n]*\n|/\*.*?\*/)*+"
@@ -33,16 +33,19 @@ _current: Final[ContextVar[Changes | None]] = ContextVar("alkstore_changes", def
 class Changes:
     """Detects uncommitted writes in a `with` block, including threads and tasks that it starts.
 
-    `sessions` are those that the job has used before. The block may change their objects without
-    calling the session. Its own sessions are added when it ends.
+    `sessions` are those that the caller has used before. The block may change their objects without
+    calling the session. Its own sessions are added when it ends. Other branches may use `shared`.
     """
 
-    def __init__(self, call: functools.partial[Any], sessions: weakref.WeakSet[Any]) -> None:
+    def __init__(
+        self, call: functools.partial[Any], sessions: weakref.WeakSet[Any], shared: Iterable[Any]
+    ) -> None:
         self.written: dict[Any, Any] = {}
         """Maps each SQLAlchemy connection to the transaction of its latest write."""
         self.used: set[Any] = set()
         self._sessions = sessions
         self._holders = [*call.args, *call.keywords.values(), getattr(call.func, "__self__", None)]
+        self._shared = [each for each in shared if not _is_open(each)]
         if sessions:
             self._holders += [each for each in sessions if not _is_open(each)]
 
@@ -58,8 +61,11 @@ class Changes:
         with contextlib.suppress(ValueError):
             _current.reset(self._token)
 
-    async def are_uncommitted(self, *, blocks: bool) -> bool:
-        """Return whether a rollback could undo a change. With `blocks`, no event loop is used."""
+    async def are_uncommitted(self, *, blocks: bool, alone: bool) -> bool:
+        """Return whether a rollback could undo a change. With `blocks`, no event loop is used.
+
+        The shared sessions count only if the block is `alone`, so that the change must be its own.
+        """
         # Ask the driver's connection as well, because SQLAlchemy reports an open transaction even
         # in autocommit mode.
         drivers = [
@@ -69,7 +75,7 @@ class Changes:
         ]
         if any(map(_is_open, drivers)):
             return True
-        for holder in (*self._holders, *self.used):
+        for holder in (*self._holders, *self.used, *(self._shared if alone else ())):
             if _is_open(holder) and await _may_have_written(holder, blocks=blocks):
                 return True
         return False

@@ -71,6 +71,10 @@ async def read_workflow(
         for kind, name in wait["for"]:
             signal = next(signals, name) if kind == "wait_for" else name
             found[keys.digest(name)]["wait"] = {"name": name, "kind": kind, "signal": signal}
+    for parts in found.values():
+        # A job that dies deletes its steps' failures for the redrive, and keeps a copy to show.
+        if "failure" in parts and job and job.died_at is not None and "tries" not in parts:
+            parts.setdefault("value", parts["failure"])
     ordered = sorted(found.values(), key=_position)
     due = current.until if current and not is_placeholder(current) else None
     steps = tuple(_step(parts, parked, now, due) for parts in ordered)

@@ -171,4 +171,7 @@ def error_type(error: BaseException) -> str:
     if isinstance(error, TaskFailed) and error.error_type is not None:
         return error.error_type
     kind = type(error)
-    return ("" if kind.__module__ == "builtins" else f"{kind.__module__}.") + kind.__qualname__
+    module = kind.__module__
+    if module.startswith("alkstore_core.worker._"):
+        module = "alkstore_core.worker"  # Where applications import it from.
+    return ("" if module == "builtins" else f"{module}.") + kind.__qualname__

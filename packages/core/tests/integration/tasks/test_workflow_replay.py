@@ -318,6 +318,85 @@ class TestBranches(OnEveryEngine):
         await drain(app, advance=True)
         assert await ref.result() is None
 
+    @pytest.mark.parametrize("blocker", ["own branch", "other job"])
+    async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
+        """The job neither hangs, nor waits for its signal without running that branch again."""
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.GRACE_S", 0.01)
+        limit = asyncio.Semaphore(0)
+
+        async def pay(ready):
+            await shop.act("first")
+            await ready
+            async with limit:
+                await shop.act("charge")
+
+        async def hold(ready):
+            await current_job().sleep("a", 5 if blocker == "own branch" else 0)
+            ready.set_result(None)
+            await current_job().wait_for("go")
+
+        @app.task
+        async def order() -> None:
+            ready = asyncio.get_running_loop().create_future()
+            await asyncio.gather(pay(ready), hold(ready))
+
+        await order.enqueue()
+        await drain(app)
+        limit.release()
+        await drain(app, advance=5)
+        assert shop.effects == ["first", "charge"]
+
+    async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
+        """A background task does not make a job time out at its wait."""
+        for name in ("GRACE_S", "MAX_GRACE_S"):
+            monkeypatch.setattr(f"alkstore_core.worker._tasks.workflows.branches.{name}", 3600)
+        tasks = []
+
+        @app.task(timeout=8, max_attempts=1)
+        async def order() -> None:
+            tasks.append(asyncio.create_task(asyncio.Event().wait()))
+            await current_job().wait_for("go")
+
+        ref = await order.enqueue()
+        async with running(app):
+            await until(lambda: tasks)
+            await clock.advance(7)
+            await reaches(ref, state="pending")
+        tasks[0].cancel()
+
+    @pytest.mark.parametrize("cause", ["timeout", "shutdown"])
+    async def test_result_outlasts_an_interruption(self, app, clock, cause):
+        """The function has returned, and only the step of a branch that lost was still running."""
+        returned = []
+
+        @app.task(timeout=8, keep_result=60)
+        async def order() -> int:
+            loser = asyncio.create_task(current_job().step("slow", asyncio.Event().wait))
+            value = await current_job().step("quick", int, 7)
+            returned.append(loser)
+            return value
+
+        ref = await order.enqueue()
+        async with running(app):
+            await until(lambda: returned)
+            if cause == "timeout":
+                await clock.advance(9)
+                await reaches(ref, state="succeeded")
+        assert (await ref.result(0), len(returned)) == (7, 1)
+
+    async def test_plain_function_with_one_loop_after_another(self, app):
+        """Each loop stops as soon as its checkpoint has returned."""
+
+        @app.task(keep_result=60)
+        def order() -> None:
+            for name in "ab":
+                with contextlib.closing(asyncio.new_event_loop()) as loop:
+                    loop.run_until_complete(current_job().step(name, asyncio.sleep, 0))
+
+        ref = await order.enqueue()
+        await drain(app)
+        assert await ref.result() is None
+
     async def test_step_keeps_its_task_and_its_own_timeout(self, app):
         """The protection from other branches changes neither."""
 
@@ -449,6 +528,24 @@ class TestRedrive(OnEveryEngine):
         await settle(app)
         assert (shop.effects.count("charge"), shop.effects.count("notify")) == (1, 2)
 
+    async def test_dead_job_shows_its_failed_step(self, app, store, shop):
+        """The failure is already reset for the redrive, but the details still have it."""
+        shop.broken, types = {"a": Fail("no stock")}, []
+
+        @app.task
+        async def order() -> None:
+            try:
+                await asyncio.gather(shop.act("a"))
+            except TaskFailed as error:
+                types.append(error.error_type)
+                raise
+
+        ref = await order.enqueue()
+        await settle(app)
+        (step,) = (await Fleet(store).workflow(ref.id)).steps
+        assert (step.state, step.error) == ("failed", "no stock")
+        assert types == ["alkstore_core.worker.Fail"]
+
     async def test_cancelled_child_runs_again(self, app, store):
         """So does its own child, which was running and was cancelled with it."""
         starts = []
@@ -568,6 +665,20 @@ class TestOutcomes(OnEveryEngine):
         assert [await ref.signal("go", value) for value in (7, 8)] == [True, False]
         await drain(app, advance=True)
         assert (await ref.result(), shop.effects) == ([None, 7, 7], ["remind-0"])
+
+    @pytest.mark.parametrize("advice", ["await job.step(...)", "instead of calling it"])
+    async def test_misused_step(self, app, advice):
+        """The error says what to write."""
+
+        @app.task(max_attempts=1)
+        async def order() -> None:
+            if "await" in advice:
+                current_job().step_sync("a", int)
+            await current_job().step("a", asyncio.sleep(0))
+
+        ref = await order.enqueue()
+        await settle(app)
+        assert advice in (await ref.status()).last_error
 
     async def test_bad_signals_do_no_harm(self, app):
         """One that contains itself is refused, and unread ones do not count as saved values."""

@@ -344,3 +344,39 @@ def test_step_runs_in_the_context_of_its_task(tmp_path):
     script = Path(__file__).parents[1] / "procs" / "step_in_context.py"
     output = subprocess.check_output([sys.executable, script, tmp_path / "a.db"], text=True)
     assert output.splitlines() == ["de Europe/Berlin", "plain"]
+
+
+@pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("owner", ["sibling", "parent"])
+async def test_step_is_not_blamed_for_another_branch(store, engine, owner):
+    """That branch has a pending change when the step ends, and commits it later."""
+    app, used, added, charged = App(store), asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def book(session):
+        await used.wait()
+        session.add(Entry(amount=1))
+        added.set()
+        await charged.wait()
+        session.commit()
+
+    async def charge():
+        used.set()
+        await added.wait()
+
+    async def pay():
+        await current_job().step("charge", charge)
+        charged.set()
+
+    async def sibling(session):
+        session.begin() if owner == "sibling" else None
+        await current_job().step("book", book, session)
+
+    @app.task(keep_result=60, timeout=20)
+    async def order() -> None:
+        with Session(engine) as session:
+            session.begin() if owner == "parent" else None
+            await asyncio.gather(sibling(session), pay())
+
+    ref = await order.enqueue()
+    await drain(app)
+    assert (await ref.result(), _booked(engine)) == (None, 1)

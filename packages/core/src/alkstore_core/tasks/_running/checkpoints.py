@@ -61,7 +61,7 @@ class Checkpoints:
         """
         if self._context is None:
             return await _resolved(function(*args, **kwargs))
-        call = functools.partial(function, *args, **kwargs)
+        call = _bound(name, function, args, kwargs)
         return await self._context.step(name, call, blocks=False)
 
     def step_sync(
@@ -70,7 +70,7 @@ class Checkpoints:
         """Call `step` from a plain function."""
         if self._context is None:
             return function(*args, **kwargs)
-        call = functools.partial(function, *args, **kwargs)
+        call = _bound(name, function, args, kwargs)
         value: R = run_blocking(self._context.step(name, call, blocks=True))
         return value
 
@@ -280,6 +280,17 @@ class Checkpoints:
                 "in a test run it with drain()"
             )
         return self._context
+
+
+def _bound(name: str, function: Any, args: Any, kwargs: Any) -> functools.partial[Any]:
+    if not callable(function):
+        if inspect.iscoroutine(function):
+            function.close()
+        raise TypeError(
+            f"step {name!r} got a {type(function).__name__}; pass the function and its arguments, "
+            "as in step(name, function, x), instead of calling it"
+        )
+    return functools.partial(function, *args, **kwargs)
 
 
 async def _resolved(value: Any) -> Any:

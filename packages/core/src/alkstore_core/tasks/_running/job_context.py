@@ -72,8 +72,8 @@ class JobContext(ABC):
         """
 
     @abstractmethod
-    def sessions(self) -> weakref.WeakSet[Any]:
-        """Return the SQLAlchemy sessions that the job has used, outside the steps now running."""
+    def sessions(self, owner: object = None) -> weakref.WeakSet[Any]:
+        """Return the SQLAlchemy sessions that an asyncio task, or else the caller, has used."""
 
     @abstractmethod
     def step(self, name: str, call: functools.partial[Any], *, blocks: bool) -> Work[Any]:

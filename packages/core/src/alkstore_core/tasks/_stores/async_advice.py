@@ -10,6 +10,7 @@ _VARIABLES: Final = {
     "Task": "task",
     "TaskRef": "ref",
     "Call": "call",
+    "Checkpoints": "job",
     "CurrentJob": "current_job()",
 }
 

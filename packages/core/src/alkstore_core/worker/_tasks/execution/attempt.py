@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import threading
 import weakref
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -44,7 +45,7 @@ class TaskAttempt(JobContext):
         self.workflow: Workflow | None = None
         """`None` until the task function reaches its first checkpoint."""
         self.root = self.branches = None
-        self._sessions: weakref.WeakSet[Any] | None = None
+        self._sessions: weakref.WeakKeyDictionary[Any, weakref.WeakSet[Any]] | None = None
         self.interruptible: asyncio.Task[Any] | None = None
         self.interrupter: Interrupter | None = None
 
@@ -73,10 +74,15 @@ class TaskAttempt(JobContext):
         workflow.deferred[key] = record(key, make(), self._task.status_ttl, self.ref)
         return None
 
-    def sessions(self) -> weakref.WeakSet[Any]:
+    def sessions(self, owner: object = None) -> weakref.WeakSet[Any]:
+        if owner is None:
+            loop = asyncio._get_running_loop()  # noqa: SLF001 - documented, and does not raise.
+            owner = (loop and asyncio.current_task(loop)) or threading.current_thread()
         if self._sessions is None:
-            self._sessions = weakref.WeakSet()
-        return self._sessions
+            self._sessions = weakref.WeakKeyDictionary()
+        if (found := self._sessions.get(owner)) is None:
+            found = self._sessions[owner] = weakref.WeakSet()
+        return found
 
     async def follow(self, call: Callable[[], Awaitable[object]]) -> object:
         """Await the task function, and end its branches when it ends."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import math
 import weakref
 from contextvars import Context, ContextVar
 from typing import TYPE_CHECKING, Any, Final
@@ -20,10 +19,11 @@ from alkstore_core.tasks._running.context import running_job
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
 
-GRACE_S: Final = 5.0
-"""Real seconds to wait for a task that may never go on: see `Branch.grace`."""
-LOCK_GRACE_S: Final = 0.2
-"""The same for one that awaits a lock or semaphore, which a waiting branch probably holds."""
+GRACE_S: Final = 1.0
+"""Real seconds that a job first waits for a busy branch, before it is suspended without it."""
+MAX_GRACE_S: Final = 30.0
+LOCK_SHARE: Final = 0.2
+"""The share of the grace period for a branch at a lock, which a waiting branch probably holds."""
 MAX_SPINS: Final = 1000
 """Protects `Branches.settle` from a branch that never blocks, such as a loop around `sleep(0)`."""
 
@@ -45,8 +45,6 @@ class Branch:
         self.timeouts: list[asyncio.Handle] = []
         self.timed_out = 0
         """The `tick` at which one of its timeouts last expired."""
-        self.has_checkpoints = parent is None
-        self.has_children = False
         self.busy_since: float | None = None
 
     def lineage(self) -> Iterator[Branch]:
@@ -56,26 +54,22 @@ class Branch:
             yield branch
             branch = branch.parent
 
-    def grace(self) -> float:
-        """Return how long to wait for this blocked branch before the job is suspended.
-
-        That is 0 if it awaits a checkpoint or other tasks. There is no limit if it does I/O between
-        checkpoints. There is one if it may be a background task, or may need a waiting branch to
-        set an event or release a lock.
-        """
+    def is_busy(self) -> bool:
+        """Return whether this branch awaits something other than a checkpoint or other tasks."""
         awaited = self._awaited()
         if awaited is None or isinstance(awaited, asyncio.Task) or _is_gather(awaited):
-            return 0
+            return False
         calls = self._asyncio_calls()
-        module, name = calls[-1]
-        joins = [n for m, n in calls if m in {"asyncio.tasks", "asyncio.taskgroups"}]
-        if name == "wait_for" or set(joins) - {"sleep", "wait_for"}:
-            return 0
-        if name == "acquire":
-            return LOCK_GRACE_S
-        is_coupled = module.startswith(("asyncio.locks", "asyncio.queues", "anyio."))
-        is_coupled |= self.has_children and not name  # Such as `asyncio.shield`.
-        return math.inf if self.has_checkpoints and not is_coupled else GRACE_S
+        joins = {
+            name for module, name in calls if module in {"asyncio.tasks", "asyncio.taskgroups"}
+        }
+        return calls[-1][1] != "wait_for" and joins <= {"sleep", "wait_for"}
+
+    def has_time(self, grace: float, now: float) -> bool:
+        """Return whether this busy branch has been waited for for less than `grace` seconds."""
+        self.busy_since = self.busy_since or now
+        share = LOCK_SHARE if self._asyncio_calls()[-1] == ("asyncio.locks", "acquire") else 1
+        return now < self.busy_since + grace * share
 
     def unwind(self) -> None:
         """Raise `Suspended` in `gather` or `wait`, which could return it as a branch's result."""
@@ -113,15 +107,7 @@ class Branches:
 
     def busy(self) -> list[Branch]:
         """Return the branches that await something other than a checkpoint or another branch."""
-        return [branch for branch in list(self.tasks.values()) if branch.grace()]
-
-    def may_continue(self) -> bool:
-        """Return whether to keep waiting for a branch that is `busy`."""
-        now, may_continue = asyncio.get_running_loop().time(), False
-        for branch in self.busy():
-            branch.busy_since = branch.busy_since or now
-            may_continue |= now < branch.busy_since + branch.grace()
-        return may_continue
+        return [branch for branch in list(self.tasks.values()) if branch.is_busy()]
 
     async def settle(self) -> None:
         """Return once the event loop has no callback left to run for any branch."""
@@ -180,7 +166,6 @@ class _Hooks:
         if (branches := _branches()) is None:
             return self._create_task(coro, **options)
         parent, task = branches.current(), self._create_task(coro, **options)
-        parent.has_children = True
         # An eager task may already have reached a checkpoint.
         branches.tasks.setdefault(task, Branch(task, parent)).parent = parent
         return task

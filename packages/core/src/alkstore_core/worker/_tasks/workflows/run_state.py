@@ -45,8 +45,15 @@ class RunState:
         self.history: dict[str, None] = {}
         """The saved order of the outcomes that this run has not reached; see `sequencer.py`."""
         self.waits = Waits()
+        self.stalls_key = f"{layout.steps(context.ref)}stalls"
         self._order_records = 0
         self._is_aborted = False
+
+    def stalls(self) -> int:
+        """Return how many runs in a row were suspended here while a branch was still busy."""
+        stored = self.saved.get(self.stalls_key)
+        entered, count = json.loads(stored.value) if stored else (0, 0)
+        return min(int(count), 20) if entered == len(self.entered) else 0
 
     def next_order_key(self) -> str:
         """Return the key of the next record that lists turns."""

@@ -18,6 +18,7 @@ from alkstore_core._records import record
 from alkstore_core._state import keys
 from alkstore_core.support.exceptions import Retry, Snooze, Suspended
 from alkstore_core.tasks._running.context import running_job
+from alkstore_core.worker._tasks.workflows import branches
 from alkstore_core.worker._tasks.workflows.branches import inside, tick
 from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
 from alkstore_core.worker._tasks.workflows.shield import shield
@@ -38,10 +39,10 @@ class Sequencer:
     """The open checkpoints of one run whose function has branches."""
 
     def __init__(
-        self, workflow: RunState, branches: Branches, suspend: Callable[[list[Checkpoint]], None]
+        self, workflow: RunState, tasks: Branches, suspend: Callable[[list[Checkpoint]], None]
     ) -> None:
         self._workflow = workflow
-        self._branches = branches
+        self._branches = tasks
         self._suspend = suspend
         self.open: dict[Checkpoint, Any] = {}
         """The asyncio task at each checkpoint, which this keeps from being garbage collected."""
@@ -94,8 +95,11 @@ class Sequencer:
         """Wait for a checkpoint's turn. One without a token waits until it is cancelled."""
         if self._has_ended():
             raise Suspended
-        if point.token != (start := _start_of(point)):
-            self._workflow.history.pop(start, None)  # It has no need to begin again.
+        # Skip the saved beginnings of the attempts that are over.
+        history, start = self._workflow.history, _start_of(point)
+        retries = [each for each in history if each.startswith(start)] if point.has("tries") else []
+        for token in {start, *retries} - {point.token}:
+            history.pop(token, None)
         loop = asyncio.get_running_loop()
         self._blocked[point] = turn = loop.create_future()
         self._offer(point)
@@ -173,16 +177,19 @@ class Sequencer:
         return self._workflow.ending is not None or self._workflow.is_over
 
     def _notify(self) -> None:
+        if self._dispatcher and self._dispatcher.get_loop() is not asyncio._get_running_loop():  # noqa: SLF001
+            self._dispatcher = self._changed = None  # A plain function has started another loop.
         if self._changed is not None and not self._changed.done():
             self._changed.set_result(None)
-        if self._dispatcher is None and self.open:
+        if self._dispatcher is None and self.open and asyncio._get_running_loop():  # noqa: SLF001
             token = inside.set(next(iter(self.open)))  # The new task is not a branch.
             self._dispatcher = asyncio.create_task(self._dispatch())
             self._dispatcher.add_done_callback(self._dispatched)
             inside.reset(token)
 
     def _dispatched(self, dispatcher: asyncio.Task[None]) -> None:
-        self._dispatcher = None
+        if dispatcher is self._dispatcher:
+            self._dispatcher = None
         if not dispatcher.cancelled() and isinstance(error := dispatcher.exception(), Exception):
             self._workflow.ending = error
         self._notify()
@@ -215,7 +222,7 @@ class Sequencer:
         """Begin or save the next turn, or suspend the job. Return false to wait for a branch."""
         ready, history = self._ready, self._workflow.history
         is_next_missing = next(iter(history)) not in ready if history else not ready
-        if is_next_missing and self._branches.may_continue():
+        if is_next_missing and self._has_time():
             return False
         if not ready:
             self._suspend(list(self._blocked))
@@ -232,6 +239,17 @@ class Sequencer:
         self._latest, self._cause = token, point.cause if point.cancels else point
         self._wake(point)
         return True
+
+    def _has_time(self) -> bool:
+        """Return whether to keep waiting for a busy branch."""
+        workflow, run = self._workflow, self._workflow.run
+        if run.timeout and workflow.context.store.mark() > run.ends_at - run.timeout / 4:
+            return False
+        # If saved outcomes are left, an earlier run got further, so the branch will probably come.
+        stalls = workflow.stalls() if workflow.host.has_real_clock else 0
+        grace = branches.MAX_GRACE_S if workflow.history else branches.GRACE_S * 4**stalls
+        now, grace = asyncio.get_running_loop().time(), min(grace, branches.MAX_GRACE_S)
+        return sum(each.has_time(grace, now) for each in self._branches.busy()) > 0
 
     async def _save(self, point: Checkpoint, tokens: list[str]) -> None:
         workflow = self._workflow

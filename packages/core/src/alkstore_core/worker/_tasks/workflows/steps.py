@@ -7,6 +7,7 @@ import functools
 import inspect
 import json
 import logging
+import weakref
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
 
@@ -53,7 +54,7 @@ async def step(point: Checkpoint, call: functools.partial[Any]) -> Any:
         await _begin(point)
         watch_sessions(running_job)
         try:
-            with Changes(call, point.workflow.context.sessions()) as changes:
+            with Changes(call, *_sessions(point)) as changes:
                 if point.blocks or inspect.iscoroutinefunction(call):
                     value = call()
                 else:
@@ -66,7 +67,8 @@ async def step(point: Checkpoint, call: functools.partial[Any]) -> Any:
             # An open transaction is fine if the store is joined to the application's connection,
             # because the step's value is then saved in that same transaction.
             is_joined = isinstance(point.store, JoinedStore)
-            if not is_joined and await changes.are_uncommitted(blocks=point.blocks):
+            is_alone = point.sequencer is None or len(point.sequencer.open) == 1
+            if not is_joined and await changes.are_uncommitted(blocks=point.blocks, alone=is_alone):
                 point.fail(
                     "it returned with a transaction still open, so a wait or a crash would undo "
                     "its changes and never repeat them; commit in the step, or use job.transaction"
@@ -90,7 +92,9 @@ async def transaction(
     errors = 0
     while not point.has("value"):
         try:
-            await _attempt(point, factory, _Call(function, args, kwargs))
+            # Keep this transaction's session out of the checks of other steps.
+            with Changes(functools.partial(int), weakref.WeakSet(), ()):
+                await _attempt(point, factory, _Call(function, args, kwargs))
         except ClaimLost as error:
             point.stop(error)
         except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
@@ -113,7 +117,8 @@ async def _begin(point: Checkpoint) -> None:
     """Wait until a step may call its function. A job can be resumed before a retry is due."""
     workflow, tries = point.workflow, point.get("tries")
     if tries is not None:
-        point.token, point.resets = workflow.saved[point.key("tries")].version, ("tries",)
+        point.token = f"+{point.digest}{workflow.saved[point.key('tries')].version}"
+        point.resets = ("tries",)
         point.due = due = tries.get("due", 0)
         is_due = due <= (workflow.context.job.claimed_at or 0) or point.had_turn()
         is_hurried = tries.get("run_now") != _run_now(point)
@@ -122,6 +127,13 @@ async def _begin(point: Checkpoint) -> None:
     await point.begin(is_retry=tries is not None)
     if point.sequencer is not None:
         point.sequencer.unblock(point)
+
+
+def _sessions(point: Checkpoint) -> tuple[weakref.WeakSet[Any], list[Any]]:
+    """Return the sessions that a step's branch has used, and those of the branches above it."""
+    context, above = point.workflow.context, list(point.branch.lineage())[1:]
+    tasks = filter(None, (branch.task() for branch in above))
+    return context.sessions(), [each for task in tasks for each in context.sessions(task)]
 
 
 def _run_now(point: Checkpoint) -> str | None:

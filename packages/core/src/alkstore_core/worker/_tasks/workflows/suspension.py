@@ -36,6 +36,10 @@ class Waits:
         self._children.update([children] if children else [])
         self._due = min(self._due, due)
 
+    def end_by(self, due: float) -> None:
+        """Run the job again at the mark `due` at the latest."""
+        self._due = min(self._due, due)
+
     def suspend(self, context: JobContext, task: Definition, settlement: Settlement) -> Settlement:
         """Return `settlement` with the job's delay and a record of what it is waiting for."""
         left = self._due - context.store.mark()

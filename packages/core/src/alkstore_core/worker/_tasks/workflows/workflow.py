@@ -6,16 +6,18 @@ import asyncio
 import contextlib
 import json
 import logging
+import math
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from alkstore_core._records import record
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core.support.decision import Cause
 from alkstore_core.support.exceptions import Fail, Parked, Suspended, Unhandled
 from alkstore_core.support.logs import job_event
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.tasks._running.factories import in_atomic_block
 from alkstore_core.worker._tasks.workflows.branches import (
-    LOCK_GRACE_S,
     Branch,
     Branches,
     inside,
@@ -41,6 +43,7 @@ T = TypeVar("T")
 
 MAX_CHECKPOINTS: Final = 1000
 """The most checkpoints per job. Each resumption rereads them all, so total cost is quadratic."""
+MANUAL_STALLS: Final = 3
 
 _PARTS: Final = (".value", ".tries", ".until", ".children")
 """The records that only a run which has entered their checkpoint writes."""
@@ -55,7 +58,7 @@ class Workflow(RunState):
         super().__init__(context, task, run, host)
         self._root = Branch(None, None)
         self._sequencer: Sequencer | None = None
-        self._owner: object = None
+        self._owner: Any = None
         self._loading = asyncio.Lock()
         self._failures = Failures()
         self._resets: list[Checkpoint] = []
@@ -72,7 +75,7 @@ class Workflow(RunState):
         point = Checkpoint(self, branch, kind, name, blocks=blocks)
         point.check_claim()
         self.entered[name] = point.prefix
-        branch.has_checkpoints, branch.busy_since = True, None
+        branch.busy_since = None
         self._failures.entered(branch)
         token = inside.set(point)
         try:
@@ -92,19 +95,30 @@ class Workflow(RunState):
             if point.kind not in {"step", "transaction"}:
                 point.reject_timeouts(point.branch.lineage())
             point.suspend()
-        for branch in self.context.branches.busy():
-            if branch.grace() != LOCK_GRACE_S:
-                _log.warning(
-                    "%s: job %d waits without %r, which is taking too long to reach a checkpoint; "
-                    "move what it awaits into a step",
-                    *(self.run.route.executor.label, self.run.job.id, branch.task()),
-                    extra=job_event("branch.left", self.run.job),
-                )
+        if busy := self.context.branches.busy():
+            self._run_again(busy[0])
+        for branch in busy:
             if branch.parent is None:
                 # It may be waiting for one of the branches that end now.
                 self._is_woken = branch.task().cancel()
         for branch in list(self.context.branches.tasks.values()):
             branch.unwind()
+
+    def _run_again(self, busy: Branch) -> None:
+        """Limit the job's wait, because a busy branch may be able to go on in another run."""
+        stalls, key = self.stalls(), self.stalls_key
+        value = len(self.entered), stalls + 1
+        self.deferred[key] = record(key, value, self.task.status_ttl, self.context.ref)
+        # `drain` would move a manual clock to each of these runs in turn, without end.
+        if self.host.has_real_clock or stalls < MANUAL_STALLS:
+            self.waits.end_by(self.context.store.mark() + 4**stalls)
+        _log.log(
+            logging.WARNING if stalls else logging.DEBUG,
+            "%s: job %d waits without %r, which is taking too long to reach a checkpoint; "
+            "move what it awaits into a step",
+            *(self.run.route.executor.label, self.run.job.id, busy.task()),
+            extra=job_event("branch.left", self.run.job),
+        )
 
     async def close(self, *, abort: bool) -> None:
         """End the branches of a function that has ended. Unless `abort`, save their steps first."""
@@ -115,9 +129,16 @@ class Workflow(RunState):
             if task is not self._owner:
                 task.add_done_callback(_ignore_suspension)
         sequencer.release()
+        run, was_interrupted = self.run, self.is_interrupted()
         try:
             if not abort:
                 await sequencer.emptied()
+        except asyncio.CancelledError:
+            if was_interrupted or run.cause not in {Cause.TIMEOUT, Cause.SHUTDOWN}:
+                raise
+            # The function ended in time, so its outcome stands, and only the steps are cut short.
+            run.cause, run.ends_at = None, self.context.store.mark() + (run.timeout or math.inf)
+            self._owner.uncancel()
         finally:
             # Cancel the steps that are still running, so that none outlives the job's claim.
             self._is_aborted = True
@@ -183,6 +204,8 @@ class Workflow(RunState):
                 for key in map(point.key, point.resets):
                     records.pop(key, None)
                     deletions += [(key, self.saved[key].version)] if key in self.saved else []
+                if error := (point.get("value") or {}).get("error"):
+                    records[point.key("failure")] = point.write("failure", error=error)
                 if point.has("children"):
                     records[point.key("again")] = point.write("again")
         elif is_parked and decision.requested and decision.outcome is Outcome.RELEASED:
