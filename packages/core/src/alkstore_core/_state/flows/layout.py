@@ -17,6 +17,7 @@ that it waits for. A subject that must be checked at a certain time gets a *due*
 | `step/REF/trace` | the trace context of the first run, if it is traced |
 | `code/QUEUE/VERSION/REF` | none; lists a suspended job under the version of its code |
 | `step/REF/order-N` | the order in which concurrent checkpoints returned |
+| `step/REF/stalls` | how many runs in a row were suspended while a branch was busy |
 | `step/REF/run-now` | none; each request to run the job now replaces it |
 | `step/REF/error` | the type of the error with which a child died |
 | `child/REF` | the result of a child, owned by its parent |
@@ -105,7 +106,7 @@ MAX_VALUE_BYTES: Final = 2**20
 MAX_JOB_BYTES: Final = 16 * 2**20
 MAX_NAME: Final = 200
 
-Part = Literal["value", "tries", "until", "signal", "children", "again"]
+Part = Literal["value", "tries", "until", "signal", "children", "again", "failure"]
 
 
 def subject_in(key: str) -> str:
