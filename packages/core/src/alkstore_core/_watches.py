@@ -7,6 +7,7 @@ The keys and headers are stored data and must not change.
 from __future__ import annotations
 
 import contextlib
+import json
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._ids import channel, digest, new_id, ref_of
@@ -30,6 +31,9 @@ SIGNALLED_AT: Final = "@"
 
 GROUP: Final = "group/"
 JOB: Final = "job/"
+
+COPIED: Final = "-"
+"""Marks the id of a group's waiting job as copied from another database. It sorts before digits."""
 
 
 def group_of(headers: Mapping[str, str] | None) -> str | None:
@@ -120,4 +124,27 @@ async def redrive(session: Session, job: Job) -> int | None:
     if job_id is not None and (group := group_of(job.headers)) and (ref := ref_of(job)):
         with contextlib.suppress(NotSupported):
             await announce(session, (group,), (place(group, ref, job_id),))
+            await _leave_copied_place(session, group, job)
     return job_id
+
+
+async def _leave_copied_place(session: Session, group: str, job: Job) -> None:
+    """Remove a dead job's old place in its group, if that has no job id.
+
+    After a copy a place matches by ref alone, so the redriven job would take it back.
+    """
+    ref, after = ref_of(job), ""
+    while found := await session.get_records((ACTIVE + group,)):
+        released = json.loads(found[0].value)
+        job_id, _ = released.pop(ref, (None, None))
+        write = RecordWrite(found[0].key, json.dumps(released), new_id())
+        if job_id != 0 or await session.swap_record(write, found[0].version):
+            break
+    # A job that has had an attempt has already left the line.
+    while not job.attempts and (
+        page := await session.scan_records(line(group) + COPIED, after, 500)
+    ):
+        after = page[-1].key
+        for each in page:
+            if each.owner == ref:
+                await session.delete_record(each.key, each.version)

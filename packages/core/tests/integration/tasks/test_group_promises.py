@@ -324,6 +324,25 @@ class TestInMemory(OnEveryEngine):
                     assert sorted(started) == list(range(number + 2))
                     await app.ref(ref.id).signal("end")
 
+    async def test_redrive_in_a_copy_joins_at_the_back(self, app, store, clock, hold, started):
+        """Jobs that expired in their turn or while waiting do not get their places back."""
+        refs = [await hold.using(group="g", expires=5).enqueue(n) for n in range(2)]
+        await drain(app)
+        refs.append(await hold.using(group="g").enqueue(2))
+        await clock.advance(10)
+        async with open_store("mem:", clock=clock) as target:
+            await copy_store(store, target)
+            await target.queue("hold").sweep_expired()
+            with app.use_store(target):
+                for ref in refs[:2]:
+                    await redrive(target, ref)
+                await refs[0].signal("end")
+                await drain(app)
+                assert (started, (await refs[0].status()).state) == ([0, 2], "pending")
+                await refs[2].signal("end")
+                await drain(app)
+        assert started == [0, 2, 1]
+
 
 async def test_each_shard_has_its_own_groups():
     """A group's name in one shard does not hold back its jobs in another."""

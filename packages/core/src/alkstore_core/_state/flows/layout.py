@@ -35,6 +35,9 @@ from alkstore_core._watches import (
     ACTIVE as ACTIVE,
 )
 from alkstore_core._watches import (
+    COPIED as COPIED,
+)
+from alkstore_core._watches import (
     GROUP as GROUP,
 )
 from alkstore_core._watches import (
@@ -98,9 +101,6 @@ CHILDREN: Final = "child/"
 _YEAR_S: Final = 365 * 86_400
 FOREVER_S: Final = 100 * _YEAR_S
 """The delay of a workflow that waits without a time limit."""
-
-COPIED: Final = "-"
-"""Marks the id of a group's waiting job as copied from another database. It sorts before digits."""
 
 MAX_VALUE_BYTES: Final = 2**20
 MAX_JOB_BYTES: Final = 16 * 2**20
