@@ -29,9 +29,14 @@ class Faults:
             self._world.start_worker(worker.options)
 
     async def deploy(self, event):
-        """Replace the workers one by one."""
+        """Replace the workers one by one, while the later events happen."""
         world = self._world
-        old, world.version = world.workers, 2
+        world.version = 2
+        world.in_background(self._replace(world.workers, event))
+        await asyncio.sleep(0)
+
+    async def _replace(self, old, event):
+        world = self._world
         for worker in old[::-1]:
             world.start_worker(worker.options)
             await asyncio.sleep(event.get("overlap", 0))

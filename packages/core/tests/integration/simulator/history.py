@@ -214,7 +214,9 @@ class History:
     def _is_disturbed(self, run, options):
         claim = options.get("visibility_timeout", VISIBILITY_S)
         began, ended = run.began, run.busy_until
-        if ended - began >= options.get("timeout", math.inf) - 1:
+        # A function that has returned in time has ended the job, whatever its steps do.
+        counts_until = run.ended if run.ending == "returned" else ended
+        if counts_until - began >= options.get("timeout", math.inf) - 1:
             return True
         near = [each for each in self.troubles if each.worker in {None, run.worker}]
         # Retries back off, so an outage can delay a write by twice its length.
