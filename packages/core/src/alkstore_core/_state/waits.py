@@ -63,7 +63,8 @@ class Located(NamedTuple):
     def _derived(self, listed: StoredRecord) -> Wait | None:
         # Release 0.2 stored `null` in its waiter records.
         job, value = self.job, json.loads(listed.value) or {}
-        if job.run_at < value.get("until", 0):
+        # If the clock was set back during the run, a placeholder is a little short of `until`.
+        if job.run_at < min(value.get("until", 0), job.created_at + layout.FOREVER_S // 2):
             return None
         # The record outlives the wait, so the job may be delayed for something else by now.
         is_over = value.get("stored") and self.stored is not None

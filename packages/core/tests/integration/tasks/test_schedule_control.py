@@ -7,7 +7,15 @@ import pytest
 from task_rig import ENGINES, counts, running, url_for
 from waiting import until
 
-from alkstore_core import App, EnqueueOpts, InvalidArgument, ManualClock, current_job
+from alkstore_core import (
+    App,
+    EnqueueOpts,
+    InvalidArgument,
+    ManualClock,
+    copy_store,
+    current_job,
+    open_store,
+)
 from alkstore_core._records import Records
 from alkstore_core._state import timetable
 from alkstore_core.fleet import Fleet
@@ -192,6 +200,36 @@ async def test_saved_while_the_clock_was_ahead(store, clock):
     await App(store).task(lambda: None, name="t").bind().schedule("t", every=HOUR)
     process = Process(store, App(store))
     assert [await process.runs_at(moment) for moment in (0, HOUR)] == [[], [HOUR]]
+
+
+async def test_lease_of_a_worker_killed_while_the_clock_was_ahead(store, clock):
+    """Schedules do not wait until the corrected clock reaches the end of that lease."""
+    process = await Process.start(store, "saved", every=MINUTE)
+    await store._runtime.session().acquire(firing._LEASE, "killed", DAY)
+    for _ in range(2):
+        await clock.advance(MINUTE)
+        await process._runner.fire_due(clock.now())
+    assert await store.locks() == []
+    assert await process.runs_at(2 * MINUTE) == [2 * MINUTE]
+
+
+async def test_wait_in_a_copy_after_a_correction(store, clock):
+    """A signal ends a wait that began just as the clock was set back."""
+    app = App(store)
+
+    @app.task(keep_result=HOUR)
+    async def order() -> bool:
+        await current_job().step("correct", setattr, clock, "_now", START - 7)
+        return await current_job().wait_for("approval", bool)
+
+    ref = await order.enqueue()
+    await drain(app)
+    async with open_store("mem:", clock=clock) as target:
+        await copy_store(store, target)
+        with app.use_store(target):
+            await ref.signal("approval", True)
+            await drain(app)
+            assert (await ref.status()).state == "succeeded"
 
 
 @both_kinds

@@ -112,3 +112,10 @@ async def leased(records: Records, lock: str) -> AsyncGenerator[Session | None]:
     finally:
         CURRENT_LEASE.reset(outer)
         await quietly((await records.writer()).release_lock(lock, token))
+
+
+async def free_if_ahead(records: Records, lock: str) -> None:
+    """Release a lease that was taken before the clock was set back, and would outlast `LEASE_S`."""
+    for held in await records.reader().list_locks():
+        if held.name == lock and held.expires_at > await records.store.now() + 2 * LEASE_S:
+            await (await records.writer()).release_lock(lock, held.token)

@@ -24,7 +24,14 @@ from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 from alkstore_core.tasks._schedules.stored import SMALL_CORRECTION_S, periodic_key, read_schedules
 from alkstore_core.worker._loop.runner import wakes_ended
-from alkstore_core.worker._tasks.scheduling.committing import Firing, commit, leased, set_aside
+from alkstore_core.worker._tasks.scheduling.committing import (
+    LEASE_S,
+    Firing,
+    commit,
+    free_if_ahead,
+    leased,
+    set_aside,
+)
 from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read
 
 if TYPE_CHECKING:
@@ -85,6 +92,8 @@ class ScheduleRunner:
         self._now = 0
         self._notice = ""
         """The version of the change notice that this worker has acted on."""
+        self._refused_since: dict[str, float] = {}
+        """For each lease that another worker holds, the mark at which it was first refused."""
         self._retries_broken = True
         self._logged: set[str] = set()
         """The record versions of the broken schedules that have been logged."""
@@ -241,6 +250,12 @@ class ScheduleRunner:
         with self._writing():
             async with leased(self._records, lease) as session:
                 yield session
+        mark = self._records.store.mark()
+        if session is not None:
+            self._refused_since.pop(lease, None)
+        elif mark > self._refused_since.setdefault(lease, mark) + LEASE_S:
+            del self._refused_since[lease]
+            await free_if_ahead(self._records, lease)
 
     async def _announce(self) -> None:
         """Store a change notice, which this worker ignores unless it replaces an unseen one."""
