@@ -62,7 +62,8 @@ def _effects(workflow):
         is_cancelled = workflow.history.may_be_cancelled(job, call.run.busy_until + 1)
         if is_cancelled or workflow.node(call.name)["do"] != "step":
             continue
-        if call.outcome == "interrupted":
+        is_overdue = call.ended - call.run.began > workflow.options.get("timeout", math.inf) - 1
+        if call.outcome == "interrupted" and not is_overdue:
             yield "step is interrupted", f"{call.name} of {job} was cancelled"
         if call.outcome == "ok" and any(later.name == call.name for later in calls[index + 1 :]):
             yield "effect repeats", f"{call.name} of {job} ran again without a lost claim"
