@@ -170,6 +170,7 @@ def _needless_runs(workflow):
     for run, later in itertools.pairwise(job.runs):
         is_same = run.waits == later.waits and run.seen.keys() == later.seen.keys()
         is_idle = not later.calls and not any("children" in name for name in run.waits)
+        is_idle &= not job.was_redriven(run.began, later.began)
         if run.ending == later.ending == "suspended" and is_same and is_idle:
             yield "needless run", f"{job} ran only to wait at {run.waits} again"
 
@@ -186,6 +187,7 @@ def _resumption(workflow):
         for signal in itertools.chain(*map(workflow.accepted, awaited)):
             since = max(signal.ended, run.busy_until)
             is_late = run.ending == "suspended" and later.began > since + PROMPT_S
+            is_late &= not job.was_redriven(run.began, later.began)
             is_busy = any(since < each.busy_until and each.began < later.began for each in runs)
             if is_late and not is_busy and history.is_calm(0, later.began):
                 yield "stalled", f"{job} resumed {later.began - since:.0f} s after its signal"
