@@ -26,9 +26,10 @@ from alkstore_core.support.quoting import quoted
 from alkstore_core.support.timers import Alarm, Retrier
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Sequence
+    from collections.abc import Callable, Collection, Iterable, Sequence
 
     from alkstore_core._records import Records
+    from alkstore_core.spi import StoredRecord
 
 RECHECK_S: Final = 0.5
 """Seconds between checks for capacity that another worker has freed, while a limit is reached."""
@@ -192,15 +193,25 @@ class Limiter:
                             async with asyncio.timeout(timeout):
                                 await self._changed.wait(until)
 
-    async def free_starts(self) -> tuple[int, float | None]:
-        """Return how many jobs may start now, and when to ask again.
+    @classmethod
+    async def free_starts(
+        cls, records: Records, rates: Collection[Limits]
+    ) -> dict[Limits, tuple[int, float | None]]:
+        """Return how many jobs each rate limit lets start now, and when to ask again.
 
-        The second value is a time on the store's clock, or `None` if the rate limit is not reached.
+        The second value is a time on the store's clock, or `None` if the limit is not reached.
         """
-        until, soon = await self._refresh()
-        if until is not None and soon is not None:
-            until = min(until, self._records.store.mark() + soon)
-        return self._free(), until
+        stored = {each.key: each async for each in records.get_many([rate.key for rate in rates])}
+        ahead = await records.runtime.engine.precise_now() - records.store.mark()
+        found = {}
+        for rate in rates:
+            limiter, mark = cls(records, rate), records.store.mark()
+            known = await limiter._decoded(stored.get(rate.key)), mark + ahead
+            until, soon = await limiter._refresh(known)
+            if until is not None and soon is not None:
+                until = min(until, mark + soon)
+            found[rate] = limiter._free(), until
+        return found
 
     async def close(self) -> None:
         """Give the job starts that were reserved but not used back to the shared rate limit."""
@@ -260,23 +271,26 @@ class Limiter:
             self._spare, self._spare_until = reserved.jobs, mark + 2 * SPARE_S
         return count
 
-    async def _refresh(self) -> tuple[float | None, float | None]:
+    async def _refresh(
+        self, known: tuple[_State, float] | None = None
+    ) -> tuple[float | None, float | None]:
         """Reload the limit's record, replacing this worker's reservations with actual starts.
 
         Return two values, of which either may be `None`: the store's time at which the rate limit
         allows another start, and the real seconds after which to check again, in case another
-        worker has freed capacity.
+        worker has freed capacity. `known` is the state and the time, if they have just been read.
         """
         rate = self._limits.rate
         async with self._lock:
             while True:
-                version, starts, running = await self._read()
+                (version, starts, running), now = known or (await self._read(), None)
+                known = None
                 if rate is None:
                     self._state = _State(version, starts, running)
                     return None, RECHECK_S
                 mark = self._records.store.mark()
                 stored = starts
-                now, starts = await self._confirmed(stored)
+                now, starts = await self._confirmed(stored, now)
                 if not self._used and not any(entry.is_after(now) for entry in stored):
                     self._state = _State(version, starts, running)
                     break
@@ -289,7 +303,9 @@ class Limiter:
         return mark + wait, RECHECK_S if any(entry.time > now for entry in starts) else None
 
     async def _read(self) -> _State:
-        stored = await self._records.get(self._limits.key)
+        return await self._decoded(await self._records.get(self._limits.key))
+
+    async def _decoded(self, stored: StoredRecord | None) -> _State:
         if stored is None:
             return _State(None, [], set())
         value = json.loads(stored.value)
@@ -300,7 +316,9 @@ class Limiter:
         starts = [_Starts(*entry) for entry in value.get("starts", ())]
         return _State(stored.version, starts, set(running))
 
-    async def _confirmed(self, starts: list[_Starts]) -> tuple[float, list[_Starts]]:
+    async def _confirmed(
+        self, starts: list[_Starts], now: float | None = None
+    ) -> tuple[float, list[_Starts]]:
         """Replace this worker's reservations in `starts` with its actual starts.
 
         Return the store's time, and the starts that are still within the rate limit's period.
@@ -308,7 +326,7 @@ class Limiter:
         while not self._not_starting.is_set():
             await self._not_starting.wait()
         self._spare = 0
-        now, window = await self._records.runtime.engine.precise_now(), self._window()
+        now, window = now or await self._records.runtime.engine.precise_now(), self._window()
         groups: dict[object, _Starts] = {}
         for entry in sorted(self._dated(each, now) for each in starts):
             if entry.jobs and entry.time + window > now:

@@ -11,14 +11,14 @@ and removes them from the line. If it crashes in between, any other worker compl
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import Factory, define
 
 from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
-from alkstore_core._state.limits import RECHECK_S, Limiter
+from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
 
@@ -129,6 +129,14 @@ class _Group:
         return all(len(self.after) < limit for _, limit in self.after.values())
 
 
+class _Limited(NamedTuple):
+    """A rate-limited group's jobs that are next in order, and how many others are ready already."""
+
+    subject: str
+    waiting: list[tuple[Job, Wait]]
+    ready: int
+
+
 async def release(
     records: Records,
     subjects: Collection[str],
@@ -170,6 +178,7 @@ async def release(
         group.decide(jobs, now)
     progress.again |= await _save(records, groups)
     due: list[tuple[Job, Wait]] = []
+    limited: dict[Limits, _Limited] = {}
     for group in groups:
         if group.subject in progress.again:
             continue
@@ -182,14 +191,27 @@ async def release(
         own = [located[ref] for ref in group.after]
         waiting = [(e.job, wait) for e in own if (wait := e.wait(now)) and wait.reason == "group"]
         if waiting and rates and (limits := rate_of(waiting[0][0])):
-            free, until = await Limiter(records, limits).free_starts()
-            if until is not None:
-                progress.postpone(group.subject, until - records.store.mark(), now, waiting[-1][0])
-            waiting = waiting[: max(free - sum(e.job.standing(now) == "ready" for e in own), 0)]
-        due += waiting
+            ready = sum(each.job.standing(now) == "ready" for each in own)
+            limited[limits] = _Limited(group.subject, waiting, ready)
+        else:
+            due += waiting
+    due += await _within_rates(records, limited, now, progress) if limited else []
     released_ids.add(job for job, _ in due)
     for ref in await end_waits(records, due):
         progress.postpone(layout.group_of(jobs[ref].headers) or "", RECHECK_S, now)
+
+
+async def _within_rates(
+    records: Records, limited: Mapping[Limits, _Limited], now: int, progress: Progress
+) -> list[tuple[Job, Wait]]:
+    """Return the waiting jobs that their groups' rate limits allow, and postpone the others."""
+    due: list[tuple[Job, Wait]] = []
+    for limits, (free, until) in (await Limiter.free_starts(records, limited)).items():
+        subject, waiting, ready = limited[limits]
+        if until is not None:
+            progress.postpone(subject, until - records.store.mark(), now, waiting[-1][0])
+        due += waiting[: max(free - ready, 0)]
+    return due
 
 
 async def _save(records: Records, groups: Sequence[_Group]) -> set[str]:
