@@ -15,7 +15,9 @@ class Engine(Engine):
 """
 
 
-@pytest.fixture(params=[(), ("-n2",)], ids=["plain", "xdist"])
+@pytest.fixture(
+    params=[(), pytest.param(("-n2",), marks=pytest.mark.repeat)], ids=["plain", "xdist"]
+)
 def workers(request):
     """Return what to say for running in one process, and in several."""
     return request.param
@@ -37,6 +39,7 @@ def broken(place, *arguments, why, held=3):
     return said
 
 
+@pytest.mark.parametrize("workers", [(), ("-n2",)], ids=["plain", "xdist"])
 def test_conforms(place, workers):
     """An engine that holds everything is green."""
     assert CONFORMS in place.pytest(*workers, check=0)[1]
