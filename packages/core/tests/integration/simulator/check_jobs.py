@@ -66,7 +66,7 @@ def _deaths(history, job):
         if not (
             (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
-            or (is_troubled and "DatabaseError" in error and _uses_transactions(history, job))
+            or (is_troubled and "DatabaseError" in error and _uses_database(history, job))
             or ("timeout" in options and ("time" in error or "max attempts" in error))
             or ("expires" in options and "expired" in error)
             or ("unique_key" in options and "unique" in error and job.redrives)
@@ -74,8 +74,11 @@ def _deaths(history, job):
             yield "death", f"{job} died of {error!r}"
 
 
-def _uses_transactions(history, job):
-    return any(node["do"] in {"once", "transaction"} for node, _ in walk(history.body(job)))
+def _uses_database(history, job):
+    nodes = [node for node, _ in walk(history.body(job))]
+    return any(
+        node["do"] in {"once", "transaction"} or node.get("value") == "ref" for node in nodes
+    )
 
 
 def _repeats(history, job):

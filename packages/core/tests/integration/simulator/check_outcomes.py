@@ -7,7 +7,7 @@ import math
 
 from .model import signal_of
 
-_ERROR_TYPES = {"error": "ServiceError", "other": "LookupError"}
+_ERROR_TYPES = {"error": "ServiceError", "other": "LookupError", "database": "DatabaseError"}
 
 
 def outcomes(workflow):
@@ -37,9 +37,9 @@ def _step(workflow, name, seen, _run):
         len(failed) > limit and not may_repeat
     ):
         return f"{len(failed)} of {limit} attempts failed"
-    kind = _ERROR_TYPES.get(node.get("error", "error"), "")
+    kinds = [_ERROR_TYPES.get(outcome, "") for outcome in failed]
     described, error_type = seen.value.partition("[type ")[1:]
-    return described and kind not in error_type and f"it raised {kind}"
+    return described and not any(kind in error_type for kind in kinds) and f"it raised {kinds}"
 
 
 def _too_soon(workflow, name, seen, seconds):
