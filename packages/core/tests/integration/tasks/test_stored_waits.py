@@ -150,7 +150,9 @@ class TestWaits(OnEveryEngine):
         await app.enqueue_many([*limited, *limited, *[work.bind("parent")] * 20])
         async with running(app):
             await counts(store.queue("work"), delayed=60, ready=0, processing=0)
-        await Watcher(Records(store)).catch_up()
+        # A group that was checked while its job was starting is checked again a moment later.
+        await clock.advance(60)
+        await Watcher(Records(store)).catch_up(sweep=True)
         watcher = Watcher(Records(store))
         await watcher.audit.subjects()
         await clock.advance(60)
