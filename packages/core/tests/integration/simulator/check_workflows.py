@@ -65,7 +65,14 @@ def _effects(workflow):
         is_overdue = call.ended - call.run.began > workflow.options.get("timeout", math.inf) - 1
         if call.outcome == "interrupted" and not is_overdue:
             yield "step is interrupted", f"{call.name} of {job} was cancelled"
-        if call.outcome == "ok" and any(later.name == call.name for later in calls[index + 1 :]):
+        # Of two overlapping deliveries, the one that lost its claim may save its failure first.
+        is_overruled = any(
+            each.name == call.name and each.run.is_disturbed and each.outcome != "ok"
+            for each in workflow.calls
+            if each.began < call.ended and each.ended > call.run.began
+        )
+        is_repeated = any(later.name == call.name for later in calls[index + 1 :])
+        if call.outcome == "ok" and is_repeated and not is_overruled:
             yield "effect repeats", f"{call.name} of {job} ran again without a lost claim"
 
 

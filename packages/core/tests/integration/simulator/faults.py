@@ -133,8 +133,10 @@ class Faults:
                 world.start_worker(worker.options)
             await asyncio.sleep(2)
             snapshots.append({row["key"]: row for row in await world.stored_rows("records")})
+        live = await world.stored_jobs()
+        due = {ref for ref, row in live.items() if row["run_at"] < world.loop.now() + 4000}
         for key, row in snapshots[0].items():
-            job = history.jobs.get(row["owner"])
+            job = None if row["owner"] in due else history.jobs.get(row["owner"])
             if job and snapshots[1].get(key, row) != row and "expires" not in job.options:
                 times = [began - 3, *(run.busy_until for run in job.runs)]
                 if max(times) < began - 2:

@@ -1,6 +1,7 @@
 """The processes of a simulation: the workers, and a client that never fails."""
 
 import asyncio
+import contextlib
 import json
 import random
 
@@ -118,6 +119,7 @@ class Process:
         self.options, self.task = {}, None
         self.began = self.ended = float("inf")
         self._stop = StopToken()
+        self._exit = contextlib.ExitStack()
         self._number = len(world.processes)
         world.processes.append(self)
         self._define(world.scenario)
@@ -169,7 +171,12 @@ class Process:
             SPAWN.set(world.loop.spawn)
             try:
                 async with self.store:
-                    await self.app.run(stop=self._stop, signals=False, **options)
+                    try:
+                        await self.app.run(stop=self._stop, signals=False, **options)
+                    finally:
+                        # A thread that outlives the worker must not reopen the store, which
+                        # would start an event loop outside the simulation.
+                        self._exit.enter_context(self.app.use_store(self.store))
             except Exception as error:  # noqa: BLE001 - reported as a violation.
                 world.history.violate("worker survives", f"{self} ended with {error!r}")
 
