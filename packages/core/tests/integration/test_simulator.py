@@ -33,6 +33,20 @@ def test_promises_hold(engine, seed, count, request):
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
 
 
+@pytest.mark.parametrize("takes", [2.5, 7])
+def test_a_losing_step_keeps_the_limit(takes, tmp_path):
+    """The next job waits for the thread of a step that lost a race and outlasts the timeout."""
+    step = {"do": "step", "name": "step1", "takes": takes, "plain": True}
+    race = {"do": "parallel", "name": "parallel2", "style": "race", "branches": [[step], []]}
+    scenario = {
+        "seed": 1,
+        "tasks": {"t0": {"options": {"global_concurrency": 1, "timeout": 2}, "body": [race]}},
+        "events": [{"do": "enqueue", "job": job, "task": "t0"} for job in ("j0", "j1")],
+    }
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    assert "1 of 1" in simulate("--replay", path, "--no-shrink")
+
+
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
     """Two processes give the same log for the same seeds."""

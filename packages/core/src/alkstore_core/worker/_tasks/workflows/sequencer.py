@@ -212,7 +212,8 @@ class Sequencer:
         # cancellation to those that have postponed the first one.
         while not changed.done() and (late := [each for each in self.open if each.cancels]):
             if self._workflow.is_interrupted():
-                for point in late:
+                # A second cancellation would end a step's wait for its thread.
+                for point in [each for each in late if not self.open[each].cancelling()]:
                     self.open[point].cancel(point.cancels[0])
                     point.cancels = []
             await asyncio.wait((changed,), timeout=POLL_S)

@@ -137,7 +137,9 @@ class Workflow(RunState):
             if was_interrupted or run.cause not in {Cause.TIMEOUT, Cause.SHUTDOWN}:
                 raise
             # The function ended in time, so its outcome stands, and only the steps are cut short.
-            run.cause, run.ends_at = None, self.context.store.mark() + (run.timeout or math.inf)
+            # A job with a lock, a limit or a group still waits for their threads.
+            limit = None if run.route.executor.keeps_claim(run) else run.timeout
+            run.cause, run.ends_at = None, self.context.store.mark() + (limit or math.inf)
             self._owner.uncancel()
         finally:
             # Cancel the steps that are still running, so that none outlives the job's claim.
