@@ -46,7 +46,7 @@ DEATHS_S: Final = 60
 """Seconds between checks for unreported dead jobs. Workers of the same queues take turns."""
 
 ALERTS_S: Final = 5
-"""The shorter interval that replaces `DEATHS_S` if any task has an `on_dead` task to enqueue."""
+"""The shorter interval that replaces `DEATHS_S` for tasks, unless checks are costly."""
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -210,11 +210,20 @@ class Loop(Runner):
         """Report dead jobs at start-up, in case an earlier worker crashed, and then regularly."""
         routes, is_first = self._intake.routes, True
         alerts = any(route.executor.has_alerts for route in routes.values())
-        chore, seconds = f"dead/{digest(repr(sorted(routes)))}", ALERTS_S if alerts else DEATHS_S
+        # A task's dead job may hold up its group or parent. With the current schema the check costs
+        # less than agreeing on which worker does it.
+        has_tasks = any(route.executor.task_name for route in routes.values())
+        is_cheap = has_tasks and not alerts and self._records.runtime.engine.stores_waits
+        chore = f"dead/{digest(repr(sorted(routes)))}"
+        seconds = ALERTS_S if alerts or is_cheap else DEATHS_S
         while True:
             mark = self._store.mark()
             try:
-                if await self._records.claim_chore(chore, seconds) or is_first:
+                if is_cheap:
+                    is_due = not self._records.can_skip_check(seconds)
+                else:
+                    is_due = await self._records.claim_chore(chore, seconds)
+                if is_due or is_first:
                     await self.report_deaths()
                 is_first = False
             except (NotSupported, Closed):
