@@ -3,6 +3,7 @@
 # ruff: noqa: SLF001 - this module wraps private APIs for other packages.
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
@@ -11,9 +12,11 @@ from urllib.parse import quote, unquote
 from attrs import frozen
 
 from alkstore_core._records import PAGE, Records, record, segment
+from alkstore_core._state.deaths import PLAIN_TTL, Horizons, marker
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.integers import check_duration
+from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
 from alkstore_core.support.names import check_name
@@ -25,8 +28,9 @@ if TYPE_CHECKING:
 
     from alkstore_core._tx_methods import TxOps
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
+    from alkstore_core.values import Job
 
-__all__ = ["Entry", "KeyValues", "prune_expired", "stream_wakes"]
+__all__ = ["Deaths", "Entry", "KeyValues", "prune_expired", "purge_pending", "stream_wakes"]
 
 _MAX_KEY: Final = 1024
 
@@ -134,6 +138,57 @@ class KeyValues:
         else:
             async with self._target._use_session() as session:
                 yield session
+
+
+class Deaths:
+    """Finds the dead jobs of a queue that no process has reported yet, however they died.
+
+    A death is listed for up to seven days. Deaths from over an hour before a queue's first check
+    are never listed. Several processes can list the same death, so take a lock before reporting it.
+    """
+
+    def __init__(self, store: Store, queue: str) -> None:
+        self._records = Records(store)
+        self._queue = check_name("queue", queue)
+        self._horizons = Horizons()
+
+    async def unreported(self) -> list[Job]:
+        """Return some or all of the unreported dead jobs. Their payloads may be empty."""
+        records, queues = self._records, (self._queue,)
+        now = await records.store.now()
+        await self._horizons.renew(records, queues, queues, now)
+        since = max(self._horizons.of(self._queue), now - PLAIN_TTL)
+        jobs = await records.reader().list_unreported(queues, since, PAGE)
+        found = {_marker(job).key: job for job in jobs}
+        if reported := [found.pop(each.key).id async for each in records.get_many(list(found))]:
+            await (await records.writer()).mark_reported(reported)
+        return list(found.values())
+
+    async def is_reported(self, job: Job) -> bool:
+        """Return whether any process has called `mark_reported` for a dead job."""
+        return await self._records.get(_marker(job).key) is not None
+
+    async def mark_reported(self, job: Job) -> None:
+        """Leave a dead job out of `unreported` from now on."""
+        await (await self._records.writer()).put_records((_marker(job),))
+
+
+def _marker(job: Job) -> RecordWrite:
+    return marker("", job.id, job.created_at)
+
+
+async def purge_pending(store: Store, queue: str) -> int:
+    """Delete a queue's ready and delayed jobs, in batches, and return how many."""
+    source, records, count, after = store.queue(queue), Records(store), 0, 0
+    # SQL engines delete most jobs in bulk. The rest, such as those of tasks, need `cancel`.
+    while purge := getattr(await records.writer(), "purge_plain", None):
+        count += (deleted := await purge(queue, CHUNK))
+        if deleted < CHUNK:
+            break
+    while jobs := await source.jobs("pending", PAGE, after):
+        count += sum(await asyncio.gather(*(source.cancel(job.id) for job in jobs)))
+        after = jobs[-1].id
+    return count
 
 
 async def prune_expired(store: Store) -> bool:

@@ -2,8 +2,8 @@
 
 import pytest
 
-from alkstore_core import CodecError, InvalidArgument
-from alkstore_core.extensions import KeyValues, prune_expired, stream_wakes
+from alkstore_core import CodecError, EnqueueOpts, InvalidArgument
+from alkstore_core.extensions import Deaths, KeyValues, prune_expired, purge_pending, stream_wakes
 
 
 async def test_keys_and_namespaces(store):
@@ -46,3 +46,37 @@ async def test_stream_wakes(store):
     async with stream_wakes(store, "s") as wakes:
         await store.stream("s").publish(1)
         assert "s" == (await wakes.recv()).channel
+
+
+async def test_purge_pending(store):
+    """Ready and delayed jobs go, with or without headers. Claimed ones and other queues' stay."""
+    queue = store.queue("q")
+    await queue.enqueue_many(range(1002))
+    await queue.enqueue(0, EnqueueOpts(delay=60))
+    await queue.enqueue(0, EnqueueOpts(headers={"a": "b"}))
+    await store.queue("other").enqueue(0)
+    claimed = await queue.claim_one("w")
+    assert 1003 == await purge_pending(store, "q")
+    assert [claimed.job.id] == [job.id for job in await queue.jobs()]
+    assert 1 == len(await store.queue("other").jobs())
+
+
+async def test_deaths(store, clock):
+    """A death is listed until it is reported, even days later. Those of long before are not."""
+    queue = store.queue("q")
+
+    async def die():
+        job_id = await queue.enqueue(0)
+        await (await queue.claim_one("w")).fail()
+        return job_id
+
+    await die()
+    await clock.advance(7200)
+    assert [] == await Deaths(store, "q").unreported()
+    job_id = await die()
+    await clock.advance(3 * 86_400)
+    deaths = Deaths(store, "q")
+    (job,) = await deaths.unreported()
+    assert (job_id, False) == (job.id, await deaths.is_reported(job))
+    await deaths.mark_reported(job)
+    assert ([], True) == (await deaths.unreported(), await deaths.is_reported(job))

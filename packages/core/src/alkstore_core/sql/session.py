@@ -270,6 +270,12 @@ class SqlSession(Session):
     async def delete_job(self, queue: str, job_id: int) -> bool:
         return await self._driver.run(Mode.WRITE, queues.delete_job, queue, job_id)
 
+    async def purge_plain(self, queue: str, limit: int) -> int:
+        """Delete up to `limit` pending jobs without headers. This is not part of the contract."""
+        if type(self).delete_job is not SqlSession.delete_job:
+            return 0  # The engine's own way of deleting jobs must stay in effect.
+        return await self._driver.run(Mode.WRITE, queues.purge_plain, queue, limit)
+
     async def get_job(self, queue: str, job_id: int) -> Job | None:
         return await self._reads.run(Mode.READ, queues.get_job, queue, job_id)
 

@@ -43,6 +43,18 @@ FROM json_each(:claims) AS claims) AND __alkstore_jobs.queue = :queue AND +__alk
 -- DELETE_JOB
 DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id = :id AND __alkstore_jobs.queue = :queue;
 
+-- PURGE_READY
+DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id IN (SELECT __alkstore_jobs.id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state = 'ready' AND __alkstore_jobs.headers IS NULL
+ LIMIT :limit OFFSET 0);
+
+-- PURGE_DELAYED
+DELETE FROM __alkstore_jobs WHERE __alkstore_jobs.id IN (SELECT __alkstore_jobs.id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.headers IS NULL
+ LIMIT :limit OFFSET 0);
+
 -- GET_JOB
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
 FROM __alkstore_jobs

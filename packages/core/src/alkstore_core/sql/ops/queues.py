@@ -6,13 +6,14 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import BigInteger, bindparam, case, delete, func, insert, select, union_all, update
 
-from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
+from alkstore_core.sql.dialect import NOW, Elements, in_rows, later, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
     ZERO,
     argument,
     as_json,
     job_columns,
+    job_ids,
     live_claim,
     many_claims,
     of_queue,
@@ -21,6 +22,7 @@ from alkstore_core.sql.expressions import (
     unclaimed,
     under_claims,
     unlapsed,
+    up_to,
 )
 from alkstore_core.sql.rows import ascending, job_from_row
 from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
@@ -28,6 +30,7 @@ from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from sqlalchemy import Delete
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.jobspec import JobSpec
@@ -117,6 +120,15 @@ RELEASE = RELEASE_UNSEEN.where(unlapsed)
 
 DELETE_JOB = delete(jobs).where(jobs.c.id == argument("id"), of_queue)
 
+
+def _purge(state: ColumnElement[str]) -> Delete:
+    chosen = up_to("limit", job_ids(of_queue, jobs.c.state == state, jobs.c.headers.is_(None)))
+    return delete(jobs).where(in_rows(jobs.c.id, chosen.with_for_update(skip_locked=True)))
+
+
+PURGE_READY = _purge(READY)
+PURGE_DELAYED = _purge(DELAYED)
+
 GET_JOB = union_all(
     select(*job_columns).where(jobs.c.id == argument("id"), of_queue),
     select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at).where(
@@ -196,6 +208,12 @@ def release_unseen(queue: str, claims: Sequence[Claim]) -> Op[int]:
 def delete_job(queue: str, job_id: int) -> Op[bool]:
     """Delete a live job of this queue."""
     return (yield DELETE_JOB, {"queue": queue, "id": job_id}).count == 1
+
+
+def purge_plain(queue: str, limit: int) -> Op[int]:
+    """Delete up to `limit` pending jobs that have no headers, and return how many."""
+    count = (yield PURGE_READY, {"queue": queue, "limit": limit}).count
+    return count + (yield PURGE_DELAYED, {"queue": queue, "limit": limit - count}).count
 
 
 def get_job(queue: str, job_id: int) -> Op[Job | None]:
