@@ -6,20 +6,19 @@ import subprocess
 import sys
 from contextlib import closing
 from pathlib import Path
-from types import SimpleNamespace
+from urllib.parse import urlsplit
 
 import psycopg
 import pytest
 from celery import chord, group
-from celery.app.task import Context
 from celery.app.trace import build_tracer
 from celery.exceptions import TimeoutError as ResultTimeoutError
+from pgbouncer import PgBouncer
 from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 from sqlalchemy.orm import Session
 
-from alkstore_celery import UncommittedTaskError, _publishing, using
-from alkstore_celery._database import UnavailableError
+from alkstore_celery import UncommittedTaskError, using
 from alkstore_core import DatabaseError, InvalidArgument
 
 
@@ -159,24 +158,6 @@ async def test_async_savepoint(rig, session):
     assert rig.is_idle()
 
 
-def test_running_task_waits_for_the_database(postgres_url, rigs, monkeypatch):
-    """A message that a task sends outlasts more failures than Celery's own retries allow."""
-    rig, failures = rigs(postgres_url), [UnavailableError("the database is down")] * 10
-    publish = _publishing.PublishingChannel._publish
-
-    def flaky(*args):
-        if failures:
-            raise failures.pop()
-        publish(*args)
-
-    monkeypatch.setattr(_publishing.PublishingChannel, "_publish", flaky)
-    monkeypatch.setattr(_publishing, "PAUSE_S", 0)
-    task = SimpleNamespace(request=Context(called_directly=False))
-    monkeypatch.setattr(_publishing, "current_task", task)
-    rig.send("echo", 1)
-    assert len(rig.queue.jobs()) == 1
-
-
 def test_django(url):
     """`alkstore+django://` joins `atomic` and its savepoints."""
     run_django(url)
@@ -187,7 +168,15 @@ def test_django_in_memory():
     run_django("sqlite:///:memory:")
 
 
-def run_django(url):
+def test_django_on_one_pooled_connection(server_url, postgres_url):
+    """Sending inside `atomic` never waits for a second connection."""
+    settings = {"default_pool_size": "1", "query_wait_timeout": "20"}
+    with PgBouncer(server_url, settings) as pooler:
+        url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
+        run_django(url, "one connection")
+
+
+def run_django(url, check="transactions"):
     """Run the script that checks a Django project."""
     script = Path(__file__).with_name("celery_django_project.py")
-    subprocess.run([sys.executable, script], env=os.environ | {"URL": url}, check=True)
+    subprocess.run([sys.executable, script, check], env=os.environ | {"URL": url}, check=True)

@@ -32,7 +32,14 @@ NOT_APPLICABLE = {
     "test_database_backend.py": OTHER_BACKEND,
     "test_redis_backend.py": OTHER_BACKEND,
     "test_request_backend_down.py": OTHER_BACKEND,
-    "test_tasks.py::test_task_redis_result_backend": "inspects Redis's subscriptions",
+    **{
+        f"test_tasks.py::test_task_redis_result_backend::{name}": "inspects Redis's subscriptions"
+        for name in (
+            "test_ignoring_result_no_subscriptions",
+            "test_asyncresult_forget_cancels_subscription",
+            "test_asyncresult_get_cancels_subscription",
+        )
+    },
     "test_canvas.py::test_chord::test_chord_on_error": "reads the Redis backend's keys",
     "test_inspect.py::test_Inspect::test_scheduled": "countdowns wait in the database",
     "test_connection_recovery.py": "tests the Redis transport",

@@ -35,7 +35,7 @@ class Background:
         self.wake = wake
         self.failure: BaseException | None = None
         self.call = store.call
-        self.loop = store.call(_running_loop)
+        self.loop = store.call(running_loop)
         self.pid = os.getpid()
         self._tasks: dict[object, asyncio.Task[None]] = {}
 
@@ -106,5 +106,6 @@ async def retry_until_done(action: str, work: Callable[[], Awaitable[T]]) -> T:
         await asyncio.sleep(RETRY_S * min(failures, 4))
 
 
-async def _running_loop() -> asyncio.AbstractEventLoop:
+async def running_loop() -> asyncio.AbstractEventLoop:
+    """Return the event loop that runs this call."""
     return asyncio.get_running_loop()

@@ -10,6 +10,8 @@ from urllib.parse import quote
 from alkstore_celery._database import values
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from alkstore_celery._database import Database
 
 
@@ -45,12 +47,20 @@ class Bindings:
         self.declared: set[Binding] = set()
         self._database = database
         self._prefix = prefix
+        self._backlog_key = f"{prefix}bindings"
 
     def add(self, binding: Binding) -> None:
         """Store a binding unless it exists."""
-        key, database = self._key(binding), self._database
-        if database.read(lambda store: values(store).get(key)) is None:
-            database.write(lambda to: values(to).put(key, binding), join=database.is_sqlite)
+        database = self._database
+        if database.is_sqlite:
+            if database.read(lambda to: values(to).get(self._key(binding))) is None:
+                database.write(lambda to: self._save(to, [binding]), join=True)
+        elif database.open_transaction() is None:
+            database.call(lambda store: self._save(store, [binding]))
+        else:
+            # The caller must not wait for a second connection while it holds one. Writing in its
+            # transaction would block other senders on the binding's row.
+            database.backlog().add(self._backlog_key, self._save, binding)
         # Also keep the binding in memory. On SQLite the write may roll back with the caller's
         # transaction, and kombu would not declare the binding again.
         self.declared.add(binding)
@@ -58,15 +68,29 @@ class Bindings:
     def remove(self, binding: Binding) -> None:
         """Delete a binding."""
         key, database = self._key(binding), self._database
+        database.backlog().flush()
         database.write(lambda to: values(to).delete(key), join=database.is_sqlite)
         self.declared.discard(binding)
 
     def of(self, exchange: str | None = None) -> set[Binding]:
         """Return the bindings of an exchange, or of all exchanges if `exchange` is `None`."""
+        return self._database.read(self.reader(exchange))
+
+    def reader(self, exchange: str | None) -> Callable[[Any], Awaitable[set[Binding]]]:
+        """Return a function that does the work of `of` on a store or in a transaction."""
         prefix = self._path() if exchange is None else self._path(exchange)
-        stored = self._database.read(lambda store: values(store).scan(prefix))
-        own = {each for each in self.declared if exchange in {None, each.exchange}}
-        return own | {Binding(*entry.value) for entry in stored}
+        local = {*self.declared, *self._database.backlog().waiting(self._backlog_key)}
+        own = {each for each in local if exchange in {None, each.exchange}}
+
+        async def read(target: Any) -> set[Binding]:
+            return own | {Binding(*entry.value) for entry in await values(target).scan(prefix)}
+
+        return read
+
+    async def _save(self, target: Any, bindings: list[Binding]) -> None:
+        keys, wanted = values(target), {self._key(each): each for each in bindings}
+        for key in wanted.keys() - await keys.get_many(wanted):
+            await keys.put(key, wanted[key])
 
     def _key(self, binding: Binding) -> str:
         return self._path(binding.exchange, binding.routing_key, binding.queue or "")

@@ -40,18 +40,18 @@ def stream_name(exchange: str, options: Options) -> str:
     return f"{options.global_keyprefix}kombu:{exchange}"
 
 
-async def publish(target: Any, exchange: str, payload: Any, options: Options) -> None:
-    """Append a message to an exchange's stream, in a store or a transaction."""
+async def publish(target: Any, exchange: str, payloads: list[Any], options: Options) -> None:
+    """Append messages to an exchange's stream, in a store or a transaction."""
     name = stream_name(exchange, options)
     if not isinstance(target, Store):
-        await target.publish_tx(name, payload)
+        await target.publish_many_tx(name, payloads)
         return
     # Senders also delete old messages, because there may be no running worker to do it.
     key, now = (id(target), name), time.monotonic()
     if key not in _trimmed_at or now - _trimmed_at[key] > options.broadcast_retention / 2:
         _trimmed_at[key] = now
         await _trim(target.stream(name), await target.now() - options.broadcast_retention, pages=2)
-    await target.stream(name).publish(payload)
+    await target.stream(name).publish_many(payloads)
 
 
 async def trim_all(store: Store, options: Options) -> None:

@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import os
 import re
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from alkstore_celery import _outages as outages
 from alkstore_celery import _transactions as transactions
+from alkstore_celery._backlog import Backlog, backlog_of
 from alkstore_core import Closed, DatabaseError, InvalidArgument, NotSupported, open_store
 from alkstore_core.extensions import KeyValues
 from alkstore_core.sync import SyncStore
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Generator
 
 T = TypeVar("T")
 
@@ -57,17 +60,21 @@ def masked(url: str, mask: str = "**") -> str:
 
 
 class Database:
-    """The database of a broker or backend URL. Each process opens one store for it."""
+    """The database of a broker or backend URL. Each process opens one store for it.
 
-    def __init__(self, url: str | None) -> None:
+    A worker's task waits for the database during an outage, unless `waits` is false.
+    """
+
+    def __init__(self, url: str | None, *, waits: bool = True) -> None:
+        self._waits = waits
         self.url: str = (url or "").removeprefix(SCHEME)
-        self._is_django = self.url.startswith("django:")
+        self.is_django = self.url.startswith("django:")
         if "://" not in self.url or self.url.startswith("alkstore:"):
             raise InvalidArgument(
                 f"{masked(self.url)!r} names no database; use alkstore+postgresql://HOST/NAME, "
                 "alkstore+sqlite:///PATH or alkstore+django://"
             )
-        if self._is_django and self.url.rstrip("/") != "django:":
+        if self.is_django and self.url.rstrip("/") != "django:":
             raise InvalidArgument(
                 f"{masked(self.url)!r} must be just alkstore+django://; choose the database with "
                 "the Django setting ALKSTORE['DATABASE']"
@@ -76,46 +83,72 @@ class Database:
     @property
     def is_sqlite(self) -> bool:
         """Whether the database is SQLite, where an open transaction blocks every other writer."""
-        if self._is_django:
+        if self.is_django:
             return bool(_django_connection().vendor == "sqlite")
         return self.url.lower().startswith("sqlite")
 
     @property
     def is_private(self) -> bool:
         """Whether this is Django's in-memory test database, which has only one connection."""
-        return self._is_django and self.is_sqlite and _django_connection().is_in_memory_db()
+        return self.is_django and self.is_sqlite and _django_connection().is_in_memory_db()
 
     def store(self) -> SyncStore[Any]:
         """Return this process's open store."""
-        if self._is_django:
-            return retryable(lambda: importlib.import_module("alkstore_core.django").app.store)
-        key = (os.getpid(), self.url)
-        store = _stores.get(key) or _stores.setdefault(key, SyncStore(open_store(self.url)))
-        if not store.is_open:
-            retryable(store.open)
-        return store
+        return self._patiently(self._open)
+
+    def backlog(self) -> Backlog:
+        """Return the object that writes to this database in the background."""
+        return backlog_of(self.store())
+
+    def open_transaction(self) -> Any:
+        """Return the transaction or connection that the caller has open, or else `None`."""
+        scope = transactions.current.get()
+        if scope and scope.covers(self.url):
+            return scope.tx
+        if self.is_django and (connection := _django_connection()).in_atomic_block:
+            return connection
+        return None
 
     def transaction(self) -> Any:
         """Return the caller's transaction or connection for writes to join, or else `None`."""
-        scope, tx = transactions.current.get(), None
-        if scope and scope.covers(self.url):
-            tx = scope.tx
-        elif self._is_django and (connection := _django_connection()).in_atomic_block:
-            tx = connection
+        tx = self.open_transaction()
         if tx is not None and not transactions.is_ending_task():
             return tx
         return _django_connection() if self.is_private else None
 
+    def can_poll_in_transaction(self) -> bool:
+        """Return whether the caller is in an `atomic` block that sees other commits at once."""
+        tx = self.transaction()
+        if getattr(tx, "vendor", None) != "postgresql" or tx.needs_rollback:
+            return False
+        # Use the driver's cursor, which the application's query counts do not include.
+        with (
+            contextlib.suppress(tx.Database.Error, AttributeError),
+            tx.connection.cursor() as cursor,
+        ):
+            cursor.execute("SHOW transaction_isolation")
+            return bool(cursor.fetchone()[0] == "read committed")
+        return False
+
+    def patience(self, *, for_results: bool) -> float:
+        """Return how many seconds the caller waits during an outage; see `outages.patience`."""
+        is_open = self.open_transaction() is not None
+        return outages.patience(
+            for_results=for_results, is_sqlite=self.is_sqlite, in_transaction=is_open
+        )
+
     def read(self, work: Callable[[Any], Awaitable[T]], *, join: bool = False) -> T:
         """Run `work` and return its result.
 
-        With `join`, it runs in the caller's synchronous transaction, if there is one. Otherwise it
-        runs directly on the store.
+        With `join`, it runs in the caller's synchronous transaction, if there is one that is not
+        marked for rollback. Otherwise it runs directly on the store.
         """
-        handle = self._handle() if join or self.is_private else None
-        if handle is not None and hasattr(handle, "call"):
-            value: T = handle.call(work)
-            return value
+        tx = self.transaction() if join or self.is_private else None
+        if tx is not None and (self.is_private or not _needs_rollback(tx)):
+            with _despite_rollback(tx):
+                if hasattr(handle := self._handle(tx), "call"):
+                    value: T = handle.call(work)
+                    return value
         return self.call(work)
 
     def write(self, work: Callable[[Any], Awaitable[object]], *, join: bool) -> None:
@@ -124,22 +157,42 @@ class Database:
         Otherwise it runs directly on the store. In an asynchronous transaction, the work is
         deferred until the `using` block ends.
         """
-        handle = self._handle() if join else None
-        if handle is None:
+        if (tx := self.transaction() if join else None) is None:
             self.call(work)
-        elif hasattr(handle, "call"):
-            handle.call(work)
+        elif hasattr(handle := self._handle(tx), "call"):
+            with _despite_rollback(tx):
+                handle.call(work)
         elif scope := transactions.current.get():
             scope.defer(handle, work)
 
     def call(self, work: Callable[[Any], Awaitable[T]]) -> T:
         """Run `work(store)` on the store's event loop, and block until it returns."""
-        store = self.store()
-        return retryable(lambda: store.call(work, store.wrapped))
 
-    def _handle(self) -> Any:
-        tx = self.transaction()
-        return tx if tx is None or hasattr(tx, "enqueue_tx") else self.store().join(tx)
+        def run() -> T:
+            store = self._open()
+            return store.call(work, store.wrapped)
+
+        return self._patiently(run)
+
+    def _open(self) -> SyncStore[Any]:
+        store: SyncStore[Any]
+        if self.is_django:
+            store = importlib.import_module("alkstore_core.django").app.store
+            return store
+        key = (os.getpid(), self.url)
+        store = _stores.get(key) or _stores.setdefault(key, SyncStore(open_store(self.url)))
+        if not store.is_open:
+            store.open()
+        return store
+
+    def _patiently(self, function: Callable[[], T]) -> T:
+        def seconds() -> float:
+            return self.patience(for_results=False) if self._waits else 0
+
+        return outages.wait(lambda: retryable(function), UnavailableError, seconds)
+
+    def _handle(self, tx: Any) -> Any:
+        return tx if hasattr(tx, "enqueue_tx") else self.store().join(tx)
 
 
 def retryable(function: Callable[[], T]) -> T:
@@ -150,6 +203,31 @@ def retryable(function: Callable[[], T]) -> T:
         raise
     except (DatabaseError, Closed) as error:
         raise UnavailableError(str(error)) from error
+
+
+def _needs_rollback(tx: Any) -> bool:
+    return bool(getattr(tx, "needs_rollback", False))
+
+
+@contextlib.contextmanager
+def _despite_rollback(tx: Any) -> Generator[None]:
+    """Let a call use an `atomic` block that is marked for rollback, where Django forbids queries.
+
+    Its writes then roll back like the block's earlier ones. If the database has already aborted the
+    transaction, the call fails and the error is ignored, because the outcome is the same.
+    """
+    if not _needs_rollback(tx):
+        yield
+        return
+    tx.needs_rollback = False
+    try:
+        yield
+    except (InvalidArgument, NotSupported):
+        raise
+    except DatabaseError:
+        pass
+    finally:
+        tx.needs_rollback = True
 
 
 def _django_connection() -> Any:

@@ -2,34 +2,29 @@
 
 from __future__ import annotations
 
-import asyncio
 import functools
 import uuid
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
 
 from amqp.protocol import queue_declare_ok_t
-from celery import current_app, current_task
+from celery import current_app
 from kombu.transport import virtual
-from kombu.utils.functional import retry_over_time
 
 from alkstore_celery import _broadcasts as broadcasts
 from alkstore_celery import _uncommitted as uncommitted
 from alkstore_celery._background import log
 from alkstore_celery._bindings import Binding
-from alkstore_celery._database import UnavailableError
 from alkstore_celery._messages import Message, run_at, to_payload
 from alkstore_core import EnqueueOpts, InvalidArgument, Queue, Store
+from alkstore_core.extensions import purge_pending
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from alkstore_celery._bindings import Bindings
     from alkstore_celery._database import Database
     from alkstore_celery._options import Options
-
-PURGE_PAGE: Final = 200
-
-OUTAGE_S: Final = 600
-"""Seconds for which a running task retries sending a message while the database is down."""
-PAUSE_S: Final = 1.0
 
 
 def is_internal(exchange: str) -> bool:
@@ -37,15 +32,27 @@ def is_internal(exchange: str) -> bool:
     return exchange.endswith(".pidbox") or exchange in {"celeryev", current_app.conf.event_exchange}
 
 
-def _in_worker() -> bool:
-    return bool(
-        current_task and not (current_task.request.called_directly or current_task.request.is_eager)
-    )
+class _Declared(Sequence[Any]):
+    """The reply to `queue_declare`. It counts the queue's messages only if somebody reads that.
 
+    Senders declare their queues, and counting would take a connection and time for every message.
+    """
 
-def _pause(error: Exception, *_: object) -> float:
-    log.warning("cannot send a message now, retrying in %g s: %s", PAUSE_S, error)
-    return PAUSE_S
+    consumer_count = 0
+
+    def __init__(self, queue: str, count: Callable[[str], int]) -> None:
+        self.queue = queue
+        self._count = count
+
+    @functools.cached_property
+    def message_count(self) -> int:
+        return self._count(self.queue)
+
+    def __len__(self) -> int:
+        return 3
+
+    def __getitem__(self, index: Any) -> Any:
+        return self.queue if index == 0 else (self.queue, self.message_count, 0)[index]
 
 
 async def _enqueue_tx(tx: Any, queue: Queue, payload: Any, opts: EnqueueOpts) -> None:
@@ -74,27 +81,11 @@ class PublishingChannel(virtual.Channel):
     def basic_publish(self, message: Message, exchange: str, routing_key: str, **_: Any) -> None:
         """Store a message for each queue that it is routed to."""
         self._inplace_augment_message(message, exchange, routing_key)
-        publish = functools.partial(self._publish, message, exchange, routing_key)
-        # When a running task sends a message, keep retrying through a database outage. Celery
-        # itself gives up after a second, and then drops the task's retry or fails a task that has
-        # succeeded. Do not retry on SQLite, where the error may be caused by the task's own open
-        # transaction.
-        if _in_worker() and not (self.database.is_sqlite or is_internal(exchange or "")):
-            retry_over_time(publish, UnavailableError, errback=_pause, timeout=OUTAGE_S)
-        else:
-            publish()
-
-    def _publish(self, message: Message, exchange: str, routing_key: str) -> None:
         database, payload = self.database, to_payload(message)
         if exchange and is_internal(exchange):
-            # Control messages and events bypass the caller's transaction, except on SQLite, where
-            # that transaction's write lock would block them.
-            database.write(
-                lambda to: broadcasts.publish(to, exchange, payload, self.options),
-                join=database.is_sqlite,
-            )
+            self._broadcast(payload, exchange, routing_key)
             return
-        queues = self._route(exchange, routing_key)
+        read_bindings = self.bindings.reader(exchange) if exchange else None
         priority = self._get_message_priority(message)
         opts = EnqueueOpts(
             priority=-priority if self.options.lowest_priority_first else priority,
@@ -104,9 +95,12 @@ class PublishingChannel(virtual.Channel):
         store, tx = database.store().wrapped, database.transaction()
 
         async def send(target: Any) -> None:
+            queues: set[str | None] = {routing_key}
+            if read_bindings is not None:
+                queues = self._route(await read_bindings(target), exchange, routing_key)
             for name in queues:
                 if name is None:
-                    await broadcasts.publish(target, exchange, payload, self.options)
+                    await broadcasts.publish(target, exchange, [payload], self.options)
                     continue
                 queue = store.queue(self._stored(name), self.options.queue_opts)
                 if isinstance(target, Store):
@@ -118,13 +112,34 @@ class PublishingChannel(virtual.Channel):
         if tx is not None:
             uncommitted.mark(database)
 
+    def _broadcast(self, payload: Any, exchange: str, routing_key: str) -> None:
+        """Send a control message or an event. On Postgres, these do not wait for a commit."""
+        database, options = self.database, self.options
+
+        async def send(target: Any, payloads: list[Any]) -> None:
+            await broadcasts.publish(target, exchange, payloads, options)
+
+        if database.open_transaction() is None:
+            # A worker reports several events per task, so they share commits.
+            is_later = not exchange.endswith(".pidbox") and routing_key != "task.sent"
+        else:
+            # The caller must not wait for a second connection while it holds one. On SQLite the
+            # message joins the transaction, whose write lock would block it.
+            is_later = not database.is_sqlite
+        if is_later and not database.is_private:
+            database.backlog().add(broadcasts.stream_name(exchange, options), send, payload)
+        else:
+            database.write(lambda to: send(to, [payload]), join=database.is_sqlite)
+
     def queue_declare(self, queue: str | None = None, passive: bool = False, **kwargs: Any) -> Any:
         """Return a queue's name and its number of ready messages. Queues need no creation."""
         queue = queue or f"amq.gen-{uuid.uuid4()}"
         if not passive and (kwargs.get("auto_delete") or kwargs.get("exclusive")):
             self._temporary.add(queue)
             return queue_declare_ok_t(queue, 0, 0)
-        return queue_declare_ok_t(queue, self._size(queue), 0)
+        if passive:
+            return queue_declare_ok_t(queue, self._size(queue), 0)
+        return _Declared(queue, self._size)
 
     def queue_bind(
         self, queue: str, exchange: str | None = None, routing_key: str = "", *_: Any, **__: Any
@@ -167,7 +182,11 @@ class PublishingChannel(virtual.Channel):
         for binding in self.bindings.of():
             if binding.queue == queue:
                 self.bindings.remove(binding)
-        return self._purge(queue)
+        return self.queue_purge(queue)
+
+    def queue_purge(self, queue: str, **_: Any) -> int:
+        """Delete a queue's waiting messages, and return their number."""
+        return self.database.call(lambda store: purge_pending(store, self._stored(queue)))
 
     def get_table(self, exchange: str) -> list[tuple[str, None, str]]:
         """Return an exchange's bindings in kombu's format."""
@@ -182,10 +201,8 @@ class PublishingChannel(virtual.Channel):
             )
         return Binding(name, kind, routing_key or "", queue)
 
-    def _route(self, exchange: str, routing_key: str) -> set[str | None]:
-        if not exchange:
-            return {routing_key}
-        queues = {each.queue for each in self.bindings.of(exchange) if each.matches(routing_key)}
+    def _route(self, bindings: set[Binding], exchange: str, routing_key: str) -> set[str | None]:
+        queues = {each.queue for each in bindings if each.matches(routing_key)}
         if not queues and self.deadletter_queue:
             return {self.deadletter_queue}
         if not queues:
@@ -200,16 +217,6 @@ class PublishingChannel(virtual.Channel):
             return 0
         stats = self.database.call(lambda store: store.queue(self._stored(queue)).stats())
         return int(stats.ready + stats.lapsed)
-
-    def _purge(self, queue: str) -> int:
-        async def purge(store: Store) -> int:
-            source, count, after = store.queue(self._stored(queue)), 0, 0
-            while jobs := await source.jobs("pending", PURGE_PAGE, after):
-                count += sum(await asyncio.gather(*(source.cancel(job.id) for job in jobs)))
-                after = jobs[-1].id
-            return count
-
-        return self.database.call(purge)
 
     def _stored(self, queue: str) -> str:
         return self.options.global_keyprefix + queue

@@ -8,12 +8,14 @@ import time
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from celery import states
+from celery.app.utils import Settings
 from celery.backends.base import KeyValueStoreBackend
 from celery.exceptions import TimeoutError as ResultTimeoutError
 from celery.result import AsyncResult
 from kombu.utils.encoding import bytes_to_str
 from kombu.utils.functional import retry_over_time
 
+from alkstore_celery import _outages as outages
 from alkstore_celery import _transactions as transactions
 from alkstore_celery import _uncommitted as uncommitted
 from alkstore_celery._database import SCHEME, Database, UnavailableError, masked, values
@@ -63,11 +65,20 @@ class ResultBackend(KeyValueStoreBackend):
 
     def __init__(self, app: Any = None, *, url: str | None = None, **kwargs: Any) -> None:
         super().__init__(app, url=url, **kwargs)
-        self.database = Database(url)
-        options = self.app.conf.result_backend_transport_options or {}
-        self._retry_policy = {**self.retry_policy, **options.get("retry_policy", {})}
-        if self.always_retry:
-            self._retry_policy["max_retries"] = None
+        self.database = Database(url, waits=False)
+        conf = self.app.conf
+        policy = dict((conf.result_backend_transport_options or {}).get("retry_policy", {}))
+        if self.max_retries not in {None, math.inf}:
+            policy["max_retries"] = self.max_retries
+        elif self.always_retry:
+            policy["max_retries"] = None
+        self._retry_policy = {**self.retry_policy, **policy}
+        self._has_limit = policy.get("max_retries") is not None or bool(policy.get("timeout"))
+        if not self.always_retry:
+            chosen = Settings({}, conf.maps[:-1], prefix=conf.prefix)  # Without the defaults.
+            self._has_limit |= "result_backend_always_retry" in chosen
+        # `_retry` applies these settings to every call, so Celery must not multiply the retries.
+        self.always_retry: bool = False
         self._writes = 0
         uncommitted.enable()
 
@@ -82,7 +93,7 @@ class ResultBackend(KeyValueStoreBackend):
         return url if include_password else masked(url)
 
     def exception_safe_to_retry(self, exc: BaseException) -> bool:
-        """Return whether `result_backend_always_retry` applies to an error."""
+        """Return whether an error may be temporary."""
         return isinstance(exc, UnavailableError)
 
     def get(self, key: str | bytes) -> str | bytes | None:
@@ -92,7 +103,9 @@ class ResultBackend(KeyValueStoreBackend):
     def mget(self, keys: Iterable[str | bytes]) -> list[str | bytes | None]:
         """Return the values of keys, in order."""
         names = list(map(_name, keys))
-        join = bool(names) and self._is_group(names[0]) and self._shares_transaction()
+        is_group = bool(names) and self._is_group(names[0])
+        # Prefer the caller's connection, because a pooler may have no second one.
+        join = self._shares_transaction() and (is_group or self.database.can_poll_in_transaction())
         found = self._retry(
             lambda: self.database.read(lambda to: values(to).get_many(names), join=join)
         )
@@ -249,7 +262,20 @@ class ResultBackend(KeyValueStoreBackend):
         return name.startswith(_name(self.group_keyprefix))
 
     def _retry(self, function: Callable[[], T]) -> T:
-        value: T = retry_over_time(function, UnavailableError, **self._retry_policy)
+        """Call a function through an outage: in a worker without limit, unless the user set one."""
+
+        def seconds() -> float:
+            return 0 if self._has_limit else self.database.patience(for_results=True)
+
+        def pause(error: Exception, pauses: Iterator[float], _: int) -> float:
+            if seconds():  # `wait` has used them up.
+                raise error
+            return next(pauses)
+
+        arguments = (function, UnavailableError, seconds)
+        value: T = retry_over_time(
+            outages.wait, UnavailableError, arguments, errback=pause, **self._retry_policy
+        )
         return value
 
 

@@ -2,15 +2,32 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import Any
 
+from celery import bootsteps, signals
 from celery.concurrency import get_implementation
+from celery.exceptions import ImproperlyConfigured
 
+from alkstore_celery._backlog import flush_all
 from alkstore_celery._database import SCHEME, Database
+from alkstore_celery._outages import note_consumer
+from alkstore_core import AlkstoreError
+
+
+class _RejectPrivateDatabase(bootsteps.Step):
+    """Raises in the thread that creates the worker. Celery ignores the exceptions of signals."""
+
+    def __init__(self, worker: Any, **_: Any) -> None:
+        if any(each.is_private for each in _databases(worker.app.conf.broker_read_url)):
+            raise ImproperlyConfigured(
+                "a Celery worker cannot read from Django's in-memory test database; put that "
+                "database in a file with DATABASES[...]['TEST'] = {'NAME': 'test.sqlite3'}"
+            )
 
 
 def prepare_worker(sender: Any, **_: object) -> None:
-    """Handle `worker_init`: reject prefork on SQLite, and let workers find each other."""
+    """Handle `worker_init`: reject what cannot work, and let workers find each other."""
     # Only workers need these modules.
     from celery.concurrency.prefork import TaskPool  # noqa: PLC0415
     from celery.worker.consumer import Gossip, Mingle  # noqa: PLC0415
@@ -20,15 +37,34 @@ def prepare_worker(sender: Any, **_: object) -> None:
     for step in (Gossip, Mingle):
         step.compatible_transports = {*step.compatible_transports, "alkstore"}
 
+    conf = sender.app.conf
+    databases = _databases(conf.broker_read_url, conf.broker_write_url, conf.result_backend)
+    signals.worker_ready.connect(note_consumer)
+    # A pool's process exits without running `atexit` functions.
+    signals.worker_process_shutdown.connect(flush_all)
+    if any(each.is_private for each in databases):
+        sender.app.steps["worker"].add(_RejectPrivateDatabase)
     if not issubclass(get_implementation(sender.pool_cls), TaskPool):
         return
-    conf = sender.app.conf
-    for url in (conf.broker_read_url, conf.broker_write_url, conf.result_backend):
-        if isinstance(url, str) and url.startswith(SCHEME) and Database(url).is_sqlite:
+    for database in databases:
+        if database.is_sqlite:
             # Raise `SystemExit`, because Celery logs and ignores any `Exception` from a signal's
             # receiver.
             raise SystemExit(
-                f"{url} is a SQLite database, whose locks do not survive the forks of Celery's "
-                "prefork pool. Start the worker with --pool=threads or --pool=solo, or use "
-                "Postgres."
+                f"{SCHEME}{database.url} is a SQLite database, whose locks do not survive the "
+                "forks of Celery's prefork pool. Start the worker with --pool=threads or "
+                "--pool=solo, or use Postgres."
             )
+        if database.is_django:
+            signals.task_prerun.connect(_open_before_task)
+
+
+def _databases(*urls: object) -> list[Database]:
+    ours = {url for url in urls if isinstance(url, str) and url.startswith(SCHEME)}
+    return [Database(url, waits=False) for url in ours]
+
+
+def _open_before_task(**_: object) -> None:
+    """Open the store now. Inside the task's `atomic` block, that would take a second connection."""
+    with contextlib.suppress(AlkstoreError):
+        Database(f"{SCHEME}django://", waits=False).store()

@@ -1,0 +1,106 @@
+"""Decide who waits for an unavailable database, and for how long."""
+
+from __future__ import annotations
+
+import contextvars
+import math
+import time
+import traceback
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from celery import current_app
+from celery.exceptions import SoftTimeLimitExceeded, WorkerTerminate
+from celery.platforms import EX_FAILURE
+from celery.utils import log as celery_log
+
+from alkstore_celery._background import log
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+T = TypeVar("T")
+
+PAUSE_S: Final = 1.0
+LOG_EVERY: Final = 60
+"""The number of attempts between two warnings."""
+
+BLOCKED_S: Final = 600
+"""Seconds of waiting if the task's own transaction may be what the call is waiting for.
+
+That transaction can hold SQLite's write lock, or a pooler's last connection.
+"""
+
+_is_consumer = contextvars.ContextVar("is_consumer", default=False)
+
+
+def note_consumer(**_: object) -> None:
+    """Handle `worker_ready`, which Celery sends from the thread that consumes messages."""
+    _is_consumer.set(True)
+
+
+def patience(*, for_results: bool, is_sqlite: bool, in_transaction: bool) -> float:
+    """Return how many seconds the caller waits for the database. 0 means Celery's usual retries."""
+    task = _worker_task()
+    if task is None:
+        # The consumer stores the results of tasks that were revoked, killed or lost. It also does
+        # so in the signal handler of a cold shutdown, which must not wait.
+        is_signalled = getattr(celery_log, "_in_sighandler", False)
+        return math.inf if for_results and _is_consumer.get() and not is_signalled else 0
+    if not _is_running(task):
+        return BLOCKED_S if is_sqlite else math.inf
+    if is_sqlite:
+        return 0
+    if not in_transaction:
+        return math.inf
+    return 0 if for_results else BLOCKED_S
+
+
+def wait(function: Callable[[], T], outage: type[Exception], seconds: Callable[[], float]) -> T:
+    """Call a function until it stops raising `outage`, for at most `seconds()`.
+
+    Raises:
+        WorkerTerminate: A cold shutdown has begun. Celery would record any ordinary exception as
+            the task's failure.
+
+    """
+    failures, deadline = 0, 0.0
+    while True:
+        try:
+            if failures:
+                time.sleep(PAUSE_S)
+            return function()
+        except SoftTimeLimitExceeded:
+            if (task := _worker_task()) is None or _is_running(task):
+                raise
+        except outage as error:
+            deadline = deadline or time.monotonic() + seconds()
+            if time.monotonic() >= deadline:
+                raise
+            if _is_terminating():
+                log.error("the worker stops without waiting for the database: %s", error)
+                raise WorkerTerminate(EX_FAILURE) from error
+            if failures % LOG_EVERY == 0:
+                log.warning("waiting for the database: %s", error)
+            failures += 1
+
+
+def _is_terminating() -> bool:
+    from celery.worker import state  # noqa: PLC0415 - only workers need it.
+
+    # The flag holds an exit code, which can be 0.
+    return state.should_terminate is not None and state.should_terminate is not False
+
+
+def _worker_task() -> Any:
+    task = current_app.current_worker_task
+    return None if task is None or task.request.is_eager else task
+
+
+def _is_running(task: Any) -> bool:
+    """Return whether the call comes from a task's own code, and not from Celery after it.
+
+    We inspect the stack because Celery sends no signal between a task's return and the sending of
+    its callbacks.
+    """
+    own = {getattr(function, "__code__", None) for function in (task.run, type(task).__call__)}
+    return any(frame.f_code in own for frame, _ in traceback.walk_stack(None))

@@ -1,0 +1,139 @@
+"""Who waits while the database refuses connections, and who gives up."""
+
+import contextvars
+import signal
+import time
+from types import SimpleNamespace
+from urllib.parse import urlsplit
+
+import psycopg
+import pytest
+from celery.app.trace import build_tracer
+from celery.exceptions import SoftTimeLimitExceeded
+from celery_rig import PATIENCE, until
+
+from alkstore_celery import Backend, _outages
+from alkstore_core import DatabaseError
+
+
+@pytest.fixture
+def allow(server_url, postgres_url):
+    """A function that makes the test's database accept or refuse connections."""
+    name = urlsplit(postgres_url).path[1:]
+    with psycopg.connect(server_url, autocommit=True) as admin:
+
+        def allow(is_allowed):
+            admin.execute(f'ALTER DATABASE "{name}" ALLOW_CONNECTIONS {is_allowed}')
+            if not is_allowed:
+                end = "SELECT pg_terminate_backend(pid, 9000) FROM pg_stat_activity"
+                admin.execute(f"{end} WHERE datname = %s", [name])
+
+        yield allow
+        allow(True)
+
+
+@pytest.fixture
+def pauses(allow, monkeypatch):
+    """The pauses of waiting callers. Each counts as an hour, and every third ends the outage."""
+    pauses = []
+
+    def sleep(seconds):
+        pauses.append(seconds)
+        if len(pauses) % 3 == 0:
+            allow(True)
+        elif len(pauses) % 3 == 2:
+            raise SoftTimeLimitExceeded
+
+    clock = SimpleNamespace(sleep=sleep, monotonic=lambda: time.monotonic() + 3600 * len(pauses))
+    monkeypatch.setattr(_outages, "time", clock)
+    monkeypatch.setattr(Backend, "retry_policy", {"max_retries": 1, "interval_start": 0})
+    return pauses
+
+
+def run(rig, function, **request):
+    """Run a function as a worker runs a task."""
+    function.__name__ = "run"
+    task = rig.app.task(name="run", shared=False)(function)
+    tracer = build_tracer(task.name, task, app=rig.app)
+    return tracer("t", (), {}, {"id": "t", "delivery_info": {}, **request})
+
+
+@pytest.mark.parametrize("then", ["chord", "chain"])
+def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
+    """Its result is stored and what follows it is sent, even after its soft time limit."""
+    rig = rigs(postgres_url)
+    rig.app.backend.set_chord_size("g", 1)
+    request = {"chain": [rig.sig("echo")]}
+    if then == "chord":
+        request = {"chord": rig.sig("echo"), "group": "g"}
+    run(rig, lambda: allow(False), **request)
+    assert ("SUCCESS", 1, 3) == (rig.app.AsyncResult("t").state, len(rig.queue.jobs()), len(pauses))
+
+
+def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pauses):
+    """A message that a task sends outlasts Celery's own retries."""
+    rig = rigs(postgres_url)
+
+    def send():
+        allow(False)
+        with pytest.raises(SoftTimeLimitExceeded):
+            rig.send("echo", 1)
+        rig.send("echo", 2)
+
+    run(rig, send)
+    assert (1, 3) == (len(rig.queue.jobs()), len(pauses))
+
+
+def test_only_workers_wait(postgres_url, rigs, allow, pauses):
+    """A web process gets an error. A worker's consumer waits, to report a lost task."""
+    backend = rigs(postgres_url).app.backend
+    allow(False)
+    with pytest.raises(DatabaseError):
+        backend.get_state("t")
+    assert [] == pauses
+
+    def consume():
+        _outages.note_consumer()
+        pauses.extend([0, 0])
+        backend.mark_as_failure("t", KeyError())
+
+    contextvars.copy_context().run(consume)
+    assert "FAILURE" == backend.get_state("t")
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        {"result_backend_transport_options": {"retry_policy": {"max_retries": 0}}},
+        {"result_backend_always_retry": True, "result_backend_max_retries": 1},
+        {"result_backend_always_retry": False},
+    ],
+)
+def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
+    """A limit that the user has set holds in workers too."""
+    rig = rigs(postgres_url, settings=settings)
+
+    def store():
+        allow(False)
+        with pytest.raises(DatabaseError):
+            rig.app.backend.store_result("t", 1, "PROGRESS")
+        allow(True)
+
+    run(rig, store)
+    assert ("SUCCESS", []) == (rig.app.AsyncResult("t").state, pauses)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pool", ["prefork", "threads"])
+def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, capfd, pool):
+    """The worker exits, and the task is not recorded as a failure."""
+    rig = rigs(postgres_url)
+    worker, result = rig.start(pool, "--without-mingle"), rig.send("hold", "a")
+    until(lambda: rig.runs("a"))
+    allow(False)
+    rig.let_finish("a")
+    until(lambda: "waiting for the database" in capfd.readouterr().err)
+    worker.send_signal(signal.SIGQUIT)
+    worker.wait(PATIENCE)
+    allow(True)
+    assert "PENDING" == result.state
