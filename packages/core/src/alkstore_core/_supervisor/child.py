@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Final
 import psutil
 
 from alkstore_core._supervisor.activity import POLL_S
-from alkstore_core._supervisor.process import FORWARDED, ORPHAN_S
+from alkstore_core._supervisor.process import DUMP_STACKS, FORWARDED, ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
@@ -50,6 +50,7 @@ class Child:
         sys.path[:], sys.argv[:] = start["path"], start["argv"]
         if sys.stderr is not None:
             faulthandler.enable()
+            faulthandler.register(DUMP_STACKS)
         for number in FORWARDED:
             signal.signal(number, lambda *_: None)
         # This process group runs in the background. Ignore SIGTTOU, which could stop the process

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, asdict, define
 
+from alkstore_core._supervisor.blocked import kill_if_blocked
 from alkstore_core._supervisor.health import serve_probes
 from alkstore_core._supervisor.process import FORWARDED, exit_cause, spawn
 from alkstore_core._supervisor.recovery import recover
@@ -40,7 +41,7 @@ STABLE_S: Final = 30.0
 """After a process has run this long, the delay before a restart returns to `FIRST_DELAY_S`."""
 
 SILENCE_S: Final = 60.0
-"""The liveness probe fails if a worker process and its replacements send no heartbeat this long."""
+"""A process that sends no heartbeat this long is blocked, and the liveness probe fails."""
 
 DATABASE_S: Final = 5.0
 """How long a probe, a restart or the shutdown waits for the database."""
@@ -186,10 +187,14 @@ class Supervisor:
             _log.info("started worker process %d", pid, extra=event("process.started", pid=pid))
             if generation.stopped:
                 process.stop()
+            stores = [functools.partial(self._open, shard) for shard in self._databases]
+            watching = self._in_background(kill_if_blocked(process, SILENCE_S, stores, DATABASE_S))
             code = await process.wait(heartbeat)
+            watching.cancel()
             slot.process = None
         report = process.report
         cause = "killed at its shutdown deadline" if process.killed else exit_cause(code)
+        cause += " because its event loop was blocked" if process.was_blocked else ""
         crashed = report.status is None and not process.killed
         error = CRASHED + cause if crashed else "worker process shut down before the job finished"
         step = functools.partial(

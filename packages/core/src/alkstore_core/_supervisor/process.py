@@ -36,6 +36,9 @@ ORPHAN_S: Final = 3.0
 
 CHECK_S: Final = 0.5
 
+DUMP_STACKS: Final = signal.SIGWINCH
+"""Makes a child print the stack of each thread, even if it cannot run any Python code."""
+
 STOPPED_CHECKS: Final = 10
 """A process is killed if this many checks in a row find it suspended, as by SIGSTOP.
 
@@ -86,6 +89,10 @@ class WorkerProcess:
         self.pid = process.pid
         self.report = Report(pid=process.pid)
         self.killed = False
+        self.was_blocked = False
+        """Whether the process was killed because its event loop had stopped responding."""
+        self.silent_s = 0.0
+        """Seconds since the last heartbeat, without the time that the supervisor was suspended."""
         self._process = process
         self._channel = channel
         self._buffer = b""
@@ -118,6 +125,10 @@ class WorkerProcess:
             while (code := self._process.returncode) is None:
                 with contextlib.suppress(TimeoutError):
                     await asyncio.wait_for(self._process.wait(), CHECK_S)
+                # A process that is starting sends no heartbeats, and one that is stopping already
+                # has a deadline.
+                is_serving = self.report.ready and self._deadline == math.inf
+                self.silent_s = self.silent_s + CHECK_S if is_serving else 0
                 self._kill_if_frozen()
                 if self._process.returncode is None and time.monotonic() > self._deadline:
                     self.killed = True
@@ -145,7 +156,7 @@ class WorkerProcess:
         with contextlib.suppress(BlockingIOError, ConnectionError):
             while data := self._channel.recv(65_536):
                 self._buffer += data
-                self._stopped_checks = 0
+                self.silent_s = self._stopped_checks = 0
             asyncio.get_running_loop().remove_reader(self._channel)
         *lines, self._buffer = self._buffer.split(b"\n")
         for line in filter(None, lines):

@@ -71,7 +71,7 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
 
     async def requeue_all() -> None:
         completer = ImmediateCompleter(records, executor.label)
-        async for job in _claimed(records, report):
+        async for job in claimed_jobs(records, report):
             route = Route(JobSource(records.runtime, job.queue), executor, QueueGroup())
             run, decision = Run(JobHandle(records.runtime, job), route, 0), decision_for(job)
             if await completer.save(run, decision) and decision.failure:
@@ -95,13 +95,15 @@ class _DeadProcess(Executor):
         return settlement._replace(records=(failure_record(run.job, decision.failure),))
 
 
-async def _claimed(records: Records, report: Report) -> AsyncIterator[Job]:
+async def claimed_jobs(records: Records, report: Report) -> AsyncIterator[Job]:
+    """Yield the jobs on which a process holds a claim that has not expired."""
+    now = await records.store.now()
     for queue in await records.reader().names("queue") if report.worker_ids else ():
         after = 0
         while True:
             page = await records.reader().list_jobs(queue, JobState.PROCESSING, PAGE, after)
             for job in page:
-                if job.worker_id in report.worker_ids:
+                if job.worker_id in report.worker_ids and job.standing(now) == "processing":
                     yield job
             if len(page) < PAGE:
                 break

@@ -62,6 +62,12 @@ async def forever() -> None:
     await asyncio.Event().wait()
 
 
+@app.task(name="block", visibility_timeout=3)
+async def block(what: str) -> None:
+    """Block the event loop."""
+    act(what)
+
+
 @app.consumer("events", "relay")
 async def relay(what: str, store: Store) -> None:
     """Turn an event into a job."""

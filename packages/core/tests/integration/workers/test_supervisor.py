@@ -202,6 +202,26 @@ async def test_a_hung_thread_ends_with_its_process_after_the_other_jobs(site):
     assert await site.status() == 0
 
 
+@on("sqlite")
+async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_expire(site):
+    """The log shows where it was blocked, and only its replacement runs the next job."""
+    shorten = "import alkstore_core._supervisor.parent as p\np.SILENCE_S = p.DATABASE_S = 1\n"
+    site.source.write_text(site.source.read_text() + shorten)
+    ref = await site.task("block", max_attempts=1, visibility_timeout=3).enqueue("wait")
+    site.start("--processes", "1")
+    (first,) = await site.seen("wait")
+    (job,) = await site.store.queue("block").jobs()
+    await site.store.queue("plain").enqueue("quick")
+    await site.logged(f"event loop of worker process {first} has been blocked")
+    assert await site.store.now() > job.claim_expires_at
+    assert first not in await site.seen("quick-done")
+    assert re.search(r'jobs.py", line \d+ in block', site.log())
+    await site.logged(
+        f"process {first} ended: killed by SIGKILL because its event loop was blocked"
+    )
+    await site.logged(f"task 'block': job .*{ref.id}.* is dead")
+
+
 @on("postgres")
 @pytest.mark.realtime
 async def test_no_process_outlives_a_killed_supervisor(site):
@@ -299,4 +319,4 @@ async def test_burst_empties_the_apps_own_store(site, given):
     assert await site.status() == 0
     assert site.pids("quick-done") == [site.process.pid] * 4
     assert await site.jobs("task") == [(0, None)]
-    assert "queue 'timed', 2 tasks (task, timed-task)\n" in site.log()
+    assert "queue 'timed', 3 tasks (block, task, timed-task)\n" in site.log()

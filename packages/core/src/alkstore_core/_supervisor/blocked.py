@@ -1,0 +1,76 @@
+"""Kill a worker process whose event loop has stopped responding."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import signal
+from typing import TYPE_CHECKING
+
+from alkstore_core._supervisor.process import CHECK_S, DUMP_STACKS
+from alkstore_core._supervisor.recovery import claimed_jobs
+from alkstore_core.errors import DatabaseError
+from alkstore_core.support.logs import event
+from alkstore_core.tasks._stores.stores import call
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core._supervisor.process import Report, WorkerProcess
+    from alkstore_core.store import Store
+
+_log = logging.getLogger("alkstore_core.worker.supervisor")
+
+
+async def kill_if_blocked(
+    process: WorkerProcess,
+    silence: float,
+    stores: Sequence[Callable[[], Awaitable[Store]]],
+    database_s: float,
+) -> None:
+    """Kill the process once it has sent no heartbeat for `silence` seconds and holds no claim.
+
+    A job may block the event loop, or hold the GIL, for as long as its claim lasts and still
+    succeed. After that, other workers run the job, so killing the process loses nothing.
+
+    Args:
+        process: The process to watch.
+        silence: The seconds without a heartbeat after which the process counts as blocked.
+        stores: For each database that the process serves, a function that opens it.
+        database_s: How long to wait for the databases. One that fails or is late holds no claim.
+
+    """
+    while True:
+        await asyncio.sleep(CHECK_S)
+        if process.silent_s < silence:
+            continue
+        checks = [asyncio.create_task(_holds_claim(each, process.report)) for each in stores]
+        try:
+            done, _ = await asyncio.wait(checks, timeout=database_s)
+        finally:
+            for check in checks:
+                check.cancel()
+        if any(check.result() for check in done):
+            await asyncio.sleep(min(database_s, silence))
+        elif process.silent_s >= silence:
+            break
+    _log.error(
+        "the event loop of worker process %d has been blocked for %.0f s; killing the process",
+        *(process.pid, process.silent_s),
+        extra=event("process.blocked", pid=process.pid),
+    )
+    process.was_blocked = True
+    process.send_signal(DUMP_STACKS)
+    await asyncio.sleep(CHECK_S)
+    process.send_signal(signal.SIGKILL)
+
+
+async def _holds_claim(open_store: Callable[[], Awaitable[Store]], report: Report) -> bool:
+    async def check(records: Records) -> bool:
+        return bool([job.id async for job in claimed_jobs(records, report)])
+
+    try:
+        return await call(await open_store(), check)
+    except DatabaseError:
+        return False
