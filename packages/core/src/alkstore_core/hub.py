@@ -147,6 +147,9 @@ class Hub(Signals):
     def changed(self) -> None:
         """React to a change in the set of topics. Override it to watch an external source."""
 
+    def dropped(self, topic: Topic) -> None:
+        """React to the end of a topic's last subscription, without going through all topics."""
+
     def _all(self) -> list[HubSubscription]:
         references = [r for topic in self._topics.values() for r in topic.values()]
         return [s for r in references if (s := r()) is not None]
@@ -155,4 +158,5 @@ class Hub(Signals):
         members = self._topics.get(topic)
         if members is not None and members.pop(number, None) is not None and not members:
             del self._topics[topic]
+            self.dropped(topic)
             self.changed()

@@ -49,7 +49,7 @@ class SqliteSignals(Hub):
         # would be missed.
         subscription = self.attach(topic)
         try:
-            await self._watcher.watch(self.identity, tuple(self.topics))
+            await self._watcher.watch(self.identity, topic)
             past = await self._reads.run(Mode.READ, newest_mark, topic)
         except BaseException as error:
             subscription.close()
@@ -61,9 +61,9 @@ class SqliteSignals(Hub):
             subscription.forget_until(past)
         return subscription
 
-    def changed(self) -> None:
-        """Update the watcher's topics after a subscription is added or closed."""
-        self._watcher.watch_only(tuple(self.topics))
+    def dropped(self, topic: Topic) -> None:
+        """Stop watching a topic that has no subscribers left."""
+        self._watcher.forget(topic)
 
     async def end(self) -> None:
         """End every subscription and the watcher's thread."""

@@ -79,21 +79,23 @@ class Watcher:
         self._probe = probe
         self._on_news = on_news
         self._on_death = on_death
-        self._topics: tuple[Topic, ...] = ()
+        self._topics: dict[Topic, None] = {}
+        self._topics_lock = threading.Lock()
         self._wanted = threading.Event()
         self._thread: threading.Thread | None = None
         self._ending = False
         self._asked: collections.deque[asyncio.Future[None]] = collections.deque()
 
-    async def watch(self, identity: FileIdentity, topics: Sequence[Topic]) -> None:
-        """Watch `topics`. Every commit made after this call returns is reported.
+    async def watch(self, identity: FileIdentity, topic: Topic) -> None:
+        """Watch a topic. Every commit made after this call returns is reported.
 
         Raises:
             sqlite3.Error: the file cannot be opened.
             RuntimeError: no thread can be started.
 
         """
-        self._topics = tuple(topics)
+        with self._topics_lock:
+            self._topics[topic] = None
         if self._thread is None:
             self._loop = asyncio.get_running_loop()
             self._identity = identity
@@ -111,10 +113,11 @@ class Watcher:
         self._wanted.set()
         await awake
 
-    def watch_only(self, topics: Sequence[Topic]) -> None:
-        """Replace the topics of a running watcher; without topics its thread sleeps."""
-        self._topics = tuple(topics)
-        if not topics:
+    def forget(self, topic: Topic) -> None:
+        """Stop watching a topic. Without topics, the thread sleeps."""
+        with self._topics_lock:
+            self._topics.pop(topic, None)
+        if not self._topics:
             self._wanted.clear()
 
     async def close(self) -> None:
@@ -158,9 +161,9 @@ class Watcher:
                 began = _clocks()
                 found = _data_version(connection)
                 if found != version:
-                    news = self._probe(connection, lambda: self._topics)
+                    news = self._probe(connection, self._watched)
                     if max(map(operator.sub, _clocks(), looked)) > AWAY_SECONDS:
-                        news = [(topic, None) for topic in self._topics]
+                        news = [(topic, None) for topic in self._watched()]
                     version = found
                     self._monitor.committed()
                     if news:
@@ -175,6 +178,10 @@ class Watcher:
             if now >= next_identity_check:
                 self._identity.check()
                 next_identity_check = now + IDENTITY_SECONDS
+
+    def _watched(self) -> Sequence[Topic]:
+        with self._topics_lock:
+            return tuple(self._topics)
 
     def _nap(self) -> None:
         """Sleep for the poll interval, in short steps so that `close` does not have to wait."""

@@ -318,7 +318,7 @@ class App(TaskRegistry):
             grace=to_seconds(self._grace),
             middlewares=self._middlewares,
         )
-        if not worker.tasks():
+        if not worker.definitions():
             return runners
         scheduled = [task for task in self._tasks.values() if routing.serves(task, task.queue)]
         periodic = scheduled if source.name is None else []

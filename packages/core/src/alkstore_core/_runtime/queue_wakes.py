@@ -119,9 +119,9 @@ class QueueWakes(Hub):
             else:
                 subscription.fire(fired, None)
 
-    def changed(self) -> None:
+    def dropped(self, topic: Topic) -> None:
         """Cancel the tasks that no receiver needs any more."""
-        for topic in [t for t in self._forwarders if t not in self._topics]:
+        if topic in self._forwarders:
             self._forwarders.pop(topic).cancel()
         if not self._forwarders and self._timer is not None:
             self._timer.cancel()

@@ -119,6 +119,8 @@ class Activity:
 
 async def _has_work(worker: Loop) -> bool:
     records = Records(worker.store)
+    if isinstance(worker, TaskWorker):
+        await worker.discovery.search(full=False)
     if await _has_jobs(records, worker.snapshot()):
         return True
     if isinstance(worker, TaskWorker):

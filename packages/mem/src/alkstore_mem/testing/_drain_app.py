@@ -172,8 +172,9 @@ class AppDrain:
             stack.enter_context(self._source.serving(store))
             executor_of = functools.cache(lambda task: TaskExecutor(task, host, app._middlewares))
             routing = app._routing([task.name for task in self._tasks])
-            routes = routing.routes(store, executor_of)
-            routes += await routing.former_routes(store, executor_of, {r.queue for r in routes})
+            routing.served_tasks()  # Check their names.
+            routes = routing.routes(store, executor_of, routing.possible_names())
+            routes += await routing.former_routes(store, executor_of, await store.queues())
             for (kind, name, *_), make in app._makers.items():
                 if kind != "consumer" and (kind, name) in self._chosen:
                     worker: Any = make(original, 1)

@@ -50,17 +50,13 @@ class Coordinator(Runner):
         self._label = labelled("task maintenance")
         self._records = Records(worker.store)
         self._worker = worker
-        # A digest of the queues that this worker serves. Among workers with the same digest, only
-        # one cleans up in each interval. Workers with other queues clean up separately, so that no
-        # queue is left out.
-        self._queue_set = keys.digest(repr(sorted(worker.tasks())))
         self._scheduled = scheduled
         self._enqueuing = 0
 
     async def _work(self) -> None:
         for chore in (self._deliver_cancellations, self._recover_locks, self._clean, self._declare):
             self._start_helper(self._repeat(chore))
-        tasks = self._worker.tasks().values()
+        tasks = self._worker.definitions()
         self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
         if self._scheduled is not None:
             runner = ScheduleRunner(self._records, tasks, self._leasing, periodic=self._scheduled)
@@ -124,16 +120,19 @@ class Coordinator(Runner):
 
     async def _declare(self) -> None:
         """Store the names of the worker's tasks, and renew them once a day."""
-        mark, tasks = self._store.mark(), self._worker.tasks().values()
+        mark, tasks = self._store.mark(), self._worker.definitions()
         named = {name for task in tasks for name in task.named_queues}
         await declare_tasks(self._records, {task.name: task.queue for task in tasks}, named)
         await self._store.sleep_until(mark + DAY)
 
     async def _clean(self) -> None:
         """Expire overdue jobs, report dead jobs not yet reported, and delete old data."""
-        records, mark = self._records, self._store.mark()
-        if await records.claim_chore(f"clean/{self._queue_set}", CLEAN_S):
-            queues = sorted(await records.reader().queues_to_sweep(list(self._worker.tasks())))
+        await self._worker.until_queues_are_known()
+        records, mark, served = self._records, self._store.mark(), sorted(self._worker.tasks())
+        # Among workers with the same queues, only one cleans up in each interval. Workers with
+        # other queues clean up separately, so that no queue is left out.
+        if await records.claim_chore(f"clean/{keys.digest(repr(served))}", CLEAN_S):
+            queues = sorted(await records.reader().queues_to_sweep(served))
             for queue in queues:
                 await expire_jobs(records, queue)
             await self._worker.report_deaths()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import sys
 from typing import TYPE_CHECKING
 
 from attrs import Factory, define
@@ -13,7 +15,7 @@ from alkstore_core.tasks._definition import naming
 from alkstore_core.worker._loop.state import QueueGroup, Route
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Mapping, Sequence
+    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
     from alkstore_core.store import Store
     from alkstore_core.tasks._definition.definition import Definition
@@ -25,9 +27,9 @@ class Routing:
     """Selects which of an App's tasks and declared queues one worker serves.
 
     Any task can be enqueued in any queue that the App declares. Each combination of task and queue
-    is stored under its own name, `TASK@QUEUE`, and gets its own `Route`. Jobs that are stored under
-    just `TASK`, or under a queue that is no longer declared, are treated as being in the queue that
-    the task's `queue=` option names now.
+    is stored under its own name, `TASK@QUEUE`, and gets its own `Route` once it is in use. Jobs
+    that are stored under just `TASK`, or under a queue that is no longer declared, are treated as
+    being in the queue that the task's `queue=` option names now.
     """
 
     tasks: Mapping[str, Definition]
@@ -50,45 +52,70 @@ class Routing:
         is_chosen = self.chosen is None or any(name in self.chosen for name in names)
         return is_chosen and not any(name in self.excluded for name in names)
 
-    def routes(self, store: Store, executor_of: Callable[[Definition], Executor]) -> list[Route]:
-        """Return a `Route` for each stored queue name, `TASK` or `TASK@QUEUE`, that is served.
+    def served_tasks(self) -> list[Definition]:
+        """Return the tasks whose jobs this worker runs, from at least one queue.
 
         Raises:
             ValueError: `TASK@QUEUE`, the name under which a task's jobs in a named queue are
                 stored, is also the name of a task or handler.
 
         """
+        for name in (*self.tasks, *self.handlers):
+            task_name, queue = split_task_queue(name)
+            if task_name in self.tasks and queue in self.named:
+                raise ValueError(
+                    f"{name!r} names both a task or handler, and the jobs of task "
+                    f"{task_name!r} in queue {queue!r}; rename one of them"
+                )
+        # If a task is served from any named queue, it is served from the first of these.
+        queues = [queue for queue in self.named if queue not in self.excluded]
+        first = sorted(queues, key=lambda queue: queue not in (self.chosen or ()))[:1]
+        tasks = self.tasks.values()
+        return [task for task in tasks if any(self.serves(task, q) for q in (None, *first))]
+
+    def selection(self) -> list[list[str]]:
+        """Return the names that determine which pairs of a task and a queue are served."""
+        return [sorted(self.named), sorted(self.chosen or ()), sorted(self.excluded)]
+
+    def named_groups(self) -> list[QueueGroup]:
+        """Return the `QueueGroup` of each declared queue."""
+        return [self._group("queue", queue, limit) for queue, limit in self.named.items()]
+
+    def usual_names(self) -> list[str]:
+        """Return the stored queue name that each task uses by default."""
+        return [task_queue(task.name, task.queue) for task in self.tasks.values()]
+
+    def possible_names(self) -> list[str]:
+        """Return the stored queue name of every combination of a task and a declared queue."""
+        return [task_queue(task, queue) for task in self.tasks for queue in (None, *self.named)]
+
+    def routes(
+        self, store: Store, executor_of: Callable[[Definition], Executor], names: Iterable[str]
+    ) -> list[Route]:
+        """Return a `Route` for each of `names` that is a served `TASK` or declared `TASK@QUEUE`."""
         routes = []
-        for task in self.tasks.values():
-            for stored_under in (None, *self.named):
-                name = task_queue(task.name, stored_under)
-                if stored_under is not None and self._is_taken(name):
-                    raise ValueError(
-                        f"{name!r} names both a task or handler, and the jobs of task "
-                        f"{task.name!r} in queue {stored_under!r}; rename one of them"
-                    )
-                if self.serves(task, stored_under):
-                    try:
-                        routes.append(
-                            self._route(store, executor_of(task), task, stored_under, name)
-                        )
-                    except InvalidName:
-                        continue  # The name is too long, so nothing can be enqueued under it.
+        for name in names:
+            task_name, queue = (name, None) if name in self.tasks else split_task_queue(name)
+            task = self.tasks.get(task_name)
+            if task and (queue is None or queue in self.named) and self.serves(task, queue):
+                # Nothing can be enqueued under a name that is too long.
+                with contextlib.suppress(InvalidName):
+                    routes.append(self._route(store, executor_of(task), task, queue, name))
         return routes
 
     async def former_routes(
-        self, store: Store, executor_of: Callable[[Definition], Executor], known: Collection[str]
+        self, store: Store, executor_of: Callable[[Definition], Executor], names: Iterable[str]
     ) -> list[Route]:
-        """Return a `Route` for each outdated queue name under which a task's jobs are still stored.
+        """Return a `Route` for each of `names` that is outdated, but still holds a task's jobs.
 
         That is `TASK@QUEUE` for a queue that the App no longer declares, or the name that a task
         had when its module ran as a script.
         """
         found, renamed = {}, {}
-        for name in await store.queues():
-            if name in known or self._is_taken(name):
-                continue
+        for name in names:
             task_name, stored_under = split_task_queue(name)
+            if self._is_taken(name) or (task_name in self.tasks and stored_under in self.named):
+                continue
             if (task := self.tasks.get(task_name)) is not None:
                 found[name] = task, stored_under
             elif (task := self._task_once_named(task_name)) is not None:
@@ -97,14 +124,14 @@ class Routing:
             return []
         # Require evidence that each queue holds this task's jobs: an unrelated queue or another
         # program's task may have the same name.
-        names = await TaskNames.read(store)
-        proven = {name: found[name] for name in await names.pairs(found)}
+        known = await TaskNames.read(store)
+        proven = {name: found[name] for name in await known.pairs(found)}
         for name, (task, stored_under) in renamed.items():
-            is_declared = split_task_queue(name)[0] in names.defaults
+            is_declared = split_task_queue(name)[0] in known.defaults
             if (
                 naming.is_in_script(task.function)
                 if is_declared
-                else await names.has_task_job(name)
+                else await known.has_task_job(name)
             ):
                 proven[name] = task, stored_under
         return [
@@ -125,6 +152,9 @@ class Routing:
     def _is_taken(self, name: str) -> bool:
         return name in self.tasks or name in self.handlers
 
+    def _group(self, kind: str, name: str, limit: int | None) -> QueueGroup:
+        return self._groups.setdefault((kind, name), QueueGroup(limit, sys.maxsize))
+
     def _queue_of(self, task: Definition, stored_under: str | None) -> str | None:
         return stored_under if stored_under in self.named else task.queue
 
@@ -140,12 +170,13 @@ class Routing:
         is_usual = name == task_queue(task.name, task.queue)
         queue = self._queue_of(task, stored_under)
         order = (list(self.named) if self.chosen is None else self.chosen) if self.in_order else ()
-        # Every task has a route in every named queue, so a listed queue must keep its own place.
+        # Any task may have a route in any named queue, so a listed queue must keep its own place.
         listed_as = queue if queue in order else task.name
         rank = order.index(listed_as) if listed_as in order else len(order)
-        key = ("task", task.name) if queue is None else ("queue", queue)
-        limit = None if queue is None else self.named[queue]
-        group = self._groups.setdefault(key, QueueGroup(limit, rank))
+        if queue is None:
+            group = self._group("task", task.name, None)
+        else:
+            group = self._group("queue", queue, self.named[queue])
         group.rank = min(group.rank, rank)
         names = [name for name in (task.name, queue, stored_under) if name is not None]
         return Route(source, executor, group, names, listed=is_usual)

@@ -14,6 +14,7 @@ from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.threads import Threads
 from alkstore_core.worker._tasks.admission.checks import TaskAdmission
+from alkstore_core.worker._tasks.discovery import Discovery
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
@@ -33,9 +34,6 @@ if TYPE_CHECKING:
 
 PROGRESS_S: Final = 0.1
 """The fewest seconds between two background writes of jobs' progress."""
-
-FORMER_QUEUES_S: Final = 30.0
-"""Seconds between searches for jobs stored in queues that the App no longer declares."""
 
 LAST_WAKES_S: Final = 2.0
 """The timeout in seconds of each shutdown step that wakes waiting jobs.
@@ -63,15 +61,14 @@ class TaskWorker(Loop):
         middlewares: Sequence[Middleware[JobHandle]],
     ) -> None:
         host = Host(store, Threads("alkstore-task"), self._progressed, self._waits)
-        executors: dict[str, TaskExecutor] = {}
+        executors = {
+            task.name: TaskExecutor(task, host, middlewares, timeout, concurrency)
+            for task in routing.served_tasks()
+        }
 
         def executor_of(task: Definition) -> TaskExecutor:
-            if task.name not in executors:
-                executor = TaskExecutor(task, host, middlewares, timeout, concurrency)
-                executors[task.name] = executor
             return executors[task.name]
 
-        routes = routing.routes(store, executor_of)
         names = sorted(executors)
         shown = ", ".join(names[:LISTED_TASKS]) + (", ..." if names[LISTED_TASKS:] else "")
         super().__init__(
@@ -82,9 +79,10 @@ class TaskWorker(Loop):
             grace=grace,
             worker_id=None,
             log_fields={"queue": names[0]} if len(names) == 1 else {},
+            # The worker on duty looks for new pairs of a task and a queue on behalf of the others.
+            scope=repr((names, routing.selection())) if routing.named else "",
         )
         self._source = source
-        self._routing = routing
         self._host = host
         self._executors = executors
         self._home: asyncio.AbstractEventLoop | None = None
@@ -95,13 +93,23 @@ class TaskWorker(Loop):
         )
         for executor in executors.values():
             self._tasks_admission.add(executor)
-        for route in routes:
+        self._intake.executors.update(dict.fromkeys(executors.values()))
+        self._intake.groups.update(dict.fromkeys(routing.named_groups()))
+        for route in routing.routes(store, executor_of, routing.usual_names()):
             self._add(route)
+        self.discovery = Discovery(
+            self._records, routing, executor_of, self._intake.routes, self._add
+        )
+        self._knows_queues = asyncio.Event()
         self._intake.unread.add("cancellations")
         self._activity.versions = {version_of(each.task.function) for each in executors.values()}
 
+    def definitions(self) -> list[Definition]:
+        """Return the tasks whose jobs are run here."""
+        return [executor.task for executor in self._executors.values()]
+
     def tasks(self) -> dict[str, Definition]:
-        """Map each stored queue name (`TASK` or `TASK@QUEUE`) that is served here to its task."""
+        """Map each stored queue name (`TASK` or `TASK@QUEUE`) that is in use here to its task."""
         routes = self._intake.routes
         return {queue: cast("TaskExecutor", routes[queue].executor).task for queue in routes}
 
@@ -119,7 +127,7 @@ class TaskWorker(Loop):
             self._start_helper(limiter.run())
         self._start_helper(admission.blocked_keys.run())
         self._start_helper(admission.watcher.listen())
-        self._start_helper(Deploys(self._records, self.tasks).run())
+        self._start_helper(self._follow_deploys())
         chores = self._start_helper(admission.open_gates()), self._start_helper(admission.watch())
         with self._source.serving(self._store):
             await super()._work()
@@ -128,8 +136,20 @@ class TaskWorker(Loop):
         await asyncio.wait(chores, timeout=LAST_WAKES_S)
         await asyncio.wait((self._start_helper(admission.close()),), timeout=LAST_WAKES_S)
 
+    async def until_queues_are_known(self) -> None:
+        """Wait until `tasks` includes the queues that were in use when the worker started."""
+        await self._knows_queues.wait()
+
+    async def _follow_deploys(self) -> None:
+        await self.until_queues_are_known()
+        await Deploys(self._records, self.tasks).run()
+
+    async def _watch_deaths(self) -> None:
+        await self.until_queues_are_known()
+        await super()._watch_deaths()
+
     async def _read_store(self) -> None:
-        """Read cancellations before the first claim, then poll for jobs in undeclared queues."""
+        """Read cancellations before the first claim, then poll for jobs in further queues."""
         intake, text = self._intake, "%s: cannot read cancellations and queues now: %s"
         report = warner(_log, self._event("tasks.refused"), text, self._label)
         retrier = Retrier(report, fatal=(NotSupported,))
@@ -140,12 +160,11 @@ class TaskWorker(Loop):
                 async with retrier:
                     if "cancellations" in intake.unread:
                         self.cancel(await cancelled_refs(self._records))
-                    for route in await self._routing.former_routes(
-                        self._store, lambda task: self._executors[task.name], intake.routes
-                    ):
-                        self._add(route)
+                    await self.discovery.search()
                     intake.has_read("cancellations")
-                    await asyncio.sleep(FORMER_QUEUES_S)
+                    self._knows_queues.set()
+                    await self.discovery.follow()
+                    return
 
     def _from_any_thread(self, callback: Callable[[], None]) -> None:
         # Ignore a closed event loop: a handler's thread may outlive it.

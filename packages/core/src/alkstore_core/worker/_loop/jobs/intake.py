@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.isolation import Isolation
     from alkstore_core.worker._loop.jobs.slots import Slots
-    from alkstore_core.worker._loop.state import QueueGroup
+    from alkstore_core.worker._loop.state import Executor, QueueGroup
 
 _log = logging.getLogger(LOOP_LOGGER)
 
@@ -58,6 +58,9 @@ class Intake:
         """The queues that were notified of new jobs after the last claim query was sent."""
         self._emptied: dict[Route, asyncio.Event] = {}
         self.routes: dict[str, Route] = {}
+        self.executors: dict[Executor, None] = {}
+        self.groups: dict[QueueGroup, None] = {}
+        """The executors and groups of the routes, including those of routes still to be added."""
         self.paused_queues: set[str] = set()
         self.claimed = 0
         """The number of jobs claimed so far."""
@@ -67,6 +70,7 @@ class Intake:
     def add(self, route: Route) -> None:
         """Start serving a queue, and poll it for existing jobs unless it is paused."""
         self.routes[route.queue] = route
+        self.executors[route.executor] = self.groups[route.group] = None
         self._apply_pause(route)
 
     def has_read(self, what: str) -> None:

@@ -102,6 +102,7 @@ class Loop(Runner):
         grace: float | timedelta | str,
         worker_id: str | None,
         log_fields: Mapping[str, str],
+        scope: str = "",
     ) -> None:
         super().__init__(store, grace)
         self._label = label = labelled(label)
@@ -122,12 +123,16 @@ class Loop(Runner):
             records.runtime, self._worker_id, events, slots, completer, self._isolation
         )
         self._activity = Activity(
-            self._worker_id, intake.routes.values(), self._heartbeat.runs, intake.set_paused
+            self._worker_id,
+            intake.routes.values(),
+            intake.executors,
+            self._heartbeat.runs,
+            intake.set_paused,
         )
         self._attempts = Attempts(store.mark, slots, completer, self._activity, ring, self._break)
         self._listeners: list[asyncio.Task[None]] = []
         mutes = records.runtime.engine.single_writer
-        self._standby = Standby(records.runtime, intake, type(self).__name__, ring)
+        self._standby = Standby(records.runtime, intake, type(self).__name__ + scope, ring)
         self._wakes = Wakes(intake, self._standby, label, events, mutes_backlogs=mutes)
         self._in_round = self._has_threads = False
         self._checked_deaths = False
@@ -209,12 +214,11 @@ class Loop(Runner):
     async def _watch_deaths(self) -> None:
         """Report dead jobs at start-up, in case an earlier worker crashed, and then regularly."""
         routes, is_first = self._intake.routes, True
-        alerts = any(route.executor.has_alerts for route in routes.values())
+        alerts = any(executor.has_alerts for executor in self._intake.executors)
         # A task's dead job may hold up its group or parent. With the current schema the check costs
         # less than agreeing on which worker does it.
-        has_tasks = any(route.executor.task_name for route in routes.values())
+        has_tasks = any(executor.task_name for executor in self._intake.executors)
         is_cheap = has_tasks and not alerts and self._records.runtime.engine.stores_waits
-        chore = f"dead/{digest(repr(sorted(routes)))}"
         seconds = ALERTS_S if alerts or is_cheap else DEATHS_S
         while True:
             mark = self._store.mark()
@@ -222,6 +226,7 @@ class Loop(Runner):
                 if is_cheap:
                     is_due = not self._records.can_skip_check(seconds)
                 else:
+                    chore = f"dead/{digest(repr(sorted(routes)))}"
                     is_due = await self._records.claim_chore(chore, seconds)
                 if is_due or is_first:
                     await self.report_deaths()

@@ -176,8 +176,7 @@ class Seat:
         They need to know, because the awaited job may be in any shard.
         """
         for seat in self.pool.seats:
-            executors = {route.executor for route in seat.member.intake.routes.values()}
-            for other in executors if seat is not self else ():
+            for other in seat.member.intake.executors if seat is not self else ():
                 if other.task_name == task:
                     other.awaited += change
         self.pool.changed()
@@ -238,14 +237,14 @@ class Pool:
         self._slots = self._share(size, [member.slots for member in members])
         for part in self._slots:
             part.seat.slots = part
-        self._tasks: list[list[_Part]] = []
-        self._queues: list[list[_Part]] = []
-        for queue, route in members[0].intake.routes.items():
-            routes, own = [member.intake.routes[queue] for member in members], self.seats[0].parts
-            if (limit := route.executor.concurrency) < size and route.executor not in own:
-                self._tasks.append(self._share(limit, [each.executor for each in routes]))
-            if (limit := route.group.limit) < size and route.group not in own:
-                self._queues.append(self._share(limit, [each.group for each in routes]))
+        executors = zip(*(member.intake.executors for member in members), strict=True)
+        groups = zip(*(member.intake.groups for member in members), strict=True)
+        self._tasks = [
+            self._share(same[0].concurrency, same)
+            for same in executors
+            if same[0].concurrency < size
+        ]
+        self._queues = [self._share(same[0].limit, same) for same in groups if same[0].limit < size]
 
     def _share(self, size: int, holders: Iterable[Limited]) -> list[_Part]:
         parts: list[_Part] = []

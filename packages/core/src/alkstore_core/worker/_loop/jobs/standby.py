@@ -61,7 +61,7 @@ class Standby:
         runtime: The worker's store. If its engine cannot pass messages between workers, this
             worker always responds at once.
         intake: Claims from the queues that this object passes to it.
-        kind: The worker's class name. Only workers with the same class and queues take turns.
+        kind: Only workers of the same kind and with the same queues take turns.
         ring: Makes the worker's loop call `step`.
 
     """

@@ -11,7 +11,6 @@ from attrs import Factory, define
 from alkstore_core._state.statistics.failures import failure_record
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
-from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.outcomes import Outcome
 
 if TYPE_CHECKING:
@@ -20,7 +19,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite
     from alkstore_core.support.decision import Decision
     from alkstore_core.values import Job
-    from alkstore_core.worker._loop.state import Route, Run
+    from alkstore_core.worker._loop.state import Executor, Route, Run
 
 MAX_FAILURES: Final = 1000
 """The most tracebacks to buffer between writes. This limits memory and I/O if every job fails."""
@@ -32,6 +31,7 @@ class Activity:
 
     worker_id: str
     routes: Iterable[Route]
+    executors: Iterable[Executor]
     runs: Iterable[Run]
     set_paused: Callable[[Collection[str]], None]
     stopping: bool = False
@@ -69,7 +69,7 @@ class Activity:
     def unlisted_tasks(self) -> set[str]:
         """Return the names of tasks that this worker runs, but not from their default queue."""
         listed = {route.executor for route in self.routes if route.listed}
-        return {split_task_queue(r.queue)[0] for r in self.routes if r.executor not in listed}
+        return {each.task_name for each in self.executors if each.task_name and each not in listed}
 
     def started(self, runs: Iterable[Run]) -> None:
         """Count these jobs as started, and add how long each waited in its queue."""

@@ -1,0 +1,84 @@
+"""A worker serves any pair of a task and a named queue, but pays only for the pairs in use."""
+
+import asyncio
+import contextlib
+
+import pytest
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core import App
+from alkstore_core._supervisor.activity import Activity
+from alkstore_core.worker._tasks import discovery
+
+QUEUES = [f"q{n}" for n in range(5)]
+
+
+def build(store, queues=QUEUES, **options):
+    """Return an App with ten tasks, two in each named queue, and the tasks."""
+    app = App(store, queues=queues, grace=0, **options)
+
+    async def work() -> None: ...
+
+    return app, [app.task(work, name=f"t{n}", queue=f"q{n % 5}", keep_result=60) for n in range(10)]
+
+
+def subscribed(store):
+    """Return the stored queues that the store's workers listen to."""
+    return {topic.name for topic in store._runtime.queue_wakes.topics}
+
+
+@contextlib.asynccontextmanager
+async def serving(worker):
+    """Run a task worker alone, once it knows its queues."""
+    task = asyncio.create_task(worker.run())
+    try:
+        async with asyncio.timeout(60):
+            await worker.until_queues_are_known()
+            yield worker
+    finally:
+        task.cancel()
+        await asyncio.wait([task])
+
+
+class TestPairsInUse(OnEveryEngine):
+    """On each engine."""
+
+    async def test_a_new_pair_is_found_and_remembered(self, store, monkeypatch):
+        """Its first job runs, and a later worker listens to it from the start."""
+        monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
+        app, tasks = build(store)
+        usual = {f"t{n}@q{n % 5}" for n in range(10)}
+        async with running(app):
+            await until(lambda: subscribed(store) >= usual)
+            assert subscribed(store) == usual
+            await reaches(await tasks[0].using(queue="q3").enqueue(), state="succeeded")
+            worker, _ = app.runners(store)
+            await until(lambda: worker._records.get("pair/t0%40q3"))
+        async with serving(worker):
+            assert set(worker.tasks()) == {*usual, "t0@q3"}
+
+    async def test_the_worker_that_finds_a_pair_tells_the_others(self, store, monkeypatch):
+        """They would otherwise not help with its backlog while they are on standby."""
+        app, tasks = build(store)
+        monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600)
+        monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)
+        async with serving(app.runners(store)[0]) as idle:
+            await tasks[0].using(queue="q3").enqueue()
+            async with serving(app.runners(store)[0]):
+                await until(lambda: "t0@q3" in idle.tasks())
+
+    @pytest.mark.parametrize("burst", [False, True])
+    async def test_a_queue_that_no_task_uses_by_default(self, store, monkeypatch, burst):
+        """Its worker starts without subscriptions, and a burst does not end before a new job."""
+        monkeypatch.setattr(discovery, "NEW_PAIRS_S", 3600 if burst else 0.02)
+        app, tasks = build(store, [*QUEUES, "urgent"])
+        runners = app.runners(store, queues=["urgent"])
+        async with serving(runners[0]):
+            assert subscribed(store) == set()
+            other, ref = await tasks[1].enqueue(), await tasks[1].using(queue="urgent").enqueue()
+            if burst:
+                await Activity(runners, None).until_idle()
+                assert (await ref.status()).state == "succeeded"
+            await reaches(ref, state="succeeded")
+            assert (await other.status()).state == "pending"
