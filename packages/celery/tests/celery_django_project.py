@@ -14,6 +14,7 @@ from celery_rig import until
 from celery_shop import make_app
 from django.conf import settings
 from django.core.management import call_command
+from django.core.signals import request_started
 from django.db import OperationalError, ProgrammingError, connection, transaction
 
 from alkstore_celery import UncommittedTaskError
@@ -76,7 +77,7 @@ def check_transactions():
 def check_one_connection():
     """Every kind of send works while the block holds the pooler's only connection."""
     app.conf.task_send_sent_event = True
-    store = project.store
+    request_started.send(None)
     with transaction.atomic():
         connection.cursor().execute("SELECT 1")
         assert "PENDING" == echo.delay(1).state
@@ -84,6 +85,7 @@ def check_one_connection():
         group(echo.s(3), echo.s(4)).delay().save()
         chord([echo.s(5), group(echo.s(6), echo.s(7))], echo.s()).delay()
         app.control.revoke("another")
+    store = project.store
     assert [6, 1] == [store.queue(name).stats().ready for name in ("celery", "reports")]
     streams = [store.stream(f"kombu:{name}") for name in ("celeryev", "celery.pidbox")]
     until(lambda: [stream.bounds().count for stream in streams] == [7, 1])

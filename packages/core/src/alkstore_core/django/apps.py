@@ -17,6 +17,9 @@ from alkstore_core.django._checks import check_settings
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing
 from alkstore_core.django._stores import in_memory_engine
 
+_unreachable: set[str] = set()
+"""The aliases that no request waits for again, because opening their store has failed."""
+
 
 class AlkstoreConfig(AppConfig):
     """The Django app `alkstore_core.django`."""
@@ -35,9 +38,12 @@ class AlkstoreConfig(AppConfig):
 
 
 def _before_request(**_: object) -> None:
-    """Open the SQLite stores before a view can take the write lock.
+    """Open the stores before a view can begin a transaction.
 
-    Opening a store waits for another thread. Under gevent, such a wait inside `atomic()` would
+    On Postgres, opening takes a connection. Inside `atomic()` that would be a second one, and the
+    first requests after a deploy would deadlock a full PgBouncer pool.
+
+    On SQLite, opening waits for another thread. Under gevent, such a wait inside `atomic()` would
     switch to another request while the write lock is held. That request would block the whole
     process waiting for the lock, and then fail with "database is locked".
     """
@@ -45,8 +51,12 @@ def _before_request(**_: object) -> None:
         # Ignore errors, so that views without jobs still work. The first enqueue opens the store
         # again and raises the error.
         with contextlib.suppress(Exception):
-            if connections[source.alias].vendor == "sqlite" and not is_testing():
-                source.open_sync()
+            if not is_testing() and source.alias not in _unreachable:
+                try:
+                    source.open_sync()
+                except Exception:  # noqa: BLE001
+                    if connections[source.alias].vendor != "sqlite":
+                        _unreachable.add(source.alias)
 
 
 def _before_migrate(using: str, **_: object) -> None:
