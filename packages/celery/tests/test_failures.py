@@ -6,6 +6,8 @@ import psycopg
 import pytest
 from celery_rig import PATIENCE, until
 
+from alkstore_celery import DeadMessageError
+
 pytestmark = pytest.mark.slow
 
 each_pool = pytest.mark.parametrize("pool", ["prefork", "threads"])
@@ -77,16 +79,16 @@ def test_a_task_that_kills_its_process_is_dead_lettered(postgres_url, rigs):
     """Celery alone would requeue it forever under `reject_on_worker_lost`."""
     rig = rigs(postgres_url, max_deliveries=2)
     rig.start("prefork")
-    rig.send("crash")
-    (dead,) = until(rig.queue.dead_jobs)
-    assert "process was lost" in dead.last_error
+    with pytest.raises(DeadMessageError, match="process was lost"):
+        rig.send("crash").get(PATIENCE)
+    assert 1 == len(rig.queue.dead_jobs())
     assert 2 == len(rig.runs("crash"))
 
 
 def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
     """The messages that were prefetched with it still run."""
     rig = rigs(postgres_url, visibility_timeout=3, max_deliveries=2)
-    rig.send("crash")
+    crash = rig.send("crash")
     others = [rig.send("note", "other") for _ in range(3)]
     for _ in range(2):
         assert -9 == rig.start("solo", "--without-mingle").wait(PATIENCE)
@@ -96,6 +98,7 @@ def test_a_task_that_kills_the_worker_dies_alone(postgres_url, rigs):
         result.get(PATIENCE)
     (dead,) = until(rig.queue.dead_jobs)
     assert "crash" == dead.payload_as(dict)["headers"]["task"]
+    assert isinstance(crash.get(PATIENCE, propagate=False), DeadMessageError)
 
 
 def test_storage_is_bounded(postgres_url, rigs):
@@ -107,7 +110,7 @@ def test_storage_is_bounded(postgres_url, rigs):
     assert until(rig.app.control.ping)
     until(rig.is_idle)
     query = (
-        "SELECT (SELECT count(*) FROM alkstore.__alkstore_records WHERE key !~ '/binding/')"
+        "SELECT (SELECT count(*) FROM alkstore.__alkstore_records WHERE key !~ '/binding/|^chore/')"
         " + (SELECT count(*) FROM alkstore.__alkstore_events)"
     )
     with psycopg.connect(postgres_url, autocommit=True) as connection:

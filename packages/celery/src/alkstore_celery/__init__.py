@@ -10,6 +10,8 @@ from celery import signals as _signals
 from kombu.transport import TRANSPORT_ALIASES as _TRANSPORTS
 
 from alkstore_celery._backend import Backend
+from alkstore_celery._channel import add_worker_step as _add_worker_step
+from alkstore_celery._deaths import DeadMessageError
 from alkstore_celery._startup import prepare_worker as _prepare_worker
 from alkstore_celery._transactions import using
 from alkstore_celery._transport import Transport
@@ -17,9 +19,17 @@ from alkstore_celery._uncommitted import UncommittedTaskError
 from alkstore_celery._uncommitted import note_task_ids as _note_task_ids
 
 __version__: str = _version("alkstore-celery")
-__all__ = ["Backend", "Transport", "UncommittedTaskError", "__version__", "using"]
+__all__ = [
+    "Backend",
+    "DeadMessageError",
+    "Transport",
+    "UncommittedTaskError",
+    "__version__",
+    "using",
+]
 
 # Register the transport directly, because kombu has no entry point for transports.
 _TRANSPORTS["alkstore"] = "alkstore_celery:Transport"
 _signals.worker_init.connect(_prepare_worker)
+_signals.worker_init.connect(_add_worker_step)
 _signals.before_task_publish.connect(_note_task_ids)

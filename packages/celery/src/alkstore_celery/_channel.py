@@ -5,15 +5,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import importlib
 import itertools
 import os
-from queue import Empty
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from alkstore_celery import _revokes as revokes
 from alkstore_celery._background import Background, log
 from alkstore_celery._database import UnavailableError
 from alkstore_celery._feeder import Feeder
 from alkstore_celery._leases import Outcome
+from alkstore_celery._messages import task_id_of
 from alkstore_celery._publishing import PublishingChannel
 from alkstore_core import Closed
 
@@ -21,12 +23,28 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_celery._broadcasts import Subscription
-    from alkstore_celery._feeder import Delivery
+    from alkstore_celery._feeder import Delivery, Worker
     from alkstore_celery._leases import Lease
     from alkstore_celery._messages import Message
 
 CLOSE_S: Final = 10.0
 """How long closing waits for the database to accept the last acknowledgements."""
+
+
+def add_worker_step(sender: Any, **_: object) -> None:
+    """Handle `worker_init`: connect the worker to the channel that receives its tasks."""
+    try:
+        step = importlib.import_module("alkstore_celery._worker").WorkerStep
+    except ImportError as error:
+        # Celery logs and ignores any `Exception` from a signal's receiver.
+        raise SystemExit(f"alkstore-celery does not support this Celery: {error}") from error
+    sender.app.steps["consumer"].add(step)
+
+
+class _Consumer(NamedTuple):
+    queue: str
+    no_ack: bool
+    callback: Callable[[Any], object]
 
 
 class Channel(PublishingChannel):
@@ -36,19 +54,30 @@ class Channel(PublishingChannel):
     sees a lost connection, and keeps the tasks that it is running or has prefetched.
     """
 
+    do_restore = False  # `close` returns the unacknowledged messages.
+
     def __init__(self, connection: Any, **kwargs: Any) -> None:
         super().__init__(connection, **kwargs)
+        self.worker: Worker | None = None
         self._running: tuple[Background, Feeder] | None = None
         self._followed: dict[Subscription, str] = {}
-        self._no_ack: set[str] = set()
+        self._consumers_by_tag: dict[str, _Consumer] = {}
         self._leases: dict[int, Lease] = {}
         self._tags = itertools.count(1)
 
+    def basic_publish(self, message: Message, exchange: str, routing_key: str, **kw: Any) -> None:
+        """Send a message. If it revokes tasks, first store that for workers that start later."""
+        is_command = exchange and exchange.endswith(".pidbox") and not exchange.startswith("reply.")
+        if is_command and (keys := revokes.revoked_by(message, self.options.global_keyprefix)):
+            revokes.store_revokes(self.database, keys)
+        super().basic_publish(message, exchange, routing_key, **kw)
+
     def basic_consume(
-        self, queue: str, no_ack: bool, callback: Callable[..., Any], consumer_tag: str, **kw: Any
+        self, queue: str, no_ack: bool, callback: Callable[..., Any], consumer_tag: str, **_: Any
     ) -> None:
         """Start fetching a queue's messages."""
         background, feeder = self._start()
+        feeder.worker = self.worker
         subscriptions = list(self.subscriptions.get(queue, {}).values())
 
         async def start() -> None:
@@ -59,15 +88,14 @@ class Channel(PublishingChannel):
 
         background.call(start)
         self._followed |= dict.fromkeys(subscriptions, queue)
-        (self._no_ack.add if no_ack else self._no_ack.discard)(queue)
-        super().basic_consume(queue, no_ack, callback, consumer_tag, **kw)
+        self._consumers_by_tag[consumer_tag] = _Consumer(queue, no_ack, callback)
         background.wake()
 
     def basic_cancel(self, consumer_tag: str) -> None:
         """Stop fetching for a consumer. Delivered messages can still be acknowledged."""
-        queue = self._tag_to_queue.get(consumer_tag)
-        super().basic_cancel(consumer_tag)
-        if queue is None or queue in self._active_queues or not (running := self._own()):
+        if (consumer := self._consumers_by_tag.pop(consumer_tag, None)) is None:
+            return
+        if self._consumer_of(queue := consumer.queue) or not (running := self._own()):
             return
         with contextlib.suppress(Closed):
             for subscription in [each for each, name in self._followed.items() if name == queue]:
@@ -75,19 +103,23 @@ class Channel(PublishingChannel):
                 running[0].call(running[0].stop, subscription)
             running[0].call(running[1].remove, queue)
 
-    def basic_get(self, queue: str, no_ack: bool = False, **kwargs: Any) -> Any:
+    def basic_get(self, queue: str, no_ack: bool = False, **_: Any) -> Any:
         """Return a queue's next message, or `None`."""
-        message = super().basic_get(queue, no_ack, **kwargs)
-        if message is not None and no_ack:
-            self._settle(message.delivery_tag, Outcome.ACK)
-        return message
+        for subscription in self.subscriptions.get(queue, {}).values():
+            if not subscription.ready and subscription not in self._followed:
+                self.database.call(subscription.read)
+            if subscription.ready:
+                return self.Message(subscription.ready.popleft(), channel=self)
+        feeder = self._start()[1]
+        delivery = self.database.call(lambda _: feeder.get(queue))
+        return delivery and self._message(delivery, no_ack=no_ack)
 
     def basic_qos(self, *args: Any, **kwargs: Any) -> None:
         """Limit the number of unacknowledged messages."""
         super().basic_qos(*args, **kwargs)
         if running := self._own():
             running[1].prefetch = self.qos.prefetch_count
-            running[1].changed.set()
+            self.refill()
 
     def basic_ack(self, delivery_tag: Any, multiple: bool = False) -> None:
         """Delete a message, or with `multiple` every message up to and including this tag."""
@@ -95,13 +127,41 @@ class Channel(PublishingChannel):
         if multiple and delivery_tag in self._leases:
             tags = [tag for tag in list(self._leases) if tag <= delivery_tag]
         for tag in tags:
-            self.qos.ack(tag)
             self._settle(tag, Outcome.ACK)
 
     def basic_reject(self, delivery_tag: Any, requeue: bool = False) -> None:
-        """Dead-letter a message, or requeue it. A requeue counts toward `max_deliveries`."""
-        self.qos.ack(delivery_tag)
-        self._settle(delivery_tag, Outcome.REQUEUE if requeue else Outcome.REJECT)
+        """Dead-letter a message, or requeue it with a delay.
+
+        A requeue counts toward `max_deliveries`, unless the worker is shutting down.
+        """
+        outcome = Outcome.RELEASE if self.worker and self.worker.is_stopping else Outcome.REQUEUE
+        self._settle(delivery_tag, outcome if requeue else Outcome.REJECT)
+
+    def basic_recover(self, requeue: bool = False) -> None:
+        """Return the unacknowledged messages to their queues."""
+        if not requeue:
+            super().basic_recover(requeue)
+        for tag in list(self._leases):
+            self._settle(tag, Outcome.RELEASE)
+
+    def holds(self, delivery_tag: Any) -> bool:
+        """Return whether a delivered message has yet to be acknowledged or rejected."""
+        return delivery_tag in self._leases
+
+    def take(self, delivery_tag: Any) -> bool:
+        """Acknowledge a message, wait for the commit, and return whether its task may run here."""
+        if (lease := self._leases.pop(delivery_tag, None)) is None:
+            return True  # A broadcast, or a message that needs no acknowledgement.
+        if (running := self._own()) and running[0].call(running[1].leases.take, lease):
+            return True
+        job = lease.handle.job
+        log.warning("not running job %d of queue %r: its claim has ended", job.id, job.queue)
+        return False
+
+    def refill(self) -> None:
+        """Check whether there is room to claim more messages."""
+        if running := self._own():
+            running[1].changed.set()
 
     def deliver_one(self) -> bool:
         """Pass one fetched message to its consumer. Return false if there is none."""
@@ -111,23 +171,27 @@ class Channel(PublishingChannel):
         if background.failure is not None:
             raise UnavailableError(f"cannot receive: {background.failure}") from background.failure
         for subscription, queue in self._followed.items():
-            if subscription.ready:
-                self.connection._deliver(subscription.ready.popleft(), queue)  # noqa: SLF001
+            if subscription.ready and (consumer := self._consumer_of(queue)):
+                consumer.callback(self.Message(subscription.ready.popleft(), channel=self))
                 return True
+        if feeder.dead and self.worker:
+            self.worker.report(*feeder.dead.popleft())
+            return True
         while feeder.ready:
             delivery = feeder.ready.popleft()
             if not feeder.prefetch:
                 feeder.changed.set()
-            if delivery.lease.outcome is None:
-                message = self._tagged(delivery)
-                if delivery.queue in self._no_ack:
-                    self._settle(message["properties"]["delivery_tag"], Outcome.ACK)
-                self.connection._deliver(message, delivery.queue)  # noqa: SLF001
+            if delivery.lease.outcome is None and (consumer := self._consumer_of(delivery.queue)):
+                if delivery.is_revoked and self.worker and (task := task_id_of(delivery.message)):
+                    self.worker.revoke(task)
+                consumer.callback(self._message(delivery, no_ack=consumer.no_ack))
                 return True
         return False
 
     def close(self) -> None:
         """Save the acknowledgements, and return the other messages to their queues."""
+        for tag in list(self._consumers_by_tag):
+            self.basic_cancel(tag)
         super().close()
         running, self._running = self._own(), None
         if running is None:
@@ -144,24 +208,17 @@ class Channel(PublishingChannel):
         except (TimeoutError, Closed):
             log.warning("the database is unavailable; unsaved messages will be delivered again")
 
-    def _get(self, queue: str, timeout: float | None = None) -> Message:  # noqa: ARG002
-        for subscription in self.subscriptions.get(queue, {}).values():
-            if not subscription.ready and subscription not in self._followed:
-                self.database.call(subscription.read)
-            if subscription.ready:
-                return subscription.ready.popleft()
-        feeder = self._start()[1]
-        if delivery := self.database.call(lambda _: feeder.get(queue)):
-            return self._tagged(delivery)
-        raise Empty
+    def _consumer_of(self, queue: str) -> _Consumer | None:
+        """Return a queue's newest consumer, which gets all its messages."""
+        consumers = reversed(list(self._consumers_by_tag.values()))
+        return next((each for each in consumers if each.queue == queue), None)
 
-    def _restore(self, message: Any) -> None:
-        self._settle(message.delivery_tag, Outcome.RELEASE)
-
-    def _tagged(self, delivery: Delivery) -> Message:
+    def _message(self, delivery: Delivery, *, no_ack: bool) -> Any:
         tag = delivery.message["properties"]["delivery_tag"] = next(self._tags)
         self._leases[tag] = delivery.lease
-        return delivery.message
+        if no_ack:
+            self._settle(tag, Outcome.ACK)
+        return self.Message(delivery.message, channel=self)
 
     def _settle(self, tag: Any, outcome: Outcome) -> None:
         if (lease := self._leases.pop(tag, None)) and (running := self._own()):

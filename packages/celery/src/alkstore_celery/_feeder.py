@@ -3,28 +3,35 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import importlib
 import math
 import os
 import socket
 import time
 from collections import deque
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
+from alkstore_celery import _revokes as revokes
 from alkstore_celery._background import Signal, retry_until_done
 from alkstore_celery._broadcasts import trim_all
-from alkstore_celery._leases import Lease, Leases, Outcome
+from alkstore_celery._leases import REJECTED, Lease, Leases, Outcome, follows_a_crash
 from alkstore_celery._messages import Message, from_payload
-from alkstore_core.extensions import prune_expired
+from alkstore_core.extensions import Deaths, prune_expired
 
 if TYPE_CHECKING:
     from alkstore_celery._background import Background
     from alkstore_celery._options import Options
-    from alkstore_core import JobHandle
+    from alkstore_core import Job, JobHandle
 
 BATCH: Final = 100
 PAUSE_CHECK_S: Final = 1.0
 CLEANUP_S: Final = 60.0
+REVOKES_CLEANUP_S: Final = 3600.0
+DEATHS_CHECK_S: Final = 3.0
+REJECTION_GRACE_S: Final = 2
+"""Seconds before a rejected message is reported. Celery may still be storing its own failure."""
+
 LINGER_S: Final = 0.002
 """Seconds to wait before a claim while over half of the prefetch count is in use.
 
@@ -39,12 +46,25 @@ applies to each pause.
 """
 
 
+class Worker(Protocol):
+    """What a channel needs of the Celery worker that it feeds. `WorkerStep` documents it."""
+
+    disables_prefetch: bool
+
+    @property
+    def is_stopping(self) -> bool: ...
+    def free_slots(self) -> int: ...
+    def revoke(self, task_id: str) -> None: ...
+    def report(self, deaths: Deaths, job: Job) -> None: ...
+
+
 class Delivery(NamedTuple):
     """A claimed message. `queue` is kombu's name for its queue, without `global_keyprefix`."""
 
     queue: str
     message: Message
     lease: Lease
+    is_revoked: bool
 
 
 class Feeder:
@@ -52,20 +72,22 @@ class Feeder:
 
     Its coroutines run on the store's event loop.
 
-    A worker's crash counts as a delivery of every message that the worker holds. So a message's
-    last allowed delivery is made while the worker holds no other messages. That way, only the
-    message that causes the crashes is dead-lettered.
+    A worker's crash counts as a delivery of every message that the worker holds. So if a message's
+    last allowed delivery follows a crash, it is made while the worker holds no other messages. That
+    way, only the message that causes the crashes is dead-lettered.
     """
 
     def __init__(self, background: Background, options: Options) -> None:
         self.ready: deque[Delivery] = deque()
+        self.dead: deque[tuple[Deaths, Job]] = deque()
         self.changed = Signal(background.loop)
         self.leases = Leases(background, options.visibility_timeout, self.changed.set)
         self.prefetch = 0
+        self.worker: Worker | None = None
         self._background = background
         self._store = background.store
         self._options = options
-        self._worker = f"celery@{socket.gethostname()}:{os.getpid()}"
+        self._worker_id = f"celery@{socket.gethostname()}:{os.getpid()}"
         # Imported here, because the fleet module loads core's worker, which senders do not need.
         self._fleet = importlib.import_module("alkstore_core.fleet").Fleet(self._store)
         self._queues: list[str] = []
@@ -74,6 +96,8 @@ class Feeder:
         self._paused_at = -math.inf
         self._isolate_until = 0.0
         self._is_draining = False
+        self._isolated: Lease | None = None
+        self._revokes_pruned_at = -math.inf
 
     async def add(self, queue: str) -> None:
         """Start claiming from a queue."""
@@ -83,6 +107,8 @@ class Feeder:
         self._background.start((self, queue), lambda: self._watch(queue))
         self._background.start(self, self._run)
         self._background.start("cleanup", self._clean_up)
+        if self.worker:
+            self._background.start("deaths", self._find_deaths)
 
     async def remove(self, queue: str) -> None:
         """Stop claiming from a queue, and release its undelivered messages."""
@@ -98,13 +124,13 @@ class Feeder:
         """Claim one message of a queue, even if the channel has no consumer for that queue."""
         await self._read_pauses()
         while self._stored(queue) not in self._paused and (handles := await self._claim(queue, 1)):
-            if delivery := await self._accept(queue, handles[0]):
-                return delivery
+            if deliveries := await self._accept(queue, handles):
+                return deliveries[0]
         return None
 
     async def _claim(self, queue: str, limit: int) -> list[JobHandle]:
         source, timeout = self._store.queue(self._stored(queue)), self._options.visibility_timeout
-        handles = await source.claim_batch(self._worker, limit)
+        handles = await source.claim_batch(self._worker_id, limit)
         # A claim starts with the visibility timeout that the sender stored. Replace it if the
         # worker's setting differs.
         if others := [each for each in handles if each.job.visibility_timeout_s != timeout]:
@@ -129,9 +155,12 @@ class Feeder:
 
     def _room(self) -> int:
         unsettled = len(self.leases.unsettled)
-        if unsettled and time.monotonic() < self._isolate_until:
+        is_waiting = unsettled if self._is_draining else self._isolated in self.leases.unsettled
+        if is_waiting and time.monotonic() < self._isolate_until:
             return 0
         room = min(self.prefetch - unsettled, BATCH) if self.prefetch else BATCH - len(self.ready)
+        if self.worker and self.worker.disables_prefetch:
+            room = min(room, self.worker.free_slots() - unsettled)
         return min(room, 1) if self._is_draining else room
 
     async def _claim_next(self) -> bool:
@@ -161,30 +190,59 @@ class Feeder:
         return True
 
     async def _offer(self, queue: str, handles: list[JobHandle]) -> None:
-        is_last = any(1 < each.job.attempts >= each.job.max_attempts for each in handles)
+        jobs = (each.job for each in handles)
+        is_suspect = any(job.attempts >= job.max_attempts and follows_a_crash(job) for job in jobs)
         is_alone = self._is_draining or (len(handles) == 1 and not self.leases.unsettled)
-        self._is_draining = is_last and not is_alone
-        self._isolate_until = time.monotonic() + ISOLATION_S if is_last else 0.0
+        self._is_draining = is_suspect and not is_alone
+        self._isolate_until = time.monotonic() + ISOLATION_S if is_suspect else 0.0
         if self._is_draining:
             await self._store.queue(self._stored(queue)).release_batch(handles)
             return
-        for handle in handles:
-            if delivery := await self._accept(queue, handle):
-                if queue in self._queues:
-                    self.ready.append(delivery)
-                else:
-                    self.leases.settle(delivery.lease, Outcome.RELEASE)
+        for delivery in await self._accept(queue, handles):
+            self._isolated = delivery.lease if is_suspect else None
+            if queue in self._queues:
+                self.ready.append(delivery)
+            else:
+                self.leases.settle(delivery.lease, Outcome.RELEASE)
         if self.ready:
             self._background.wake()
 
-    async def _accept(self, queue: str, handle: JobHandle) -> Delivery | None:
-        if (message := from_payload(handle.job.payload)) is None:
-            await handle.fail("not a Celery message: use another queue for other jobs")
-            return None
-        if (lease := self.leases.hold(handle)) is None:
-            return None
-        message["properties"]["delivery_info"]["redelivered"] = handle.job.attempts > 1
-        return Delivery(queue, message, lease)
+    async def _accept(self, queue: str, handles: list[JobHandle]) -> list[Delivery]:
+        messages = {handle: from_payload(handle.job.payload) for handle in handles}
+        # Hold the claims before the first wait, so that they are renewed, and released on closing.
+        held = [
+            (handle.job, message, lease)
+            for handle, message in messages.items()
+            if message and (lease := self.leases.hold(handle))
+        ]
+
+        async def check() -> set[int]:
+            for handle in (handle for handle, message in messages.items() if not message):
+                await handle.fail("not a Celery message: use another queue for other jobs")
+            claimed = [each[:2] for each in held] if self.worker else []
+            return await revokes.find(self._store, self._options.global_keyprefix, claimed)
+
+        revoked = await retry_until_done("check messages", check)
+        for job, message, _ in held:
+            message["properties"]["delivery_info"]["redelivered"] = job.attempts > 1
+        return [Delivery(queue, message, lease, job.id in revoked) for job, message, lease in held]
+
+    async def _find_deaths(self) -> None:
+        finder = functools.cache(lambda queue: Deaths(self._store, self._stored(queue)))
+
+        async def once() -> None:
+            for deaths in map(finder, list(self._queues)):
+                if jobs := await deaths.unreported():
+                    latest = await self._store.now() - REJECTION_GRACE_S
+                    for job in jobs:
+                        if job.last_error != REJECTED or (job.died_at or 0) <= latest:
+                            self.dead.append((deaths, job))
+                    self._background.wake()
+
+        while True:
+            if not self.dead:
+                await retry_until_done("check for dead messages", once)
+            await asyncio.sleep(DEATHS_CHECK_S)
 
     async def _read_pauses(self) -> None:
         if (now := time.monotonic()) - self._paused_at >= PAUSE_CHECK_S:
@@ -195,6 +253,9 @@ class Feeder:
             await trim_all(self._store, self._options)
             for queue in list(self._queues):
                 await self._store.queue(self._stored(queue)).sweep_expired()
+            if (now := time.monotonic()) - self._revokes_pruned_at > REVOKES_CLEANUP_S:
+                await revokes.prune(self._store)
+                self._revokes_pruned_at = now
             while await prune_expired(self._store):
                 pass
 

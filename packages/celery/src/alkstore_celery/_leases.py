@@ -15,12 +15,17 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
     from alkstore_celery._background import Background
-    from alkstore_core import JobHandle, JobSource
+    from alkstore_core import Job, JobHandle, JobSource
 
 LINGER_S: Final = 0.01
 """Seconds to wait before saving an acknowledgement, so that several can share one commit."""
 
-REQUEUED: Final = "requeued by Celery: the task's process was lost, or the task was rejected"
+MAX_BACKOFF_S: Final = 300
+"""A requeued message waits one second, then twice as long each time, up to this limit."""
+
+REQUEUED: Final = (
+    "requeued by Celery: the task's process was lost, or the task was rejected (delivery {})"
+)
 REJECTED: Final = "rejected by Celery: see the worker's log"
 
 
@@ -33,6 +38,11 @@ class Outcome(enum.Enum):
     """
     REQUEUE = enum.auto()
     REJECT = enum.auto()
+
+
+def follows_a_crash(job: Job) -> bool:
+    """Return whether a claimed job's previous delivery ended with an expired claim."""
+    return job.attempts > 1 and job.last_error != REQUEUED.format(job.attempts - 1)
 
 
 @attrs.define(eq=False)
@@ -97,6 +107,42 @@ class Leases:
             self._changed.set()
             self._settled()
 
+    async def take(self, lease: Lease) -> bool:
+        """Acknowledge a message and wait for the commit. Return whether this worker may run it.
+
+        If the claim has expired, another worker may have the message. The one that deletes it wins.
+        """
+        if lease.outcome is not None:
+            return False
+        store, tries = self._background.store, 0
+
+        async def delete() -> bool:
+            nonlocal tries
+            tries += 1
+            if await (handle := lease.handle).ack():
+                return True
+            queue = store.queue(handle.job.queue)
+            job = await queue.get_job(handle.job.id)
+            if job is None or job.payload != handle.job.payload:
+                # A try that raised may have committed. Rather run the task twice than never.
+                return tries > 1 or job is not None
+            is_claimed = job.standing(await store.now()) == "processing"
+            if is_claimed and job.worker_id != handle.job.worker_id:
+                return False
+            self._acked_late.append(_key(handle))
+            return await queue.cancel(job.id)
+
+        self.unsettled.discard(lease)
+        self._settled()
+        try:
+            is_ours = await retry_until_done("acknowledge a message", delete)
+        except BaseException:
+            self.settle(lease, Outcome.RELEASE)
+            raise
+        if self._held.get(lease.handle.job.id) is lease:
+            del self._held[lease.handle.job.id]
+        return is_ours
+
     async def close(self) -> None:
         """Return the unacknowledged messages to their queues, and save every pending outcome."""
         for lease in list(self.unsettled):
@@ -123,7 +169,7 @@ class Leases:
         for queue, leases in self._by_queue(e for e in list(self.unsettled) if not e.is_lost):
             sent = {lease.handle: lease for lease in leases}
             for handle in sent.keys() - await queue.heartbeat_batch(sent, self._timeout):
-                if sent[handle].handle is handle:
+                if sent[handle].handle is handle and sent[handle] in self.unsettled:
                     sent[handle].is_lost = True
                     log.warning(
                         "job %d of queue %r was cancelled or its claim expired; if it expired, "
@@ -139,7 +185,9 @@ class Leases:
                 await queue.release_batch(released)
             for lease in leases:
                 if lease.outcome is Outcome.REQUEUE:
-                    await lease.handle.retry(REQUEUED, delay=0)
+                    count = lease.handle.job.attempts
+                    delay = min(2 ** min(count - 1, 30), MAX_BACKOFF_S)
+                    await lease.handle.retry(REQUEUED.format(count), delay)
                 elif lease.outcome is Outcome.REJECT:
                     await lease.handle.fail(REJECTED)
                 if self._held.get(lease.handle.job.id) is lease:

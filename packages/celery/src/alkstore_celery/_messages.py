@@ -55,6 +55,15 @@ def from_payload(payload: bytes) -> Message | None:
     return None
 
 
+def task_id_of(message: Message) -> str | None:
+    """Return the id of a message's task, if it has one."""
+    headers = message.get("headers")
+    found = headers.get("id") if isinstance(headers, dict) else None
+    # Message protocol 1 has the id in its body, and in this property.
+    found = found or message["properties"].get("correlation_id")
+    return found if isinstance(found, str) else None
+
+
 def run_at(message: Message) -> int | None:
     """Return the message's ETA in Unix seconds, or `None` if it has no ETA in the future.
 

@@ -1,0 +1,103 @@
+"""Store revokes, because Celery keeps them only in the memory of the workers that are running."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import time
+from itertools import chain
+from typing import TYPE_CHECKING, Any, Final
+
+from kombu.serialization import loads
+
+from alkstore_celery._database import values
+from alkstore_celery._messages import task_id_of
+from alkstore_core import Store
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_celery._database import Database
+    from alkstore_celery._messages import Message
+    from alkstore_core import Job
+
+LATER_MESSAGES_S: Final = 3 * 3600
+"""A revoke also covers messages sent this many seconds after it, as in Celery's workers.
+
+The message of a retry, or of a chain's next task, does not exist yet when the task is revoked.
+"""
+
+_PREFIX: Final = "revoked/"
+
+
+def revoked_by(command: Message, prefix: str) -> list[str]:
+    """Return the keys to store for an outgoing control command: none unless it is a revoke."""
+    body = loads(command["body"], command["content-type"], command["content-encoding"])
+    if not isinstance(body, dict):
+        return []
+    method, arguments = body.get("method"), body.get("arguments") or {}
+    if method in {"revoke", "terminate"}:
+        return _keys(prefix, {None: arguments.get("task_id")})
+    if method == "revoke_by_stamped_headers":
+        stamps = arguments.get("headers")
+        if isinstance(stamps, list):  # From the command line.
+            stamps = dict(str(each).partition("=")[::2] for each in stamps)
+        return _keys(prefix, stamps)
+    return []
+
+
+def store_revokes(database: Database, keys: list[str]) -> None:
+    """Store revokes. On Postgres they do not wait for the caller's commit, like their command."""
+    if database.is_sqlite or database.open_transaction() is None:
+        database.write(lambda to: _save(to, keys), join=database.is_sqlite)
+    else:  # The caller must not wait for a second connection while it holds one.
+        database.backlog().add("revokes", lambda to, lists: _save(to, chain(*lists)), keys)
+
+
+async def _save(target: Any, keys: Iterable[str]) -> None:
+    if isinstance(target, Store):
+        async with target.transaction() as tx:
+            await _save(tx, keys)
+        return
+    for key in sorted(set(keys)):
+        await values(target).put(key, int(time.time()) + LATER_MESSAGES_S)
+
+
+async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) -> set[int]:
+    """Return the job ids of the messages that are revoked."""
+    wanted = [
+        (job, key)
+        for job, message in claimed
+        for key in _keys(prefix, {None: task_id_of(message)}) + _keys(prefix, _stamps(message))
+    ]
+    found = await values(store).get_many({key for _, key in wanted})
+    return {job.id for job, key in wanted if key in found and job.created_at <= found[key].value}
+
+
+async def prune(store: Store) -> None:
+    """Delete the revokes that cover no waiting message, and cannot cover a new one."""
+    keys, oldest = values(store), await store.now()
+    if old := [entry for entry in await keys.scan(_PREFIX) if entry.value < oldest]:
+        for name in await store.queues():
+            for job in await store.queue(name).jobs(limit=1):
+                oldest = min(oldest, job.created_at)
+    for entry in old:
+        if entry.value < oldest:
+            # Let it expire instead of deleting it, in case the task has just been revoked again.
+            await keys.swap(entry.key, entry, entry.value, ttl=1)
+
+
+def _stamps(message: Message) -> object:
+    headers = message.get("headers")
+    return headers.get("stamps") if isinstance(headers, dict) else None
+
+
+def _keys(prefix: str, marks: object) -> list[str]:
+    """Return a key for each value of each stamp. The name `None` stands for the task's id."""
+    texts = [
+        json.dumps([prefix, name, str(value)])
+        for name, given in (marks.items() if isinstance(marks, dict) else ())
+        for value in (given if isinstance(given, (list, tuple, set)) else [given])
+        if value is not None
+    ]
+    return [_PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32] for text in texts]

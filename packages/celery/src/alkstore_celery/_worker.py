@@ -1,0 +1,121 @@
+"""The parts of the transport that need Celery's worker, and not only kombu.
+
+Only workers import this module.
+"""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING, Any
+
+from billiard.einfo import ExceptionInfo  # type: ignore[import-untyped]
+from celery import bootsteps
+from celery.concurrency import solo, thread
+from celery.exceptions import Ignore
+from celery.worker import state
+from celery.worker.consumer import Tasks
+from celery.worker.request import Request
+
+from alkstore_celery import _deaths
+from alkstore_celery._channel import Channel
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core import Job
+    from alkstore_core.extensions import Deaths
+
+
+class WorkerStep(bootsteps.StartStopStep):
+    """A consumer bootstep, through which the channel that receives tasks reaches its worker."""
+
+    requires = (Tasks,)
+
+    def __init__(self, consumer: Any, **options: Any) -> None:
+        super().__init__(consumer, **options)
+        self._consumer = consumer
+        self._channel: Any = None
+        self.disables_prefetch = bool(consumer.app.conf.get("worker_disable_prefetch"))
+        if self.disables_prefetch:
+            logging.getLogger(Tasks.__module__).addFilter(self._is_true)
+        self._on_apply: Any = None
+        self._is_in_process = False
+
+    def start(self, consumer: Any) -> None:
+        """Attach to the channel, unless it is another broker's. Runs after reconnecting too."""
+        if not isinstance(channel := consumer.task_consumer.channel, Channel):
+            return
+        self._channel, channel.worker, pool = channel, self, consumer.pool
+        self._is_in_process = pool.is_green or isinstance(pool, (solo.TaskPool, thread.TaskPool))
+        if self._on_apply is None and (self.disables_prefetch or self._is_in_process):
+            self._on_apply, pool.on_apply = pool.on_apply, self._apply
+
+    @property
+    def is_stopping(self) -> bool:
+        """Whether the worker has been told to shut down."""
+        # The flags hold an exit code, which may be 0.
+        flags = (state.should_stop, state.should_terminate)
+        is_told = any(flag is not None and flag is not False for flag in flags)
+        return is_told or self._consumer.controller.blueprint.state != bootsteps.RUN
+
+    def free_slots(self) -> int:
+        """Return the concurrency, minus the unfinished tasks that have been acknowledged."""
+        limit = self._consumer.controller.max_concurrency or self._consumer.pool.num_processes
+        tags = [request.message.delivery_tag for request in list(state.requests.values())]
+        return int(limit) - sum(not self._channel.holds(tag) for tag in tags)
+
+    def revoke(self, task_id: str) -> None:
+        """Make Celery discard a task when it receives it."""
+        state.revoked.add(task_id)
+
+    def report(self, deaths: Deaths, job: Job) -> None:
+        """Log a dead message and fail its task."""
+        _deaths.report(self._consumer, self._channel, deaths, job)
+
+    def _is_true(self, record: logging.LogRecord) -> bool:
+        """Filter out Celery's warning that it ignores `worker_disable_prefetch`."""
+        return "transport: alkstore. Ignoring disable_prefetch" not in record.getMessage()
+
+    def _apply(self, target: Callable[..., Any], *args: Any, **options: Any) -> Any:
+        """Submit a task to the pool."""
+        request = getattr(options.get("accept_callback"), "__self__", None)
+        if isinstance(request, Request) and isinstance(channel := request.message.channel, Channel):
+            if self._is_in_process and not request.task.acks_late:
+                options["accept_callback"], target = _acknowledged_first(request, target)
+            for name in ("callback", "error_callback") if self.disables_prefetch else ():
+                options[name] = _followed_by(options[name], channel.refill)
+        return self._on_apply(target, *args, **options)
+
+
+def _followed_by(first: Callable[..., Any], then: Callable[[], None]) -> Callable[..., None]:
+    def both(*args: Any, **kwargs: Any) -> None:
+        first(*args, **kwargs)
+        then()
+
+    return both
+
+
+def _acknowledged_first(
+    request: Any, target: Callable[..., Any]
+) -> tuple[Callable[..., None], Callable[..., Any]]:
+    """Return an accept callback and a target that run a task only once its ack has committed.
+
+    Celery only schedules the ack. A task that then holds the GIL, or crashes the process, would
+    keep it from being saved, and would be delivered again.
+    """
+    is_ours = False
+
+    def accept(*args: Any) -> None:
+        nonlocal is_ours
+        if is_ours := request.message.channel.take(request.message.delivery_tag):
+            request.on_accepted(*args)
+
+    def run(*args: Any, **kwargs: Any) -> Any:
+        if is_ours:
+            return target(*args, **kwargs)
+        try:
+            raise Ignore  # noqa: TRY301 - `ExceptionInfo` needs a traceback.
+        except Ignore:
+            return True, ExceptionInfo(), 0
+
+    return accept, run

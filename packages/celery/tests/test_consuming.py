@@ -1,0 +1,226 @@
+"""Requeues, dead messages, early acknowledgements, revokes and prefetching."""
+
+import importlib.util
+import os
+import signal
+import time
+from types import SimpleNamespace
+
+import pytest
+from celery import chord
+from celery.exceptions import ChordError, NotRegistered, TaskRevokedError
+from celery_rig import PATIENCE, receive, until
+from kombu import Queue
+
+from alkstore_celery import DeadMessageError, _deaths, _revokes
+from alkstore_celery._database import values
+from alkstore_celery._leases import REQUEUED
+from alkstore_core.extensions import Deaths
+
+CELERY = Queue("celery", no_declare=True)
+HAS_GEVENT = bool(importlib.util.find_spec("gevent"))
+slow = pytest.mark.slow
+
+
+def start(rig, pool, *arguments):
+    """Start a worker that logs to `worker.log`."""
+    quick = ["--without-gossip", "--without-heartbeat"]
+    return rig.start(pool, "--include=celery_depot", "--logfile=worker.log", *quick, *arguments)
+
+
+def use_deliveries(rig, *errors):
+    """End deliveries of the next message. `None` leaves the error as an expired claim does."""
+    for error in errors:
+        rig.queue.claim_one("earlier").retry(error, delay=0)
+
+
+def test_requeues_back_off(rig):
+    """The delay doubles with each delivery."""
+    rig.send("echo", 1)
+    use_deliveries(rig, *[None] * 7)
+    before = rig.store.now()
+    with rig.app.connection() as connection:
+        receive(connection, CELERY, 1)[0].requeue()
+    assert before + 128 <= rig.queue.jobs()[0].run_at <= rig.store.now() + 128
+
+
+@pytest.mark.parametrize("crashed", [False, True])
+def test_a_last_delivery_is_alone_only_after_a_crash(url, rigs, monkeypatch, crashed):
+    """An earlier requeue does not hide the crash, and claiming resumes once the message is done."""
+    monkeypatch.setattr("alkstore_celery._feeder.ISOLATION_S", 10 * PATIENCE)
+    rig, messages = rigs(url, max_deliveries=3), []
+    rig.send("echo", "last")
+    use_deliveries(rig, REQUEUED.format(1), None if crashed else REQUEUED.format(2))
+    rig.send("echo", "other")
+    with (
+        rig.app.connection() as connection,
+        connection.Consumer([CELERY], on_message=messages.append),
+    ):
+        connection.drain_events(timeout=PATIENCE)
+        assert crashed == rig.queue.stats().ready
+        if crashed:
+            messages[0].ack()
+        connection.drain_events(timeout=PATIENCE)
+    assert [["last"], ["other"]] == [message.decode()[0] for message in messages]
+
+
+@slow
+def test_dead_messages_fail_their_canvases(postgres_url, rigs):
+    """Each logs one error and calls its errback once, whether or not Celery has failed the task."""
+    rig = rigs(postgres_url, max_deliveries=2)
+
+    def doomed(name, task, **kwargs):
+        return rig.app.signature(task, (), kwargs, task_id=name).on_error(
+            rig.app.signature("errback")
+        )
+
+    crashed = (doomed("crashed", "echo", value=1) | rig.sig("echo")).delay()
+    use_deliveries(rig, None, None)
+    requeued = chord([doomed("requeued", "refuse"), rig.sig("echo", 1)], rig.sig("echo")).delay()
+    unknown = chord([doomed("unknown", "missing"), rig.sig("echo", 1)], rig.sig("echo")).delay()
+    rejected = doomed("rejected", "refuse", requeue=False).delay()
+    rig.queue.enqueue("foreign")
+    start(rig, "threads")
+    assert isinstance(crashed.parent.get(PATIENCE, propagate=False), DeadMessageError)
+    for result in (requeued, unknown):
+        assert isinstance(result.get(PATIENCE, propagate=False), ChordError)
+    until(lambda: len(rig.queue.dead_jobs()) == 5)
+    until(lambda: not rig.store.call(Deaths(rig.store.wrapped, "celery").unreported))
+    assert ["FAILURE", "FAILURE"] == [crashed.state, rejected.state]
+    assert isinstance(rig.app.AsyncResult("unknown").result, NotRegistered)
+    lines = [line for line in (rig.home / "worker.log").read_text().split("\n") if "ERROR" in line]
+    assert 5 == sum("is dead after" in line and "Chord" not in line for line in lines)
+    for name in ("crashed", "requeued", "unknown", "rejected"):
+        assert 1 == len(rig.runs(f"errback-{name}")), name
+
+
+def test_an_interrupted_report_is_finished(url, rigs, monkeypatch, caplog):
+    """A worker that is killed before it tells the chord leaves that to the next one."""
+    rig = rigs(url, max_deliveries=1)
+    result = chord([rig.sig("echo", 1)], rig.sig("echo")).delay()
+    use_deliveries(rig, None)
+    consumer = SimpleNamespace(app=rig.app, event_dispatcher=None)
+    deaths = Deaths(rig.store.wrapped, "celery")
+    (job,) = rig.store.call(deaths.unreported)
+
+    def kill(*_):
+        raise SystemExit
+
+    with rig.app.connection() as connection:
+        channel = connection.default_channel
+        with monkeypatch.context() as patch:
+            patch.setattr(type(rig.app.backend), "on_chord_part_return", kill)
+            with pytest.raises(SystemExit):
+                _deaths.report(consumer, channel, deaths, job)
+        _deaths.report(consumer, channel, deaths, job)
+        assert not result.ready(), "the first worker's lock has not expired"
+        rig.store.call(values(rig.store.wrapped).delete, f"death/{job.created_at}/{job.id}")
+        _deaths.report(consumer, channel, deaths, job)
+    assert isinstance(result.result, ChordError)
+    assert [] == rig.store.call(deaths.unreported)
+    assert 1 == caplog.text.count("]: job")
+
+
+@slow
+def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
+    """The message is ready for the next worker, even if that was its last delivery."""
+    rig = rigs(postgres_url, max_deliveries=1)
+    rig.app.send_task("refuse_later")
+    worker = start(rig, "threads", "--loglevel=debug")
+    until(lambda: rig.runs("refuse_later"))
+    worker.terminate()
+    until(lambda: "Canceling task consumer" in (rig.home / "worker.log").read_text())
+    rig.let_finish("refuse_later")
+    assert 0 == worker.wait(PATIENCE)
+    assert [(0, "pending")] == [(job.attempts, job.state.value) for job in rig.queue.jobs()]
+
+
+@slow
+@pytest.mark.parametrize("pool", ["threads", "solo", *["gevent"] * HAS_GEVENT])
+def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
+    """So it cannot be delivered again, even if no other thread runs from then on."""
+    rig = rigs(postgres_url)
+    rig.app.send_task("freeze")
+    worker = start(rig, pool)
+    assert os.WIFSTOPPED(os.waitpid(worker.pid, os.WUNTRACED)[1])
+    assert rig.is_idle()
+
+
+@slow
+def test_a_prefetched_task_that_was_lost_does_not_run(postgres_url, rigs):
+    """While a task held the GIL, another worker claimed the message that waited behind it."""
+    rig = rigs(postgres_url, visibility_timeout=2)
+    first = rig.app.send_task("freeze")
+    for name in ("lost", "expired"):
+        rig.let_finish(name)
+        last = rig.app.send_task("occupy", (name,))
+    worker = start(rig, "solo")
+    os.waitpid(worker.pid, os.WUNTRACED)
+    assert until(lambda: rig.queue.claim_one("other")).ack()
+    worker.send_signal(signal.SIGCONT)
+    for result in (first, last):
+        result.get(PATIENCE)
+    until(rig.is_idle)
+    assert [1, 0, 1] == [len(rig.runs(name)) for name in ("freeze", "lost", "expired")]
+
+
+@slow
+def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
+    """A worker that starts later discards the tasks, by id or by stamp, and fails their chord."""
+    rig = rigs(postgres_url)
+    header = rig.sig("note", "ran").set(countdown=1, task_id="header")
+    whole = chord([header, rig.sig("echo", 1)], rig.sig("echo")).delay()
+    stamped = rig.sig("note", "ran")
+    stamped.stamp(order=7)
+    result = stamped.delay()
+    rig.app.control.revoke(["header"])
+    rig.app.control.revoke_by_stamped_headers({"order": [6, 7]})
+    start(rig, "threads")
+    assert isinstance(result.get(PATIENCE, propagate=False), TaskRevokedError)
+    assert isinstance(whole.get(PATIENCE, propagate=False), ChordError)
+    assert [] == rig.runs("ran")
+
+
+def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
+    """It is deleted afterwards, and does not cover a much later task with the same id."""
+    store = rig.store.wrapped
+    rig.send("echo", 1, task_id="x", countdown=10**7)
+    (job,) = rig.queue.jobs()
+    claimed = [(job, job.payload_as(dict))]
+
+    def is_revoked():
+        return bool(rig.store.call(_revokes.find, store, "", claimed))
+
+    with monkeypatch.context() as patch:
+        patch.setattr(_revokes, "LATER_MESSAGES_S", -3600)
+        rig.app.control.revoke("x")
+    assert not is_revoked()
+    rig.app.control.revoke("x")
+
+    async def next_week(_):
+        return int(time.time()) + 7 * 86_400
+
+    monkeypatch.setattr(type(store), "now", next_week)
+    (before,) = rig.store.call(values(store).scan, "revoked/")
+    rig.store.call(_revokes.prune, store)
+    assert [before] == rig.store.call(values(store).scan, "revoked/")
+    assert is_revoked()
+    rig.app.control.purge()
+    rig.store.call(_revokes.prune, store)
+    until(lambda: not is_revoked())
+
+
+@slow
+@pytest.mark.parametrize("pool", ["prefork", "threads"])
+def test_disable_prefetch(postgres_url, rigs, pool):
+    """A worker claims a message only when it has a free slot."""
+    rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
+    for name in "abcd":
+        rig.app.send_task("occupy", (name,))
+    start(rig, pool)
+    until(lambda: rig.runs("a") and rig.runs("b") and len(rig.queue.jobs()) == 2)
+    rig.let_finish("a")
+    until(lambda: rig.runs("c") and len(rig.queue.jobs()) == 1)
+    assert until(lambda: rig.app.control.ping(limit=1))
+    assert 1 == rig.queue.stats().ready
+    assert "Ignoring" not in (rig.home / "worker.log").read_text()
