@@ -15,7 +15,14 @@ from django.conf import settings
 
 from alkstore_core._records import record
 from alkstore_core._state import keys
-from alkstore_core.django._tasks_api import InvalidTask, Task, TaskError, new_result, normalize_json
+from alkstore_core.django._tasks_api import (
+    InvalidTask,
+    Task,
+    TaskError,
+    new_result,
+    normalize_json,
+    set_return_value,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -140,7 +147,7 @@ def to_result(ref: str, state: State, task: Any = None) -> Any:
         errors=[TaskError(exception_class_path=c, traceback=text) for c, text in state["errors"]],
         worker_ids=list(state["worker_ids"]),
     )
-    object.__setattr__(result, "_return_value", state.get("return_value"))
+    set_return_value(result, state.get("return_value"))
     return result
 
 

@@ -6,6 +6,7 @@ import logging
 from typing import TYPE_CHECKING, Any, Final
 
 from django.conf import settings
+from django.contrib.auth.decorators import login_not_required
 from django.core.exceptions import ImproperlyConfigured, PermissionDenied
 from django.db import connections, transaction
 from django.http import HttpResponse, HttpResponseRedirect
@@ -50,9 +51,8 @@ def _exempt(view: Callable[..., Any]) -> Callable[..., Any]:
     # The view checks CSRF and the login through `admin_view` instead. Unlike the middlewares,
     # `admin_view` runs after `status_page` has copied the form's CSRF token to Django's header, and
     # it redirects to the admin's login form rather than the site's.
-    view = csrf_exempt(view)
-    vars(view)["login_required"] = False
-    return view
+    exempt: Callable[..., Any] = login_not_required(csrf_exempt(view))
+    return exempt
 
 
 @_exempt

@@ -45,7 +45,10 @@ else:
 
 _TaskResult: Final[Any] = _load("base", "TaskResult")
 _Status: Final[Any] = _load("base", "TaskResultStatus")
-_HAS_METADATA: Final = "metadata" in {field.name for field in dataclasses.fields(_TaskResult)}
+_FIELDS: Final = {field.name: field for field in dataclasses.fields(_TaskResult)}
+_HAS_METADATA: Final = "metadata" in _FIELDS
+# Django's own backends set this private field too. Look it up, so that a rename fails the import.
+_RETURN_VALUE: Final = _FIELDS["_return_value"].name
 
 
 def new_result(status: str, **fields: Any) -> Any:
@@ -55,6 +58,11 @@ def new_result(status: str, **fields: Any) -> Any:
     if _HAS_METADATA:  # Only django-tasks 0.11 has this field.
         fields["metadata"] = {}
     return _TaskResult(status=_Status(status), **fields)
+
+
+def set_return_value(result: Any, value: object) -> None:
+    """Set what `result.return_value` returns."""
+    object.__setattr__(result, _RETURN_VALUE, value)
 
 
 def _save_metadata(*_: object) -> None:

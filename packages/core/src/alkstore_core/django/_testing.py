@@ -38,7 +38,8 @@ def mirrored_by(alias: str) -> str | None:
 
 def is_forbidden(alias: str) -> bool:
     """Return whether the running test leaves an alias out of its `databases`."""
-    return type(connections[alias].cursor).__name__ == "_DatabaseFailure"
+    failure = importlib.import_module("django.test.testcases")._DatabaseFailure  # noqa: SLF001
+    return isinstance(connections[alias].cursor, failure)
 
 
 def alias_being_created() -> str | None:

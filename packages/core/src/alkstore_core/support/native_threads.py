@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import importlib.util
 import queue
@@ -51,6 +52,16 @@ def runs_here(loop: asyncio.AbstractEventLoop) -> bool:
     """
     is_running = asyncio._get_running_loop() is loop  # noqa: SLF001 - documented.
     return is_running and HANDLER_THREAD.get() != threading.get_ident()
+
+
+def adopt_locals() -> None:
+    """Make the current context's asgiref `Local` values, such as Django's language, visible here.
+
+    asgiref hides them from any thread to which it has not moved them itself. Its public way to move
+    them, `sync_to_async`, would also copy the thread's changes back to the caller.
+    """
+    if "asgiref.local" in sys.modules:
+        importlib.import_module("asgiref.sync")._restore_context(contextvars.copy_context())  # noqa: SLF001
 
 
 def is_patched() -> bool:
@@ -125,9 +136,10 @@ def _adapt_to_greenlets(loop: asyncio.AbstractEventLoop) -> None:
     # If aiosqlite was imported before gevent's patching, it still uses the native `SimpleQueue`,
     # although its threads are now greenlets. A greenlet that waited on that queue would block the
     # event loop's thread forever, so give aiosqlite the patched class.
-    module: Any = sys.modules.get("aiosqlite.core")
-    if hasattr(module, "SimpleQueue"):
-        module.SimpleQueue = queue.SimpleQueue
+    if (module := sys.modules.get("aiosqlite.core")) is not None:
+        names = vars(module)
+        original = sys.modules["gevent.monkey"].get_original("queue", "SimpleQueue")
+        names.update({name: queue.SimpleQueue for name in [*names] if names[name] is original})
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:

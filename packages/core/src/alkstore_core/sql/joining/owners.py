@@ -5,19 +5,22 @@ from __future__ import annotations
 import sys
 import threading
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from sqlalchemy import Connection, Engine
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection, AsyncSession, async_scoped_session
 from sqlalchemy.orm import Session, scoped_session
-from sqlalchemy.util import greenlet_spawn
 
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from alkstore_core.sql.engine import SqlEngine
+
+T = TypeVar("T")
 
 
 class Owner(ABC):
@@ -135,10 +138,8 @@ class SqlAlchemyOwner(Owner):
         self.check(target)
         if isinstance(target, Connection) and target.in_transaction():
             connection = target
-        elif self.is_async:
-            connection = await greenlet_spawn(_begin, target)
         else:
-            connection = _begin(target)
+            connection = await self._run_sync(_begin, target)
         innermost = connection.get_nested_transaction() or connection.get_transaction()
         if innermost is None or not innermost.is_valid:
             raise DatabaseError("the joined transaction has failed or ended; roll it back")
@@ -169,14 +170,17 @@ class SqlAlchemyOwner(Owner):
         if not isinstance(error, base):
             return error
         lost = connection.invalidated or dialect.is_disconnect(error, connection.connection, None)
-        if lost and self.is_async:
-            await greenlet_spawn(connection.invalidate, error)
-        elif lost:
-            connection.invalidate(error)
+        if lost:
+            await self._run_sync(connection.invalidate, error)
         wrapped: Exception = DBAPIError.instance(
             None, None, error, base, connection_invalidated=lost, dialect=dialect
         )
         return wrapped
+
+    async def _run_sync(self, function: Callable[[Any], T], argument: object) -> T:
+        if isinstance(self._target, (Connection, Session)):
+            return function(argument)
+        return await self._target.run_sync(lambda _: function(argument))
 
     def _sync_target(self) -> Connection | Session:
         target = self._target
@@ -205,7 +209,7 @@ def _begin(target: Connection | Session) -> Connection:
 def is_autocommit(bind: Connection | Engine) -> bool:
     """Return whether SQLAlchemy was given the isolation level AUTOCOMMIT."""
     # SQLAlchemy has no public accessor for the level given to `create_engine`.
-    default = getattr(bind.dialect, "_on_connect_isolation_level", None)
+    default = cast("Any", bind.dialect)._on_connect_isolation_level  # noqa: SLF001
     return str(bind.get_execution_options().get("isolation_level", default)).upper() == "AUTOCOMMIT"
 
 
