@@ -13,11 +13,8 @@ from django.utils.module_loading import autodiscover_modules
 
 from alkstore_core.django._admin_mail import mailing_in_thread
 from alkstore_core.django._aliases import backend_of, own_aliases
-from alkstore_core.django._connections import (
-    check_reused_connections,
-    job_middleware,
-    managing_connections,
-)
+from alkstore_core.django._connections import event_middleware, job_middleware, managing_connections
+from alkstore_core.django._health_checks import check_reused_connections
 from alkstore_core.django._hooks import SettingsHooks
 from alkstore_core.django._settings import (
     import_path,
@@ -119,7 +116,7 @@ class DjangoApp(App):
 
         def consumer(self, stream: str, name: str, *, middlewares: Any = (), **options: Any) -> Any:
             """Call `App.consumer`, adding the middleware that manages Django's connections."""
-            middlewares = (job_middleware, *checked_middlewares(middlewares))
+            middlewares = (event_middleware, *checked_middlewares(middlewares))
             return super().consumer(stream, name, middlewares=middlewares, **options)
 
     def import_tasks(self) -> None:

@@ -1,32 +1,59 @@
-"""Manage Django's per-thread database connections around a worker's jobs."""
+"""Give each of a worker's jobs the connections and the fresh state that a request gets."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, ClassVar, Final
+import contextvars
+import types
+from typing import TYPE_CHECKING, Any
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext
 from django.db import close_old_connections, connections, reset_queries
-from django.db.backends.signals import connection_created
 
-from alkstore_core.support.native_threads import AROUND_CALL
+from alkstore_core.django._backend_pool import Idle, Loan, pool_backends
+from alkstore_core.django._health_checks import check_pooled_connections, start_job
+from alkstore_core.support.native_threads import AROUND_CALL, adopt_locals
 
 if TYPE_CHECKING:
     from collections.abc import Generator
 
     from alkstore_core.worker import CallNext
 
-_JOB: Final[ContextVar[object]] = ContextVar("alkstore_django_job")
+
+class _Worker:
+    """The value of `AROUND_CALL` in a worker, which also holds the worker's idle backends."""
+
+    def __init__(self) -> None:
+        # Under gevent, a socket works only in the thread that created it. So the event loop and the
+        # synchronous handlers do not share backends.
+        self.async_backends: Idle = []
+        self._sync_backends: Idle = []
+
+    @contextlib.contextmanager
+    def __call__(self) -> Generator[None]:
+        """Wrap a synchronous call as Django wraps a request."""
+        reset_queries()
+        close_old_connections()
+        loan = Loan(self._sync_backends)
+        try:
+            yield
+        finally:
+            loan.end()
+            close_old_connections()
 
 
 @contextlib.contextmanager
 def managing_connections() -> Generator[None]:
-    """Make jobs that start in the block close stale Django connections before and after they run.
+    """Manage the database connections and cache backends of the jobs that start in the block.
 
     Workers use this context manager. The test helper `drain` does not.
     """
-    token = AROUND_CALL.set(_plain_call)
+    # If asgiref is incompatible, fail here instead of in every job.
+    adopt_locals()
+    pool_backends()
+    check_pooled_connections()
+    token = AROUND_CALL.set(_Worker())
     try:
         yield
     finally:
@@ -35,82 +62,53 @@ def managing_connections() -> Generator[None]:
 
 def in_worker() -> bool:
     """Return whether the current job runs in a worker, rather than in the test helper `drain`."""
-    return AROUND_CALL.get() is _plain_call
-
-
-@contextlib.contextmanager
-def _plain_call() -> Generator[None]:
-    """Close the thread's stale connections before and after a job, as Django does for a request."""
-    reset_queries()
-    close_old_connections()
-    try:
-        yield
-    finally:
-        close_old_connections()
+    return isinstance(AROUND_CALL.get(), _Worker)
 
 
 async def job_middleware(_: object, call_next: CallNext) -> object:
     """Give each job's async ORM calls their own thread, as ASGI does for a request."""
-    if not in_worker():
+    if not isinstance(worker := AROUND_CALL.get(), _Worker):
         return await call_next()
     # Set the context variable directly. `async with ThreadSensitiveContext()` would wait for its
-    # thread on exit, even after the job has timed out.
+    # thread on exit, even after the job has timed out. With its `executor` argument, it would
+    # reject the calls of tasks that outlive the job.
     context = ThreadSensitiveContext()
     thread = SyncToAsync.thread_sensitive_context.set(context)
-    job = _JOB.set(_ReuseCheck.start_job())
+    start_job()
+    loan: Loan | None = Loan(worker.async_backends)
     try:
         return await call_next()
+    except asyncio.CancelledError:
+        loan = None  # A thread that the job has abandoned may still be using the backends.
+        raise
     finally:
-        _JOB.reset(job)
         SyncToAsync.thread_sensitive_context.reset(thread)
         if executor := SyncToAsync.context_to_thread_executor.pop(context, None):
+            if loan is not None:
+                executor.submit(loan.end)
             executor.submit(connections.close_all)
             executor.shutdown(wait=False)
+        elif loan is not None:
+            loan.end()
 
 
-def check_reused_connections() -> None:
-    """From now on, check each connection when a new job first uses it, and replace it if dead."""
-    connection_created.connect(_connected)
+async def event_middleware(event: object, call_next: CallNext) -> object:
+    """Call `job_middleware` in a copy of the context, because a consumer's events share a task."""
+    return await _in_context(contextvars.copy_context(), job_middleware(event, call_next))
 
 
-def _connected(connection: Any, **_: object) -> None:
-    if connection.vendor != "sqlite":
-        connection.close_if_health_check_failed = _ReuseCheck(connection)
-
-
-class _ReuseCheck:
-    """Extends Django's health check, to replace a dead connection when a new job first uses it.
-
-    Django calls this before each query and transaction. A job can use threads that the worker does
-    not manage, through `asyncio.to_thread` or a thread pool. A connection may only be used by its
-    own thread, so this check is the only place where those threads' dead connections can be
-    replaced.
-    """
-
-    _latest_job: ClassVar[object] = None
-
-    def __init__(self, connection: Any) -> None:
-        self._django = connection
-        self._raw = connection.connection
-        self._job = self._current_job()
-
-    @classmethod
-    def start_job(cls) -> object:
-        cls._latest_job = job = object()
-        return job
-
-    def _current_job(self) -> object:
-        # Most thread pools do not copy context variables, so `_JOB` is unset in their threads.
-        # Assume that such a thread works for the job that started most recently.
-        return _JOB.get(self._latest_job)
-
-    def __call__(self) -> None:
-        django, job = self._django, self._current_job()
-        # Replacing a connection inside a transaction would commit only part of its work.
-        idle = django.connection is self._raw and django.autocommit and not django.in_atomic_block
-        if idle and job is not self._job:
-            self._job = job
-            django.health_check_done = True
-            if not django.is_usable():
-                django.close()
-        type(django).close_if_health_check_failed(django)
+@types.coroutine
+def _in_context(context: contextvars.Context, work: Any) -> Generator[Any, Any, object]:
+    """Await a coroutine in another context. A new task would change cancellation and `sys.exit`."""
+    resume, value = work.send, None
+    while True:
+        try:
+            awaited = context.run(resume, value)
+        except StopIteration as stop:
+            return stop.value
+        finally:
+            del value  # An exception's traceback refers to this frame.
+        try:
+            resume, value = work.send, (yield awaited)
+        except BaseException as error:  # noqa: BLE001 - raised in the coroutine.
+            resume, value = work.throw, error

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import functools
+import importlib
+import sys
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 from urllib.parse import quote, unquote, urlencode, urlsplit
 
 from django.conf import settings
-from django.core import mail
 from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 from django.utils.module_loading import import_string
@@ -133,8 +134,12 @@ def import_path(name: str, path: object) -> Any:
 
 
 def is_testing() -> bool:
-    """Return whether Django's tests are running. Only the test environment sets `mail.outbox`."""
-    return hasattr(mail, "outbox")
+    """Return whether Django's tests are running: a runner has called `setup_test_environment`."""
+    if "django.test.utils" not in sys.modules:
+        return False
+    # Every public effect of that function, such as `mail.outbox`, can also occur in production.
+    state = importlib.import_module("django.test.utils")._TestState  # noqa: SLF001
+    return any(not name.startswith("__") for name in vars(state))
 
 
 def database_url(shard: str | None = None) -> str:

@@ -13,6 +13,16 @@ HERE = Path(__file__).parent
 PATHS = (HERE / "django_project", HERE.parent, HERE.parents[3] / "postgres/tests")
 
 
+def environment_for(database):
+    """Return the environment of a process that uses the project's settings and this database."""
+    return os.environ | {
+        "SHOP_DATABASE": json.dumps(database),
+        "DJANGO_SETTINGS_MODULE": "shop.settings",
+        "PYTHONPATH": os.pathsep.join(map(str, PATHS)),
+        "ALKSTORE_URL": "ignored://",
+    }
+
+
 @pytest.fixture(params=["sqlite", "postgres"])
 def run(request, tmp_path):
     """Run a module with the project's settings, and return its stderr."""
@@ -26,12 +36,7 @@ def run(request, tmp_path):
         }
         database |= {"ENGINE": "django.db.backends.postgresql", "NAME": options.pop("dbname")}
         options |= {"assume_role": database["USER"], "server_side_binding": False}
-    environment = os.environ | {
-        "SHOP_DATABASE": json.dumps({**database, "OPTIONS": options, "CONN_MAX_AGE": 60}),
-        "DJANGO_SETTINGS_MODULE": "shop.settings",
-        "PYTHONPATH": os.pathsep.join(map(str, PATHS)),
-        "ALKSTORE_URL": "ignored://",
-    }
+    environment = environment_for({**database, "OPTIONS": options, "CONN_MAX_AGE": 60})
 
     def run(*arguments, **variables):
         command = [sys.executable, "-m", *arguments]
@@ -99,6 +104,30 @@ def test_no_job_reaches_the_next_test(run, mirror):
 def test_connections_of_jobs(run):
     """A timeout holds in `sync_to_async`, and no thread hands a dead connection to a job."""
     assert "" == run("shop.connections")
+
+
+@pytest.mark.parametrize("run", ["sqlite"], indirect=True)
+@pytest.mark.parametrize("threads", ["native", "gevent"])
+def test_state_of_jobs(run, threads):
+    """Jobs reuse cache backends, but no job sees another's language, time zone or tenant."""
+    run("shop.state", threads)
+
+
+def test_pool_after_restart(own_server, tmp_path):
+    """Django's own pool gives no job a connection from before a restart."""
+    database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres"}
+    database |= {"HOST": "127.0.0.1", "PORT": own_server.port}
+    with subprocess.Popen(
+        [sys.executable, "-m", "shop.pooled"],
+        cwd=tmp_path,
+        env=environment_for(database),
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as worker:
+        assert b"restart\n" == worker.stdout.readline()
+        own_server.restart()
+        worker.communicate()
+    assert 0 == worker.returncode
 
 
 @pytest.mark.slow

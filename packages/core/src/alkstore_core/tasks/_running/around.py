@@ -10,7 +10,7 @@ from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from alkstore_core.support.native_threads import runs_here
+from alkstore_core.support.native_threads import adopt_locals, runs_here
 from alkstore_core.tasks._running.context import CurrentJob, current_job
 
 if TYPE_CHECKING:
@@ -85,7 +85,9 @@ class _OnLoop:
 
     def __enter__(self) -> contextvars.Context:
         self._holding = asyncio.run_coroutine_threadsafe(self._hold(), self._loop)
-        return self._entered.result()
+        context = self._entered.result()
+        context.run(adopt_locals)
+        return context
 
     def __exit__(self, *exc_info: object) -> Any:
         if not self._ended.cancelled():
@@ -94,6 +96,7 @@ class _OnLoop:
 
     async def _hold(self) -> None:
         try:
+            adopt_locals()
             await self._manager.__aenter__()
             self._entered.set_result(contextvars.copy_context())
             try:
