@@ -27,6 +27,7 @@ BROKERS = {
     "sqlalchemy": ("sqla+postgresql+psycopg:", {}),
 }
 COLUMNS = ("Sent/s", "Drained/s", "Worker's main process, CPU µs per task")
+EVENT_COLUMNS = ("Drained/s with events", "CPU µs per task with events", "Events on, % of off")
 
 
 def install() -> Path:
@@ -47,14 +48,16 @@ def install() -> Path:
     return python
 
 
-def measure(python: Path, name: str, url: str, args: argparse.Namespace) -> list[float]:
+def measure(
+    python: Path, name: str, url: str, args: argparse.Namespace, *options: str
+) -> list[float]:
     """Fill a queue, then drain it with one worker until it is empty or the time is up."""
-    scheme, options = BROKERS[name]
+    scheme, settings = BROKERS[name]
     with tempfile.TemporaryDirectory(prefix="alkstore-bench-") as directory:
         log = Path(directory, "log")
         environment = os.environ | {
             "BROKER": scheme + url.partition(":")[2],
-            "OPTIONS": json.dumps(options),
+            "OPTIONS": json.dumps(settings),
             "TASKS": str(args.tasks),
             "LOG": str(log),
             "C_FORCE_ROOT": "1",
@@ -63,7 +66,7 @@ def measure(python: Path, name: str, url: str, args: argparse.Namespace) -> list
         sent = float(subprocess.check_output([python, "-m", APP], cwd=ROOT, env=environment))
         command = [python, "-m", "celery", "-q", "-A", APP, "worker", "--without-heartbeat"]
         command += ["--without-mingle", "--without-gossip", "-P", args.pool]
-        command += [f"-c{args.concurrency}", f"--prefetch-multiplier={args.prefetch}"]
+        command += [f"-c{args.concurrency}", f"--prefetch-multiplier={args.prefetch}", *options]
         with subprocess.Popen(command, cwd=ROOT, env=environment, start_new_session=True) as worker:
             try:
                 times = _drain(log, worker, args)
@@ -98,19 +101,29 @@ def main() -> None:
     add("--pool", default="prefork")
     add("--concurrency", type=int, default=4)
     add("--prefetch", type=int, default=4, help="Celery's multiplier (%(default)s, its default)")
+    add("--events", action="store_true", help="also drain with task events (alkstore and redis)")
     args = parser.parse_args()
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     python, names, settings = install(), args.broker or list(BROKERS), machine()
+    if args.events:
+        names = [name for name in names if name in {"alkstore", "redis"}]
     results: dict[str, list[list[float]]] = {name: [] for name in names}
     with ExitStack() as stack:
         postgres, postgres_settings = stack.enter_context(databases("postgres"))
         redis, redis_settings = stack.enter_context(redis_databases())
         for number in range(args.rounds):
             for name in names[number % len(names) :] + names[: number % len(names)]:
-                with (redis if name == "redis" else postgres)() as url:
-                    results[name].append(measure(python, name, url, args))
+                empty = redis if name == "redis" else postgres
+                with empty() as url:
+                    row = measure(python, name, url, args)
+                if args.events:
+                    with empty() as url:
+                        _, drained, micros = measure(python, name, url, args, "--task-events")
+                    row += [drained, micros, 100 * drained / row[1]]
+                results[name].append(row)
                 print(name, *(f"{each:.0f}" for each in results[name][-1]), file=sys.stderr)
-    print(f"| Broker | {' | '.join(COLUMNS)} |\n|---|{'---:|' * len(COLUMNS)}")
+    columns = COLUMNS + (EVENT_COLUMNS if args.events else ())
+    print(f"| Broker | {' | '.join(columns)} |\n|---|{'---:|' * len(columns)}")
     for name, rounds in results.items():
         medians = (f"{statistics.median(column):,.0f}" for column in zip(*rounds, strict=True))
         print(f"| {name} | {' | '.join(medians)} |")

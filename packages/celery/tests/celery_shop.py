@@ -1,8 +1,10 @@
 """The Celery application of the tests. Tasks report through files, which survive any crash."""
 
+import gc
 import json
 import os
 import signal
+import sys
 import time
 from pathlib import Path
 
@@ -55,6 +57,7 @@ def make_app(settings):
     task("echo", lambda value: value)
     task("add", lambda a, b: a + b)
     task("fail", fail)
+    task("shares", lambda module: module in sys.modules and gc.get_freeze_count() > 0)
     task("flaky", flaky, bind=True)
     task("note", note, acks_late=True)
     task("hold", hold, acks_late=True)

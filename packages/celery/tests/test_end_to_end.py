@@ -34,6 +34,8 @@ def test_an_application_runs_unchanged(request, tmp_path, rigs, database, pool):
         events = app.events.Receiver(connection, routing_key="task.#").queue(connection)
         events.declare()
         worker = rig.start(pool, "--task-events")
+        if pool == "prefork":  # The engine is imported once, before the fork.
+            assert rig.send("shares", "alkstore_postgres").get(PATIENCE)
         with rig.store.transaction() as tx, using(tx=tx):
             first = chord([sig("add", 1, 1), sig("add", 2, 2)], sig("echo")).delay()
         assert [2, 4] == first.get(PATIENCE)

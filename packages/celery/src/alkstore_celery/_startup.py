@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 from typing import Any
 
 from celery import bootsteps, signals
@@ -12,7 +13,7 @@ from celery.exceptions import ImproperlyConfigured
 from alkstore_celery._backlog import flush_all
 from alkstore_celery._database import SCHEME, Database
 from alkstore_celery._outages import note_consumer
-from alkstore_core import AlkstoreError
+from alkstore_core import AlkstoreError, open_store
 
 
 class _RejectPrivateDatabase(bootsteps.Step):
@@ -27,7 +28,7 @@ class _RejectPrivateDatabase(bootsteps.Step):
 
 
 def prepare_worker(sender: Any, **_: object) -> None:
-    """Handle `worker_init`: reject what cannot work, and let workers find each other."""
+    """Handle `worker_init`: reject what cannot work, and prepare for the pool and other workers."""
     # Only workers need these modules.
     from celery.concurrency.prefork import TaskPool  # noqa: PLC0415
     from celery.worker.consumer import Gossip, Mingle  # noqa: PLC0415
@@ -57,6 +58,14 @@ def prepare_worker(sender: Any, **_: object) -> None:
             )
         if database.is_django:
             signals.task_prerun.connect(_open_before_task)
+        # Creating a store imports its engine, without connecting. The pool's processes then share
+        # those modules.
+        with contextlib.suppress(AlkstoreError):
+            open_store("postgresql:///unopened" if database.is_django else database.url)
+    if databases:
+        # Celery collects garbage before each fork. That writes to every object that is not frozen,
+        # and so leaves each process with its own copy of the modules.
+        gc.freeze()
 
 
 def _databases(*urls: object) -> list[Database]:
