@@ -1,5 +1,7 @@
 """Fixtures for the tests of the Postgres engine."""
 
+import contextlib
+
 import asyncpg
 import pytest
 from postgres_fixtures import *  # noqa: F403
@@ -17,12 +19,26 @@ async def store(postgres_url):
 
 @pytest.fixture
 async def signals_on():
-    """Make `Signals` that listen where a URL leads; `bounds` are the listener's."""
+    """Make `Signals` that listen where a URL leads; `bounds` are the listener's.
+
+    Test notifications are sent to `pool`, by default the same URL.
+    """
     made = []
 
-    def make(url, schema="alkstore", **bounds) -> PostgresSignals:
+    def make(url, schema="alkstore", pool=None, **bounds) -> PostgresSignals:
+        @contextlib.asynccontextmanager
+        async def borrow():
+            connection = await asyncpg.connect(pool or url)
+            try:
+                yield connection
+            finally:
+                connection.terminate()
+
+        async def read(*_):
+            return "", {}
+
         signals = PostgresSignals(
-            schema, lambda: asyncpg.connect(url), describe="test database", **bounds
+            schema, lambda: asyncpg.connect(url), borrow, read, describe="test database", **bounds
         )
         made.append(signals)
         return signals

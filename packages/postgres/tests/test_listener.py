@@ -176,7 +176,6 @@ async def test_nobody_is_listened_for_any_more(signals_on, sql, postgres_url):
     first, second = await signals.subscribe(X), await signals.subscribe(X)
     other = await signals.subscribe(Topic("channel", "y"))
     first.close()
-    await signals.subscribe(Topic("queue", "z"))  # lost at once
     gc.collect()
     await notify(sql, X)
     async with asyncio.timeout(10):
@@ -295,12 +294,13 @@ async def test_sites_that_end_idle_sessions_leave_it_alone(signals_on, sql, post
         assert Fired.SIGNALLED is await subscription.wait()
 
 
-async def test_a_wrong_listen_url_is_refused(postgres_url, databases):
+async def test_a_wrong_listen_url_is_refused(postgres_url, databases, monkeypatch):
     """A `listen_url` that leads to another database would be deaf for ever: an error says so."""
     with databases.empty() as elsewhere:
+        monkeypatch.setattr("alkstore_postgres._notify.probe.ARRIVAL_TIMEOUT", 0.01)
         opts = PostgresOpts(listen_url=elsewhere)
         async with PostgresStore(postgres_url, opts=opts) as store:
-            with pytest.raises(DatabaseError, match="listen_url points to another database"):
+            with pytest.raises(DatabaseError, match="another server or database"):
                 await store.listen("x")
 
 

@@ -5,6 +5,7 @@ import itertools
 import logging
 import signal
 import time
+from unittest import mock
 from urllib.parse import urlsplit
 
 import asyncpg
@@ -125,7 +126,9 @@ async def test_a_silent_peer_is_noticed(signals_on, sql, proxy_to, postgres_url)
     """
     assert 60 > listener.LIVENESS + listener.REPLY_TIMEOUT
     proxy = await proxy_to(postgres_url)
-    signals = signals_on(proxy.url, liveness=0.3, reply_timeout=0.5, connect_timeout=0.5)
+    signals = signals_on(
+        proxy.url, pool=postgres_url, liveness=0.3, reply_timeout=0.5, connect_timeout=0.5
+    )
     subscription = await signals.subscribe(X)
     proxy.stall()
     begun = time.monotonic()
@@ -181,8 +184,8 @@ async def test_a_silent_peer_keeps_nobody_from_subscribing(signals_on, proxy_to,
 
 
 async def test_no_outage_is_too_long(impatient, signals_on, lines, proxy_to, postgres_url):
-    """Hundreds of failed attempts neither end the listener nor close a receiver; each makes one
-    line in the log.
+    """Hundreds of failed attempts neither end the listener nor close a receiver; the log tells only
+    of the outage's start and end.
     """
     proxy = await proxy_to(postgres_url)
     signals = signals_on(proxy.url)
@@ -192,29 +195,20 @@ async def test_no_outage_is_too_long(impatient, signals_on, lines, proxy_to, pos
     await until(lambda: proxy.connections > 200)
     proxy.refuse(refusing=False)
     assert Fired.RECONNECTED is await soon(subscription)
-    told = lines()
-    assert told[0].startswith("no longer listening to the test database: ")
-    assert all("trying again in 0.0 s" in line for line in told[1:-1])
-    assert "listening to the test database again" == told[-1]
-    # The first connection was no attempt to reconnect, and the last one succeeded.
-    assert proxy.connections == len(told)
+    lost, back = lines()
+    assert lost.startswith("cannot listen to the test database: ")
+    assert "listening to the test database again" == back
 
 
-def test_pauses_grow_to_half_a_minute_and_differ():
+async def test_pauses_grow_to_half_a_minute_and_differ():
     """Attempts are further and further apart, at most 30 s, and not in step with others'."""
     pauses = []
-
-    async def attempt(failures):
-        made = listener.Listener(None, lambda: "x", None, None, None, describe="database")
-        made._failures = failures
-        made._bell.wait = asyncio.Event().wait
-        waiting = asyncio.create_task(made._pause(OSError("down"), lost=False))
-        await asyncio.sleep(0)
-        pauses.append(asyncio.get_running_loop()._scheduled[0].when() - time.monotonic())
-        waiting.cancel()
-
     for failures in itertools.chain(range(12), (10**6,)):
-        asyncio.run(attempt(failures))
+        made = listener.Listener(None, None, None, None, bool, None, describe="database")
+        made._failures = failures
+        with mock.patch.object(asyncio.get_running_loop(), "time", return_value=0):
+            made._fail(OSError("down"))
+        pauses.append(made._retry_at)
     assert all(0.1 * 2**n / 2 - 0.05 <= pauses[n] <= 0.1 * 2**n for n in range(9))
     assert all(14.5 < pause <= 30 for pause in pauses[9:])
     assert len(set(pauses)) == len(pauses)
@@ -260,14 +254,15 @@ async def test_subscribing_during_an_outage_fails_at_once(impatient, signals_on,
     assert Fired.RECONNECTED is await soon(subscription)
 
 
-async def test_a_standby_is_not_listened_to(impatient, signals_on, lines, own_server):
+async def test_a_standby_is_not_listened_to(impatient, signals_on, caplog, own_server):
     """A server that came back read-only never notifies; the listener tries on until it leads."""
+    caplog.set_level(logging.DEBUG, listener.__name__)
     signals = signals_on(own_server.url)
     subscription = await signals.subscribe(X)
     await asyncio.to_thread(own_server.stop)
     (own_server.data / "standby.signal").touch()
     await asyncio.to_thread(own_server.start)
-    await until(lambda: any("during recovery" in line for line in lines()))
+    await until(lambda: "during recovery" in caplog.text)
     assert subscription._pending is None
     connection = await asyncpg.connect(own_server.url)
     assert await connection.fetchval("SELECT pg_promote()")
@@ -275,14 +270,6 @@ async def test_a_standby_is_not_listened_to(impatient, signals_on, lines, own_se
     await connection.execute("NOTIFY x")
     assert Fired.SIGNALLED is await soon(subscription)
     await connection.close()
-
-
-async def test_a_session_on_a_demoted_server_is_given_up(monkeypatch, signals_on, postgres_url):
-    """Where a failover leaves the session on what is a standby then, it is left for another."""
-    monkeypatch.setattr(listener, "ALIVE", "SELECT false")
-    signals = signals_on(postgres_url, liveness=0.05)
-    subscription = await signals.subscribe(X)
-    assert Fired.RECONNECTED is await soon(subscription)
 
 
 async def test_closing_does_not_wait_for_the_server(signals_on, proxy_to, postgres_url, own_server):

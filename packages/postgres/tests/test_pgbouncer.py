@@ -7,6 +7,7 @@ import asyncpg
 import pytest
 from old_schemas import old_postgres
 from pgbouncer import SERVER_CONNECTIONS, PgBouncer, program
+from proxy import Proxy
 from server import sqlalchemy_url
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -15,6 +16,7 @@ from waiting import until
 from alkstore_core import NotSupported, StopToken
 from alkstore_postgres import PostgresOpts, PostgresStore, cli
 from alkstore_postgres._connection.dedicated import DEAD_CLIENT_SETTINGS
+from alkstore_postgres._notify import probe
 
 pytestmark = pytest.mark.once
 
@@ -197,6 +199,51 @@ async def test_undeclared_pooler(postgres_url, settings, caplog):
     assert "" == caplog.text
 
 
+async def test_a_pooler_that_looks_like_a_session(postgres_url, pooled_url, monkeypatch):
+    """Several poolers behind one address hide the sharing. The sessions still stay clean."""
+    monkeypatch.setattr(probe, "ROUNDS", 0)
+    monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.05)
+    async with PostgresStore(pooled_url) as store:
+        await wakes_arrive(store, postgres_url)
+    assert [] == await leftovers(pooled_url)
+
+
+class RdsProxy(Proxy):
+    """Rejects a startup parameter as RDS Proxy is documented to."""
+
+    async def _serve(self, reader, writer):
+        self._clients[reader] = writer
+        await super()._serve(reader, writer)
+
+    async def _pump(self, reader, writer):
+        while data := await reader.read(65536):
+            if data[4:8] == b"\0\3\0\0" and b"plan_cache_mode" in data:
+                error = b"SFATAL\0C0A000\0MFeature not supported: RDS Proxy\0\0"
+                self._clients[reader].write(b"E" + (len(error) + 4).to_bytes(4, "big") + error)
+                break
+            writer.write(data)
+            await writer.drain()
+        raise ConnectionResetError
+
+
+async def test_rejected_startup_parameters(postgres_url, sql):
+    """The store opens without them, and keeps its isolation level, timeout and LISTEN."""
+    database = await sql.fetchval("SELECT current_database()")
+    await sql.execute(f"ALTER DATABASE {database} SET default_transaction_isolation = serializable")
+    proxy = RdsProxy(postgres_url)
+    proxy._clients = {}
+    async with proxy, PostgresStore(proxy.url) as store, store.listen("cache") as wakes:
+        await sql.execute(
+            "ALTER TABLE alkstore.__alkstore_jobs ADD settings text DEFAULT "
+            "current_setting('transaction_isolation') || current_setting('statement_timeout'); "
+            "NOTIFY cache"
+        )
+        await store.queue("q").enqueue(1)
+        seen = await sql.fetchval("SELECT settings FROM alkstore.__alkstore_jobs")
+        assert "read committed30s" == seen
+        assert "cache" == (await asyncio.wait_for(wakes.recv(), 10)).channel
+
+
 async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_url):
     """The listener does not change the sessions that the application shares."""
     engine = create_async_engine(sqlalchemy_url(pooled_url), connect_args=NO_STATEMENTS)
@@ -225,7 +272,8 @@ async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, capl
     async with PostgresStore(pooled_url, opts=PostgresOpts(listen_url=pooled_url)) as store:
         for _ in range(2):
             await wakes_arrive(store, postgres_url)
-    assert ["listen_url points to a pooler in transaction mode; polling instead"] == caplog.messages
+    (warning,) = caplog.messages
+    assert warning.endswith("leads to a pooler in transaction mode; polling instead")
     assert [] == await leftovers(pooled_url)
 
 

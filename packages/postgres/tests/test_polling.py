@@ -11,7 +11,7 @@ from alkstore_core.spi import Fired, Topic
 from alkstore_core.sql.op import Result
 from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres import PostgresOpts, PostgresStore
-from alkstore_postgres._notify.polling import Poller, poll
+from alkstore_postgres._notify.polling import poll
 from alkstore_postgres._notify.signals import PostgresSignals
 
 POLLING = PostgresOpts(poll_interval=0.02)
@@ -53,8 +53,9 @@ class Tables:
 async def tables():
     """Signals over tables of the test's own making."""
     tables = Tables()
-    tables.signals = PostgresSignals("alkstore", None, describe="test database")
-    tables.signals.use_poller(Poller(tables.signals, tables.look, 0.002, "test database"))
+    tables.signals = PostgresSignals(
+        "alkstore", None, None, tables.look, poll_interval=0.002, describe="test database"
+    )
     yield tables
     await tables.signals.end()
 
@@ -159,7 +160,7 @@ async def test_no_session_is_kept(polling, sql):
     async with polling.queue("q").wakes():
         await asyncio.sleep(0.1)
         who = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'alkstore listener'"
-        assert 0 == await sql.fetchval(who)
+        assert 0 == await sql.fetchval(f"{who} AND datname = current_database()")
 
 
 async def test_old_news_wake_nobody(tables):

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-import logging
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-import attrs
 from sqlalchemy import Double, cast, extract, func, select
 from sqlalchemy.dialects.postgresql import asyncpg as asyncpg_dialect
 
@@ -16,12 +14,14 @@ from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.op import Mode, Op
 from alkstore_core.sql.tables import WAITS_REVISION
+from alkstore_core.support.untraced import untraced
 from alkstore_postgres._adapters import adapt
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.driver import AutoDriver
-from alkstore_postgres._connection.hosts import Servers, check_server
-from alkstore_postgres._connection.pool import GRACE, NAME, Connections, own_engine
-from alkstore_postgres._connection.poolers import PoolerError, shares_sessions
+from alkstore_postgres._connection.hosts import check_server
+from alkstore_postgres._connection.lease import GRACE
+from alkstore_postgres._connection.pool import NAME, Connections, own_engine
+from alkstore_postgres._connection.poolers import Connector
 from alkstore_postgres._connection.urls import application_name, describe, places
 from alkstore_postgres._diagnosis import diagnose
 from alkstore_postgres._identity import Home
@@ -29,11 +29,11 @@ from alkstore_postgres._indexes import OPEN_WAIT_S, build_or_warn, missing_index
 from alkstore_postgres._notify.catch_up import CatchUp
 from alkstore_postgres._notify.gate import notify_with
 from alkstore_postgres._notify.notifier import Notifier, notify_committed
-from alkstore_postgres._notify.polling import DEFAULT_INTERVAL, Poller, poll
+from alkstore_postgres._notify.polling import DEFAULT_INTERVAL, poll
 from alkstore_postgres._notify.rechecks import Rechecks
 from alkstore_postgres._notify.signals import PostgresSignals
 from alkstore_postgres._ops.batches import BATCHING
-from alkstore_postgres._schema import database_errors, ensure_schema, records_gate
+from alkstore_postgres._schema import ensure_schema, records_gate
 from alkstore_postgres._session import STEPWISE, JoinedSession, PostgresSession
 from alkstore_postgres._transactions import Transactions
 from alkstore_postgres._vacuum import VACUUM_OPS, Vacuum
@@ -50,13 +50,10 @@ if TYPE_CHECKING:
     from alkstore_core.sql.joining.adapters import Adapter
     from alkstore_core.sql.op import Driver
     from alkstore_core.sql.records_gate import RecordsGate
-    from alkstore_postgres._connection.poolers import Connect
     from alkstore_postgres._notify.polling import Seen
     from alkstore_postgres.opts import PostgresOpts
 
 S = TypeVar("S", bound=PostgresSession)
-
-_log = logging.getLogger(__name__)
 
 NOTIFY_LIMIT: Final = 7999
 """The largest notification payload in bytes. The server rejects 8,000."""
@@ -87,18 +84,21 @@ class PostgresEngine(SqlEngine):
         self._opts = opts
         self._describe = describe(target) if isinstance(target, str) else "Postgres database"
         self._compiler = _compiler.for_schema(opts.schema)
-        self._pooled = opts.pgbouncer
+        only_polls = opts.pgbouncer and opts.listen_url is None
         self.signals: PostgresSignals = PostgresSignals(
             opts.schema,
-            self._connect_listener,
+            self._connect_unpooled,
+            lambda: self._connections.borrow(),  # noqa: PLW0108 - set when the store opens
+            self._poll,
+            poll_interval=opts.poll_interval or (DEFAULT_INTERVAL if only_polls else None),
             catch_up=CatchUp(self._compiler),
             notify=self._notify,
             describe=self._describe,
             connect_timeout=opts.connect_timeout * self._servers_to_try(opts.listen_url),
             name=f"{self._name()} listener",
+            expects_pooler=opts.listen_url is None,
         )
-        if opts.poll_interval is not None or (opts.pgbouncer and opts.listen_url is None):
-            self._start_polling()
+        self._unpooled: Connector | None = None
         self._connections: Connections
         self._driver: AutoDriver
         self._notifier: Notifier
@@ -117,15 +117,7 @@ class PostgresEngine(SqlEngine):
             DatabaseError: the server cannot be reached, or the schema is another release's.
 
         """
-        try:
-            await self._open()
-        except PoolerError:
-            _log.info("the %s is behind a connection pooler", self._describe)
-            self._pooled = True
-            await self._open()
-
-    async def _open(self) -> None:
-        opts = attrs.evolve(self._opts, pgbouncer=self._pooled)
+        opts = self._opts
         own = isinstance(self._target, str)
         engine = own_engine(self._target, opts) if isinstance(self._target, str) else self._target
         time_limit = self._time_limit() if own else None
@@ -133,7 +125,8 @@ class PostgresEngine(SqlEngine):
             engine, opts, self._describe, own=own, time_limit=time_limit
         )
         try:
-            await self._prepare()
+            with untraced():
+                await self._prepare()
         except BaseException:
             await self._stop_index_build()
             await self._connections.close()
@@ -151,7 +144,8 @@ class PostgresEngine(SqlEngine):
             await self._notifier.close()
             self._transactions.close()
             self._transactions = None
-            await self._connections.close()
+            with untraced():
+                await self._connections.close()
 
     def reset_after_fork(self) -> bool:
         """Reset the engine in a forked child process, and return true.
@@ -172,7 +166,8 @@ class PostgresEngine(SqlEngine):
         """
         if self._transactions is None:
             raise DatabaseError("the store is not open")
-        session = await self._transactions.begin()
+        with untraced():
+            session = await self._transactions.begin()
         session.defer = self._notifier.defer
         return self._for_schema(session)
 
@@ -236,8 +231,6 @@ class PostgresEngine(SqlEngine):
         if time_limit is not None:
             time_limit += opts.statement_timeout + GRACE
         await check_server(engine, self._describe, time_limit)
-        if not (self._pooled or isinstance(self._target, str)):
-            await self._reject_pooler()
         revision = await ensure_schema(
             engine, opts.schema, migrate=opts.migrate, time_limit=time_limit
         )
@@ -258,8 +251,8 @@ class PostgresEngine(SqlEngine):
         )
         self._for_schema(self.auto)
         if opts.vacuum and self._records_gate is None:
-            connect = self._connector(None)
-            self._vacuum = Vacuum(self._driver, connect, opts.schema, pooled=self._pooled)
+            connect = partial(connect_like, engine)
+            self._vacuum = Vacuum(self._driver, connect, opts.schema)
             self.auto.on_delete = self._vacuum.finished
         self._transactions = Transactions(
             self._connections,
@@ -279,35 +272,20 @@ class PostgresEngine(SqlEngine):
         if jobs and self._vacuum is not None:
             self._vacuum.finished(jobs)
 
-    async def _reject_pooler(self) -> None:
-        """Raise `PoolerError` if the application's engine connects through a transaction pooler."""
-        lease = await self._connections.take()
-        try:
-            with database_errors(f"cannot use the {self._describe}"):
-                async with asyncio.timeout(self._opts.statement_timeout + GRACE):
-                    shared = await shares_sessions(lease.raw, self._connector(None))
-        except BaseException:
-            await lease.discard()
-            raise
-        await lease.give_back()
-        if shared:
-            raise PoolerError
-
     async def _start_index_build(self, revision: str) -> None:
         if await self._driver.run(Mode.READ, missing_indexes, self.schema, revision):
-            url = self._opts.listen_url if self._pooled else None
-            pooled = self._pooled and url is None
-            building = build_or_warn(self._connector(url), self.schema, revision, pooled=pooled)
+            # Behind a pooler, prefer `listen_url`, because the build then has no timeout.
+            lease = await self._connections.take()
+            await lease.give_back()
+            engine = self._connections.engine
+            connect = partial(connect_like, engine) if lease.bare else self._connect_unpooled
+            building = build_or_warn(connect, self.schema, revision)
             self._index_build = asyncio.create_task(building, name="alkstore index build")
             await asyncio.wait([self._index_build], timeout=OPEN_WAIT_S)
 
     async def _stop_index_build(self) -> None:
         if self._index_build is not None and self._index_build.cancel():
             await asyncio.wait([self._index_build])
-
-    def _start_polling(self) -> None:
-        interval = self._opts.poll_interval or DEFAULT_INTERVAL
-        self.signals.use_poller(Poller(self.signals, self._poll, interval, self._describe))
 
     def _time_limit(self) -> float:
         opts = self._opts
@@ -329,38 +307,13 @@ class PostgresEngine(SqlEngine):
         sending = self._driver.run(Mode.WRITE, notify_with, channel, message)
         sending.add_done_callback(lambda sent: sent.cancelled() or sent.exception())
 
-    def _connector(self, url: str | None) -> Connect:
-        """Return a function that connects outside the pool, to `url` or to the pool's address."""
-        if url is None:
-            return partial(connect_like, self._connections.engine)
-
-        async def connect() -> asyncpg.Connection:
-            return await Servers(url, timeout=self._opts.connect_timeout).connect()
-
-        return connect
-
-    async def _connect_listener(self) -> asyncpg.Connection:
-        """Open the connection for LISTEN.
-
-        A pooler in transaction mode does not support LISTEN. If the address leads to one, switch to
-        polling and raise `PoolerError`.
-        """
-        url = self._opts.listen_url
-        connect = self._connector(url)
-        connection = await connect()
-        try:
-            if not await shares_sessions(connection, connect):
-                if url is not None:
-                    await self._home.check_listener(connection)
-                return connection
-        except BaseException:
-            connection.terminate()
-            raise
-        connection.terminate()
-        if url is not None:
-            _log.warning("listen_url points to a pooler in transaction mode; polling instead")
-        self._start_polling()
-        raise PoolerError
+    async def _connect_unpooled(self) -> asyncpg.Connection:
+        """Connect outside the pool, to `listen_url` or else to the pool's address."""
+        if (url := self._opts.listen_url) is None:
+            return await connect_like(self._connections.engine)
+        if self._unpooled is None:
+            self._unpooled = Connector(url, self._opts.connect_timeout, None, {})
+        return await self._unpooled.connect()
 
 
 def _ignore_wake(topic: Topic, mark: int | None) -> None:

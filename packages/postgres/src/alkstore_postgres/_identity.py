@@ -1,4 +1,4 @@
-"""Identifies a store's database, so that the store never writes to or listens on another."""
+"""Identifies a store's database, so that the store never writes to another."""
 
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ from alkstore_core.sql.drivers.faults import refused
 from alkstore_core.sql.joining.adapters import Adapter, SqlAlchemyAdapter
 from alkstore_core.sql.tables import jobs
 from alkstore_core.support.coroutines import run_blocking
-from alkstore_postgres._connection.dedicated import connect_like
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -156,21 +155,6 @@ class Home:
         except exc.SQLAlchemyError as error:
             raise refused("the joined transaction", error) from error
 
-    async def check_listener(self, connection: asyncpg.Connection) -> None:
-        """Check that a connection would receive this store's notifications.
-
-        Raises:
-            InvalidArgument: It leads to another database.
-
-        """
-        row = await connection.fetchrow(self._sql)
-        if row is not None and not self._identity.matches(_Identity(*row)):
-            await self._refresh()
-        if row is None or not self._identity.matches(_Identity(*row)):
-            raise InvalidArgument(
-                "listen_url points to another database; it must point to the store's database"
-            )
-
     async def _refresh(self) -> None:
         await asyncio.shield(asyncio.wrap_future(self._start_reading()))
 
@@ -189,14 +173,12 @@ class Home:
         return self._reading
 
     async def _read(self) -> None:
-        # Connect outside the pool: if the application shares it, the transactions that are waiting
-        # for this read may hold all of its connections.
-        async with asyncio.timeout(self._timeout):
-            connection = await connect_like(self._connections.engine)
-            try:
-                async with connection.transaction():
-                    row = await connection.fetchrow(self._sql)
-            finally:
-                connection.terminate()
+        # The transactions that wait for this read may hold all of the pool's connections.
+        async with (
+            asyncio.timeout(self._timeout),
+            self._connections.borrow() as connection,
+            connection.transaction(),
+        ):
+            row = await connection.fetchrow(self._sql)
         if row is not None:
             self._identity = _Identity(*row)

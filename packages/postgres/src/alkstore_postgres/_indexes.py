@@ -17,7 +17,7 @@ from sqlalchemy import Text, bindparam, column, func, select, table
 
 from alkstore_core import DatabaseError
 from alkstore_postgres._connection.dedicated import configure_long_lived
-from alkstore_postgres._connection.poolers import PROBE_TIMEOUT, holds, shares_sessions
+from alkstore_postgres._connection.poolers import holds
 from alkstore_postgres._schema import database_errors, lock_key, upgrade_command
 from alkstore_postgres.migrations import added_indexes, concurrent_build, qualified
 
@@ -34,6 +34,7 @@ OPEN_WAIT_S: Final = 2.0
 """Seconds that opening a store waits for an index build, which then continues in the background."""
 
 _POLL_S: Final = 0.2
+_POOLER_WAIT_S: Final = 5.0
 _NO_TIMEOUT: Final = 365 * 86_400.0
 
 _catalog = table("pg_index", column("indexrelid"), column("indisvalid"))
@@ -75,12 +76,11 @@ async def build_indexes(
     schema: str,
     lock_timeout: float = 0,
     *,
-    pooled: bool = False,
     revision: str = "head",
 ) -> None:
     """Build the missing indexes, one process at a time. A `lock_timeout` of 0 waits forever.
 
-    Through a pooler, whether detected or declared by `pooled`, the role's own timeouts apply.
+    Through a pooler, the role's own timeouts apply.
 
     Raises:
         DatabaseError: a build failed or timed out. Calling again starts it over.
@@ -91,14 +91,13 @@ async def build_indexes(
     with database_errors(failed), contextlib.ExitStack() as opened:
         holder = connection = await connect()
         opened.callback(connection.terminate)
-        pooled = pooled or await shares_sessions(connection, connect)
+        pooled = not await configure_long_lived(connection, "alkstore index build")
         if pooled:
             # Through a pooler, a lock can be held only in a transaction. A concurrent build cannot
             # run in one, so a second connection holds the lock.
             holder = await connect()
             opened.callback(holder.terminate)
         else:
-            await configure_long_lived(connection, "alkstore index build")
             await connection.execute(
                 f"SET statement_timeout = 0; SET lock_timeout = {int(lock_timeout * 1000)}"
             )
@@ -112,7 +111,7 @@ async def build_indexes(
             is_valid = _IS_VALID_SQL.format(qualified(schema, name).encode().hex())
             # Use a timeout behind a pooler. If `holder` occupies the pooler's only server session,
             # this query would otherwise wait forever.
-            if not await holds(connection, is_valid, timeout=PROBE_TIMEOUT if pooled else None):
+            if not await holds(connection, is_valid, timeout=_POOLER_WAIT_S if pooled else None):
                 for statement in concurrent_build(schema, name, definition):
                     await connection.execute(statement, timeout=_NO_TIMEOUT)
         await holder.execute("COMMIT" if pooled else f"SELECT pg_advisory_unlock({key}); RESET ALL")
@@ -127,9 +126,9 @@ async def _try_lock(connection: asyncpg.Connection, key: int, *, pooled: bool) -
     return locked
 
 
-async def build_or_warn(connect: Connect, schema: str, revision: str, *, pooled: bool) -> None:
+async def build_or_warn(connect: Connect, schema: str, revision: str) -> None:
     """Build the missing indexes. A failure is only logged, because the store works without them."""
     try:
-        await build_indexes(connect, schema, pooled=pooled, revision=revision)
+        await build_indexes(connect, schema, revision=revision)
     except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
         _log.warning("%s; tasks are slower until you run `%s`", error, upgrade_command(schema))

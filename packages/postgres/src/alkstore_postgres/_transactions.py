@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import asyncpg
-from sqlalchemy import event, exc
+from sqlalchemy import event
 
 from alkstore_core import DatabaseError
 from alkstore_core.completion import to_the_end
@@ -17,16 +18,19 @@ from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op
+from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.driver import TRIES, execute
 from alkstore_postgres._connection.hosts import STANDBY, UnfitError
-from alkstore_postgres._connection.pool import GRACE, classify, lost_prepared_statements, unsent
+from alkstore_postgres._connection.lease import GRACE
+from alkstore_postgres._connection.pool import classify, lost_prepared_statements, unsent
 from alkstore_postgres._connection.tx_connection import RollbackWatch, TxConnection
 from alkstore_postgres._ops.stale_plans import PlanMonitor
 from alkstore_postgres._session import PostgresTxSession
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
 
+    from sqlalchemy.ext.asyncio import AsyncEngine
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
@@ -93,7 +97,7 @@ class Transactions:
                 if raw.is_in_transaction():
                     # A previous user left a transaction open directly on the driver.
                     await raw.execute("ROLLBACK", timeout=self._timeout)
-                await raw.execute(self._connections.begin, timeout=self._timeout)
+                await raw.execute(self._connections.begin(raw), timeout=self._timeout)
                 await connection.adopt(watch)
                 break
             except BaseException as error:
@@ -110,29 +114,15 @@ class Transactions:
             RawDriver(raw, watch, plans, self._compiler, self._now, self._timeout, self._describe),
             self._fire,
             connection,
-            lambda: self._commit(connection, raw, watch),
-            lambda: self._roll_back(connection, raw),
+            lambda: _untraced(self._commit(connection, raw, watch)),
+            lambda: _untraced(self._roll_back(connection, raw)),
         )
         record.info[_LOSE] = connection, session.lose
         return session
 
     async def _connect(self) -> tuple[TxConnection, asyncpg.Connection]:
-        try:
-            engine = self._connections.callers_engine
-            self._connections.make_room()
-            # SQLAlchemy runs in autocommit mode and we send BEGIN and COMMIT ourselves. Postgres
-            # replies ROLLBACK to the COMMIT of a failed transaction, and SQLAlchemy would ignore
-            # that reply and report success.
-            async with asyncio.timeout(self._connections.time_limit):
-                connection = TxConnection(engine.execution_options(isolation_level="AUTOCOMMIT"))
-                await connection.start()
-            raw = await _driver_connection(connection)
-        except exc.TimeoutError as error:
-            raise self._connections.exhausted(error) from error
-        except AlkstoreError:
-            raise
-        except Exception as error:
-            raise self._connections.unreachable(error) from error
+        connection, raw = await self._connections.check_out(_start)
+        connection.on_return = partial(self._connections.take_back, raw)
         if self._connections.is_on_standby(raw):
             await _give_up(connection, raw)
             raise self._connections.unreachable(UnfitError(STANDBY))
@@ -210,9 +200,19 @@ class Transactions:
             asyncio.get_running_loop().call_soon(lose)
 
 
-async def _driver_connection(connection: TxConnection) -> asyncpg.Connection:
+async def _untraced(work: Awaitable[None]) -> None:
+    with untraced():
+        await work
+
+
+async def _start(engine: AsyncEngine) -> tuple[TxConnection, asyncpg.Connection]:
+    # SQLAlchemy runs in autocommit mode and we send BEGIN and COMMIT ourselves. Postgres replies
+    # ROLLBACK to the COMMIT of a failed transaction, and SQLAlchemy would ignore that reply and
+    # report success.
+    connection = TxConnection(engine.execution_options(isolation_level="AUTOCOMMIT"))
+    await connection.start()
     try:
-        return (await connection.get_raw_connection()).driver_connection
+        return connection, (await connection.get_raw_connection()).driver_connection
     except BaseException:
         await connection.close()
         raise
@@ -268,7 +268,8 @@ class RawDriver(Driver):
 
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:  # noqa: ARG002
         """Run an operation to completion, even if the caller is cancelled. `mode` is ignored."""
-        return await to_the_end(asyncio.ensure_future(self._run(op, *args)))
+        with untraced():
+            return await to_the_end(asyncio.ensure_future(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         self._watch.check()

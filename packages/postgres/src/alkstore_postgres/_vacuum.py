@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import contextvars
 import json
 import logging
 import random
@@ -23,6 +22,7 @@ import asyncpg
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.sql.ops import records
+from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._ops import dead_rows, hot_records
 from alkstore_postgres.migrations import qualified
@@ -95,11 +95,10 @@ def _state(next_start: float, horizon: str | None) -> RecordWrite:
 class Vacuum:
     """Vacuums one schema in the background, on a connection outside the pool."""
 
-    def __init__(self, driver: AutoDriver, connect: Connect, schema: str, *, pooled: bool) -> None:
+    def __init__(self, driver: AutoDriver, connect: Connect, schema: str) -> None:
         self._run = driver.run_inline
         self._connect = connect
         self._schema = schema
-        self._pooled = pooled
         self._rows = 0
         self._next_check = time.monotonic() + PAUSE_S
         self._task: asyncio.Task[None] | None = None
@@ -118,7 +117,7 @@ class Vacuum:
             and time.monotonic() >= self._next_check
         ):
             self._rows = 0
-            context = contextvars.Context()
+            context = untraced_context()
             self._task = asyncio.create_task(self._check(), name="alkstore vacuum", context=context)
 
     async def close(self) -> None:
@@ -221,15 +220,12 @@ class Vacuum:
     async def _vacuum(self, table: str) -> None:
         connection = await self._connect()
         try:
-            if not self._pooled:
-                await configure_long_lived(connection, "alkstore vacuum")
+            if await configure_long_lived(connection, "alkstore vacuum"):
                 await connection.execute(f"SET statement_timeout = {int(LONGEST_S * 1000)}")
                 # Make the server stop the vacuum if this process dies. Some operating systems do
                 # not support the setting.
                 with contextlib.suppress(asyncpg.PostgresError):
                     await connection.execute("SET client_connection_check_interval = '1s'")
-            elif connection.is_in_transaction():
-                await connection.execute("COMMIT")
             # Do not truncate the table. That takes an exclusive lock, and new rows would soon need
             # the freed pages again.
             options = "TRUNCATE false, SKIP_LOCKED, PARALLEL 0"

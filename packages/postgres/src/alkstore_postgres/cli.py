@@ -15,7 +15,6 @@ from alkstore_core import DatabaseError
 from alkstore_postgres._connection.dedicated import connect_like
 from alkstore_postgres._connection.hosts import check_server
 from alkstore_postgres._connection.pool import own_engine
-from alkstore_postgres._connection.poolers import PoolerError
 from alkstore_postgres._connection.urls import apply_url_options, describe, places
 from alkstore_postgres._indexes import build_indexes, has_all_indexes
 from alkstore_postgres._schema import LOCK_TIMEOUT, ensure_schema, is_known, revision_of
@@ -44,16 +43,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if parsed.command != "sql" and not parsed.url:
         parser.error(f"no database given: pass --url, or set {URL}")
     try:
-        opts = PostgresOpts(schema=parsed.schema, pool_size=1)
+        opts = PostgresOpts(schema=parsed.schema)
         if parsed.command == "sql":
             print(_sql(parsed.schema, parsed.since), end="")  # noqa: T201 - command output
             return OK
         opts = attrs.evolve(opts, connect_timeout=parsed.timeout)
-        try:
-            return asyncio.run(_online(parsed.command, parsed.url, opts))
-        except PoolerError:
-            opts = attrs.evolve(opts, pgbouncer=True)
-            return asyncio.run(_online(parsed.command, parsed.url, opts))
+        return asyncio.run(_online(parsed.command, parsed.url, opts))
     except (DatabaseError, ValueError) as error:
         print(f"alkstore-postgres: {error}", file=sys.stderr)  # noqa: T201 - command output
         return FAILED
@@ -115,7 +110,7 @@ async def _online(command: str, url: str, opts: PostgresOpts) -> int:
             return await _check(engine, opts.schema, before, time_limit)
         else:
             await check_server(engine, describe(url), time_limit)
-            after = await _upgrade(engine, opts.schema, time_limit, pooled=opts.pgbouncer)
+            after = await _upgrade(engine, opts.schema, time_limit)
             done = "is at" if before == after else f"went from {before or 'nothing'} to"
             _tell(f"schema {opts.schema!r} {done} revision {after}")
     finally:
@@ -123,13 +118,13 @@ async def _online(command: str, url: str, opts: PostgresOpts) -> int:
     return OK
 
 
-async def _upgrade(engine: AsyncEngine, schema: str, time_limit: float, *, pooled: bool) -> str:
+async def _upgrade(engine: AsyncEngine, schema: str, time_limit: float) -> str:
     revision = await ensure_schema(
         engine, schema, migrate=True, time_limit=time_limit, required=True
     )
     if not await has_all_indexes(engine, schema, time_limit):
         try:
-            await build_indexes(partial(connect_like, engine), schema, LOCK_TIMEOUT, pooled=pooled)
+            await build_indexes(partial(connect_like, engine), schema, LOCK_TIMEOUT)
         except DatabaseError as error:
             raise DatabaseError(
                 f"{error}. The schema is usable. An index build waits for all older transactions; "

@@ -68,7 +68,10 @@ class PostgresOpts:
     """
 
     pool_size: int = attrs.field(default=10, validator=_connections)
-    """The maximum number of pooled connections. Ignored if you pass your own engine."""
+    """The maximum number of pooled connections. Ignored if you pass your own engine.
+
+    Connections open on demand. All but one close after five idle seconds.
+    """
 
     pool_timeout: float = attrs.field(default=10.0, converter=to_seconds, validator=_seconds)
     """Seconds to wait for a free connection before raising `DatabaseError`.
@@ -95,7 +98,7 @@ class PostgresOpts:
     """Whether the store connects through a pooler in transaction mode.
 
     Disables named prepared statements and session settings. Without `listen_url`, the store polls
-    for changes. A store that detects a pooler when it opens does the same by itself.
+    for changes. A store does the same by itself unless its connections prove to be direct.
     """
 
     poll_interval: float | None = attrs.field(
@@ -103,7 +106,7 @@ class PostgresOpts:
     )
     """Poll the tables at this interval, in seconds, instead of using LISTEN.
 
-    Behind a pooler without `listen_url`, the default is 0.5. New jobs, events, results,
+    Without it, a store polls every 0.5 s while LISTEN does not work. New jobs, events, results,
     cancellations and pauses are noticed up to one interval later. `listen` raises `NotSupported`,
     because polling cannot detect notifications.
     """

@@ -22,7 +22,7 @@ from alkstore_core.sql.op import Mode, Op
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Hashable, Iterator, Mapping, Sequence
 
-    from alkstore_postgres._connection.pool import Lease
+    from alkstore_postgres._connection.lease import Lease
 
 T = TypeVar("T")
 

@@ -6,6 +6,8 @@ from typing import TYPE_CHECKING, Final
 
 from sqlalchemy.util import greenlet_spawn
 
+from alkstore_postgres._connection.poolers import is_direct
+
 if TYPE_CHECKING:
     import asyncpg
     from sqlalchemy.ext.asyncio import AsyncEngine
@@ -40,13 +42,16 @@ async def connect_like(engine: AsyncEngine) -> asyncpg.Connection:
     return connection
 
 
-async def configure_long_lived(connection: asyncpg.Connection, name: str) -> None:
-    """Configure a connection that will stay open and mostly idle."""
+async def configure_long_lived(connection: asyncpg.Connection, name: str) -> bool:
+    """If the connection is direct, configure it to stay open and mostly idle, and return true."""
     # The application's "connect" event handler may have begun a transaction. Our statements would
     # not commit inside it, and a LISTEN session that idles in a transaction eventually fills the
     # NOTIFY queue.
     if connection.is_in_transaction():
         await connection.execute("COMMIT")
-    # No client-side keepalive is needed: the listener checks an idle connection with a query.
+    if not await is_direct(connection):
+        return False
+    # No client-side keepalive is needed: the listener is tested with a notification.
     settings = {**DEAD_CLIENT_SETTINGS, "application_name": name, "idle_session_timeout": "0"}
     await connection.execute(_SET, list(settings), list(settings.values()))
+    return True

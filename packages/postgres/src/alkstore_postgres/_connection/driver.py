@@ -15,10 +15,10 @@ from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
+from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.batching import Coalescer, RefusedError
+from alkstore_postgres._connection.lease import GRACE
 from alkstore_postgres._connection.pool import (
-    BEGIN,
-    GRACE,
     classify,
     lost_prepared_statements,
     unsent,
@@ -30,7 +30,8 @@ if TYPE_CHECKING:
 
     from alkstore_core.sql.drivers.compile import Compiler, Request
     from alkstore_postgres._connection.batching import Batching
-    from alkstore_postgres._connection.pool import Connections, Lease
+    from alkstore_postgres._connection.lease import Lease
+    from alkstore_postgres._connection.pool import Connections
 
 T = TypeVar("T")
 
@@ -103,7 +104,8 @@ class AutoDriver(Driver):
         Unlike `run`, this works after `close`, and cancelling the caller aborts the operation.
         """
         try:
-            return await self._perform(None, Mode.READ, op, *args)
+            with untraced():
+                return await self._perform(None, Mode.READ, op, *args)
         except (LostError, RefusedError) as error:
             raise self._translate(error) from error.__cause__
 
@@ -114,7 +116,8 @@ class AutoDriver(Driver):
             await asyncio.wait(self._tasks)
 
     def _start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
-        task = asyncio.get_running_loop().create_task(work)
+        with untraced():
+            task = asyncio.get_running_loop().create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task
@@ -189,7 +192,7 @@ class AutoDriver(Driver):
         try:
             raw = lease.raw
             if op not in self._stepwise:
-                await self._plain(raw, BEGIN)
+                await self._plain(raw, self._connections.begin_call)
                 value = await drive_async(steps, partial(self._execute, raw))
                 await self._plain(raw, "COMMIT", committing=True)
             elif lease.bare:
@@ -217,7 +220,7 @@ class AutoDriver(Driver):
             await lease.give_back()
 
     async def _execute_and_commit(self, raw: asyncpg.Connection, request: Request) -> Result:
-        await self._plain(raw, BEGIN)
+        await self._plain(raw, self._connections.begin_call)
         result = await self._execute(raw, request)
         await self._plain(raw, "COMMIT", committing=True)
         return result

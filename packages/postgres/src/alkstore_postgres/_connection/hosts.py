@@ -54,6 +54,13 @@ class UnfitError(ConnectionError):
 class Connection(asyncpg.Connection):  # type: ignore[misc]
     """An asyncpg connection whose `close` times out if the server does not respond."""
 
+    is_direct = False
+    """Whether the connection is proved to have a session to itself, with the store's settings."""
+
+    async def prepare(self, query: str, *, name: str | None = None, **options: Any) -> Any:
+        """Prepare a statement for SQLAlchemy. On a session that may be shared, it gets no name."""
+        return await super().prepare(query, name=name if self.is_direct else "", **options)
+
     async def close(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - asyncpg's
         """Close gracefully, or abort after `timeout` seconds (one by default)."""
         # asyncpg's own timeout does not cover its wait for a cancelled statement.
@@ -96,7 +103,7 @@ class Servers:
         self._options = self._parameters.arguments | options
         self._good = 0
 
-    async def connect(self) -> asyncpg.Connection:
+    async def connect(self) -> Connection:
         """Connect to the first usable server.
 
         Raises `DatabaseError` for an invalid URL, hiding asyncpg's message because it may quote the
@@ -123,10 +130,10 @@ class Servers:
         yield good
         yield from (number for number in range(len(self._places)) if number != good)
 
-    async def _try(self, place: Place | None) -> asyncpg.Connection:
+    async def _try(self, place: Place | None) -> Connection:
         where: dict[str, Any] = {} if place is None else place._asdict()
         try:
-            connection = await asyncpg.connect(
+            connection: Connection = await asyncpg.connect(
                 self._dsn,
                 **where,
                 **self._options,
@@ -160,9 +167,8 @@ class Servers:
     def _fault(self, connection: asyncpg.Connection) -> str | None:
         if is_standby(connection):
             return STANDBY
-        if self._wanted == "read-write" and _setting_is_on(
-            connection, "default_transaction_read_only"
-        ):
+        must_write = self._wanted == "read-write" or len(self._places) > 1
+        if must_write and _setting_is_on(connection, "default_transaction_read_only"):
             return _READ_ONLY
         return None
 
@@ -202,7 +208,7 @@ async def check_server(engine: AsyncEngine, describe: str, time_limit: float | N
 def _setting_is_on(connection: asyncpg.Connection, setting: str) -> bool:
     # The server reports these settings whenever they change, so no query is needed. A closed
     # connection has no settings, so return false. The caller gets an error when it next uses the
-    # connection.
+    # connection. A pooler may not report the settings at all.
     return not connection.is_closed() and getattr(connection.get_settings(), setting, "off") == "on"
 
 

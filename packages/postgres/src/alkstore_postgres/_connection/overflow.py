@@ -37,8 +37,11 @@ class OverflowGuard:
 
     async def wait(self, pool: Pool) -> None:
         """If a checkout would open an overflow connection, first wait briefly for a free one."""
-        if not (self._in_use and _would_overflow(pool)):
-            return
+        if self._in_use and _would_overflow(pool):
+            await self.wait_for_return()
+
+    async def wait_for_return(self) -> None:
+        """Wait briefly for a call to return its connection."""
         ticket = asyncio.get_running_loop().create_future()
         self._waiting[ticket] = None
         try:
@@ -79,4 +82,4 @@ def _would_overflow(pool: Pool) -> bool:
         return False
     # A pool that has reached `max_overflow` makes callers wait instead of opening a connection.
     # That limit has no public accessor.
-    return 0 <= pool.overflow() != getattr(pool, "_max_overflow", None)
+    return 0 <= pool.overflow() != pool._max_overflow  # noqa: SLF001

@@ -1,31 +1,29 @@
-"""Detect a connection pooler that the user has not declared.
+"""Open connections that leave nothing on a server session that may be shared.
 
-The checks leave no setting, lock or named statement behind, because a pooler would pass the
-session on to the application's other clients.
+A pooler in transaction mode passes a session on to the application's other clients, and no test can
+rule one out. So a connection gets session settings, session locks and named statements only if it
+is proved to be direct.
 """
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
+import logging
 from typing import TYPE_CHECKING, Any, Final
 
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+import asyncpg
 
-    import asyncpg
+from alkstore_postgres._connection.hosts import Connection, Servers
+from alkstore_postgres._connection.urls import describe
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping
 
     Connect = Callable[[], Awaitable[asyncpg.Connection]]
 
-ROUNDS: Final = 5
-"""How many times to test for a pooler. A busy pooler can look direct in a single test."""
+_log = logging.getLogger("alkstore_postgres._engine")  # The name that releases have used.
 
-PROBE_TIMEOUT: Final = 5.0
-"""Seconds to wait for a second server session, which a full session-mode pooler never grants."""
-
-
-class PoolerError(Exception):
-    """The address belongs to a pooler that cannot provide what the caller needs."""
+# A proxy may accept startup parameters and ignore them.
+_APPLIED: Final = "current_setting('plan_cache_mode') = 'force_generic_plan'"
 
 
 async def holds(connection: asyncpg.Connection, condition: str, **options: Any) -> bool:
@@ -34,76 +32,60 @@ async def holds(connection: asyncpg.Connection, condition: str, **options: Any) 
     return status == "SELECT 1"
 
 
-async def shares_sessions(connection: asyncpg.Connection, connect: Connect) -> bool:
-    """Return whether a pooler in transaction mode serves the connection.
+async def is_direct(connection: asyncpg.Connection, also: str = "true", **options: Any) -> bool:
+    """Return whether the connection has a session to itself, and the condition `also` holds.
 
-    Args:
-        connection: An idle connection.
-        connect: Opens a second connection to the same address, if the first has a proxy.
-
+    A pooler announces a made-up process id, to route cancel requests. Only a direct connection is
+    told its backend's real one.
     """
-    # A proxy announces a made-up process id, to route cancel requests. If the announced id is the
-    # backend's real one, the connection is direct.
-    if await holds(connection, f"pg_backend_pid() = {int(connection.get_server_pid())}"):
-        return False
-    own = await _backend(connection)
-    with contextlib.suppress(TimeoutError):
-        async with asyncio.timeout(PROBE_TIMEOUT):
-            other = await connect()
-        try:
-            for _ in range(ROUNDS):
-                # A pooler hands out either its most recently used session or the next one in
-                # rotation. In the first case both connections see the same backend. In the second,
-                # our connection's backend changes.
-                if own != await _backend(connection):
-                    return True
-                async with asyncio.timeout(PROBE_TIMEOUT):
-                    if own == await _backend(other):
-                        return True
-                if own != await _backend(connection):
-                    return True
-        finally:
-            other.terminate()
-    return False
+    pid = int(connection.get_server_pid())
+    return await holds(connection, f"pg_backend_pid() = {pid} AND {also}", **options)
 
 
-def rejecting_poolers(connect: Connect, applied: str) -> Connect:
-    """Wrap a pool's `connect`, so that its first connection raises `PoolerError` for a pooler.
+class Connector:
+    """Connects with session settings until it meets a pooler, and from then on without them."""
 
-    Args:
-        connect: Opens a connection with settings as startup parameters.
-        applied: A SQL condition that holds if those settings have reached the server.
+    def __init__(
+        self, url: str, timeout: float, name: str | None, settings: Mapping[str, str] | None
+    ) -> None:
+        """Parse the URL. `name` is the sessions' name. Without `settings`, assume a pooler."""
+        named = {} if name is None else {"application_name": name}
+        self._describe = describe(url)
+        self._condition = _APPLIED if settings else "true"
+        self._direct = None
+        if settings is not None:
+            self._direct = Servers(url, timeout=timeout, server_settings={**named, **settings})
+        # A pooler may report outdated server status, so do not use it to detect standbys.
+        self._pooled = Servers(
+            url,
+            timeout=timeout,
+            skip_read_only=False,
+            server_settings=named,
+            statement_cache_size=0,
+        )
 
-    """
-    checked = False
-
-    async def connect_checked() -> asyncpg.Connection:
-        nonlocal checked
-        if checked:
-            return await connect()
-        try:
-            connection = await connect()
-        except Exception as error:
-            if "unsupported startup parameter" in str(error):
-                raise PoolerError from error
-            raise
-        try:
-            if not await holds(connection, applied) or await shares_sessions(connection, connect):
-                raise PoolerError  # noqa: TRY301 - the connection is closed on any failure
-        except BaseException:
-            connection.terminate()
-            raise
-        checked = True
+    async def connect(self) -> Connection:
+        """Open a connection. Its `is_direct` says whether the settings apply."""
+        if self._direct is not None and (direct := await self._try_direct(self._direct)):
+            return direct
+        connection = await self._pooled.connect()
+        if self._direct is not None:
+            _log.info("the %s is behind a connection pooler", self._describe)
+            self._direct = None
         return connection
 
-    return connect_checked
-
-
-async def _backend(connection: asyncpg.Connection) -> int:
-    # Preparing and executing are two requests, and a pooler sends both to the same session only
-    # inside a transaction.
-    await connection.execute("BEGIN")
-    statement = await connection.prepare("SELECT pg_backend_pid()", name="")
-    pid: int = await statement.fetchval()
-    await connection.execute("COMMIT")
-    return pid
+    async def _try_direct(self, servers: Servers) -> Connection | None:
+        try:
+            connection = await servers.connect()
+        except asyncpg.FeatureNotSupportedError:  # RDS Proxy
+            return None
+        except Exception as error:
+            if "unsupported startup parameter" in str(error):  # PgBouncer
+                return None
+            raise
+        try:
+            connection.is_direct = await is_direct(connection, self._condition)
+        finally:
+            if not connection.is_direct:
+                connection.terminate()
+        return connection if connection.is_direct else None

@@ -11,9 +11,11 @@ from sqlalchemy import event
 from sqlalchemy.ext.asyncio import AsyncConnection
 
 from alkstore_core import DatabaseError
-from alkstore_postgres._connection.pool import GRACE
+from alkstore_postgres._connection.lease import GRACE
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     import asyncpg
     from sqlalchemy import Connection
     from sqlalchemy.ext.asyncio import AsyncTransaction
@@ -67,6 +69,8 @@ class TxConnection(AsyncConnection):
     """A connection on which the application can roll back, but only the store can commit."""
 
     watch: RollbackWatch | None = None
+    on_return: Callable[[], Awaitable[None]] | None = None
+    """Called right after `close` has returned the connection to SQLAlchemy's pool."""
     _invalidation: tuple[ConnectionPoolEntry, object, Any] | None = None
 
     def note_invalidation(self, entry: ConnectionPoolEntry) -> None:
@@ -74,7 +78,9 @@ class TxConnection(AsyncConnection):
         self._invalidation = entry, entry.dbapi_connection, getcurrent()
         # After a rollback SQLAlchemy would reconnect, and run the application's next statements in
         # a transaction that nothing ends. No public setting prevents that.
-        setattr(self.sync_connection, "_Connection__can_reconnect", False)  # noqa: B010
+        connection: Any = self.sync_connection
+        del connection._Connection__can_reconnect  # noqa: SLF001 - raises if it was renamed
+        connection._Connection__can_reconnect = False  # noqa: SLF001
 
     async def wait_for_invalidation(self) -> bool:
         """Wait while another task is invalidating this connection. Return false on a timeout.
@@ -107,7 +113,14 @@ class TxConnection(AsyncConnection):
 
     async def close(self) -> None:
         """Close the connection, and keep it out of the pool if its transaction is still open."""
-        if self.watch is not None and self.watch.raw is not None and not self.closed:
-            await self.rollback()
-            await self.invalidate()
+        if self.watch is not None and self.watch.raw is not None:
+            if self.closed:
+                self.watch.raw.terminate()  # The application closed `sync_connection` itself.
+            else:
+                await self.rollback()
+                await self.invalidate()
+        on_return, self.on_return = self.on_return, None
+        was_pooled = self.closed or self.invalidated
         await super().close()
+        if on_return is not None and not was_pooled:
+            await on_return()

@@ -61,6 +61,7 @@ class Parameters(NamedTuple):
     socket_options: list[tuple[int, int, int]]
     connect_timeout: float | None
     pgbouncer: bool
+    pool_size: int | None
     poll_interval: float | None
     listen_url: str | None
     vacuum: bool
@@ -89,6 +90,7 @@ def translate(given: Mapping[str, str]) -> Parameters:
         query.setdefault("search_path", path)
     timeouts = [_pop_positive(query, name) for name in ("connect_timeout", "timeout")]
     return Parameters(
+        pool_size=_pop_pool_size(query),
         poll_interval=_pop_interval(query),
         listen_url=query.pop("listen_url", None),
         socket_options=_pop_socket_options(query),
@@ -105,6 +107,17 @@ def _pop_flag(query: dict[str, str], name: str, default: str) -> bool:
     if given.lower() not in ("true", "1", "false", "0"):
         raise InvalidArgument(f"{name} in the Postgres URL must be true or false, not {given!r}")
     return given.lower() in ("true", "1")
+
+
+def _pop_pool_size(query: dict[str, str]) -> int | None:
+    if (given := query.pop("pool_size", None)) is None:
+        return None
+    with contextlib.suppress(ValueError):
+        if (size := int(given)) > 0:
+            return size
+    raise InvalidArgument(
+        f"pool_size is {given!r} in the Postgres URL; it must be an integer of 1 or more"
+    )
 
 
 def _pop_interval(query: dict[str, str]) -> float | None:

@@ -117,6 +117,8 @@ def apply_url_options(url: str, opts: PostgresOpts) -> PostgresOpts:
             _log.warning("listening will fail, because listen_url is invalid: %s", error)
     if parameters.connect_timeout and opts.connect_timeout == PostgresOpts().connect_timeout:
         opts = attrs.evolve(opts, connect_timeout=parameters.connect_timeout)
+    if parameters.pool_size and opts.pool_size == PostgresOpts().pool_size:
+        opts = attrs.evolve(opts, pool_size=parameters.pool_size)
     return attrs.evolve(
         opts,
         pgbouncer=opts.pgbouncer or parameters.pgbouncer,

@@ -16,6 +16,8 @@ from alkstore_core.spi import Topic
 from alkstore_core.sql.dialect import FOREVER, Elements
 from alkstore_core.sql.expressions import ONE, ZERO, as_json
 from alkstore_core.sql.tables import READY, events, jobs
+from alkstore_postgres._connection.pool import BEGIN
+from alkstore_postgres._connection.poolers import is_direct
 from alkstore_postgres._ops.claim_cursor import MADE_READY
 
 if TYPE_CHECKING:
@@ -35,6 +37,7 @@ SET default_transaction_isolation = 'read committed';
 SET plan_cache_mode = force_generic_plan; SET enable_seqscan = off; SET enable_bitmapscan = off;
 SET enable_sort = off; SET jit = off
 """
+_BEGIN: Final = f"{BEGIN}; {_SETTINGS.replace('SET ', 'SET LOCAL ')}"
 
 SNAPSHOT = select(literal_column("CAST(pg_current_snapshot() AS text)", Text))
 
@@ -89,7 +92,7 @@ class CatchUp:
         self._connection: asyncpg.Connection | None = None
         self._snapshot: str | None = None
         self._offsets: dict[str, int | None] = {}
-        self._warned = False
+        self._is_direct = self._warned = False
 
     async def poll(self, connection: asyncpg.Connection, topics: Iterable[Topic]) -> list[Topic]:
         """Return the topics that got new work since the previous poll.
@@ -104,7 +107,9 @@ class CatchUp:
             # A new connection may lead to another server, with other transaction ids and offsets,
             # so forget the snapshot.
             self._connection, self._snapshot = connection, None
-            await connection.execute(_SETTINGS)
+            self._is_direct = await is_direct(connection)
+            if self._is_direct:
+                await connection.execute(_SETTINGS)
         try:
             return await self._changed(connection, watched)
         except asyncpg.LockNotAvailableError:
@@ -124,18 +129,32 @@ class CatchUp:
             rows: list[Any] = await connection.fetch(request.sql, *request.arguments)
             return rows
 
+        async def read(statement: Executable, **given: str) -> list[Any]:
+            if self._is_direct:
+                return await fetch(statement, **given)
+            # The session may be shared, so the settings must end with a transaction.
+            await connection.execute(_BEGIN)
+            try:
+                rows = await fetch(statement, **given)
+            except asyncpg.PostgresError:
+                await connection.execute("ROLLBACK")
+                raise
+            await connection.execute("COMMIT")
+            return rows
+
         previous = self._snapshot
         ((snapshot,),) = await fetch(SNAPSHOT)
         streams = [topic.name for topic in watched if topic.kind == "stream"]
+        offsets = self._offsets.copy() if previous == snapshot else {}
+        unknown = [name for name in streams if name not in offsets]
         changed: list[Topic] = []
         if previous is not None and previous != snapshot and len(streams) < len(watched):
-            rows = await fetch(NEWLY_READY, ranges=as_json(ended_between(previous, snapshot)))
+            rows = await read(NEWLY_READY, ranges=as_json(ended_between(previous, snapshot)))
             changed += (Topic("queue", name) for (name,) in rows)
-        offsets = self._offsets.copy() if previous == snapshot else {}
-        if unknown := [name for name in streams if name not in offsets]:
+        if unknown:
             # Only each stream's highest offset is compared, so a lower offset that commits late
             # wakes nobody. Readers that were waiting for it retry on a timer; see `rechecks`.
-            for name, last in await fetch(LAST_OFFSETS, streams=as_json(unknown)):
+            for name, last in await read(LAST_OFFSETS, streams=as_json(unknown)):
                 offsets[name] = last
                 if last is not None and last != self._offsets.get(name):
                     changed.append(Topic("stream", name))

@@ -1,4 +1,4 @@
-"""Maintain the LISTEN connection and reconnect after an outage."""
+"""Maintain the LISTEN connection, and trust it only while test notifications reach it."""
 
 from __future__ import annotations
 
@@ -8,20 +8,23 @@ import logging
 import random
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core import Closed, DatabaseError
+from alkstore_core import Closed, DatabaseError, NotSupported
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
-from alkstore_postgres._connection.poolers import PoolerError
+from alkstore_postgres._notify.probe import DeafError, Probe
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
     import asyncpg
 
+    from alkstore_postgres._notify.probe import Borrow
+
 _log = logging.getLogger(__name__)
 
-LIVENESS: Final = 20.0
-"""Seconds of silence from the server before a liveness check."""
+LIVENESS: Final = 10.0
+"""Seconds between test notifications."""
 
 POLL_INTERVAL: Final = 0.75
 """Seconds between polls for work whose notification was lost."""
@@ -33,67 +36,76 @@ MIN_DELAY: Final = 0.1
 MAX_DELAY: Final = 30.0
 """Bounds in seconds on the reconnection delay, which doubles after each failure."""
 
+POOLER_DELAY: Final = 300.0
+"""The reconnection delay in seconds behind a pooler that has never delivered a notification."""
+
 CLOSE_TIMEOUT: Final = 1.0
 """Seconds to wait for a graceful close."""
 
 _CLOSED: Final = "the store was closed"
 
-# The liveness query. It also detects a server that has become a standby, which never delivers
-# notifications.
-ALIVE: Final = "SELECT NOT pg_is_in_recovery()"
-
-
-class LostError(Exception):
-    """The listening connection is no longer usable."""
+NO_CHANNELS: Final = (
+    "listen() is unavailable with poll_interval or through a pooler in transaction mode, because "
+    "polling cannot detect notifications; give listen_url, set to an address that supports "
+    "LISTEN, and no poll_interval"
+)
 
 
 class Listener:
     """Runs LISTEN on a dedicated connection, from a background task.
 
     The connection and the task exist only while there are subscribers, and the task reconnects
-    after any failure. The connection runs only LISTEN, UNLISTEN, a liveness check and the catch-up
-    poll, each statement in its own transaction.
+    after any failure. The connection runs only LISTEN, UNLISTEN and the catch-up poll.
     """
 
     def __init__(
         self,
         connect: Callable[[], Awaitable[asyncpg.Connection]],
+        borrow: Borrow,
         wanted: Callable[[], Iterable[str]],
         heard: Callable[[str, str], None],
-        back: Callable[[], None],
+        changed: Callable[[], None],
         poll: Callable[[asyncpg.Connection], Awaitable[None]],
         *,
         describe: str,
         connect_timeout: float = REPLY_TIMEOUT,
         name: str = "alkstore listener",
+        expects_pooler: bool = False,
         liveness: float = LIVENESS,
         reply_timeout: float = REPLY_TIMEOUT,
     ) -> None:
         """Configure the listener, which connects on the first `listen`.
 
-        `wanted` returns the channels to listen on, and `heard` is called with each notified
-        channel and its payload. `back` is called once listening has resumed after an outage. `poll`
-        runs at intervals, and before each `listen` returns. `name` is the session's
-        `application_name`.
+        `borrow` lends a connection to send test notifications. `wanted` returns the channels to
+        listen on, and `heard` is called with each notified channel and its payload. `changed` is
+        called when `is_failing` changes. `poll` runs at intervals, and before each `listen`
+        returns. `name` is the session's `application_name`. With `expects_pooler`, a pooler that
+        does not carry LISTEN is no reason for a warning.
         """
         self._connect = connect
+        self._borrow = borrow
         self._wanted = wanted
         self._heard = heard
-        self._back = back
+        self._changed = changed
         self._poll = poll
         self._describe = describe
         self._connect_timeout = connect_timeout
         self._name = name
+        self._expects_pooler = expects_pooler
         self._liveness = liveness
         self._reply_timeout = reply_timeout
         self._bell = asyncio.Event()
         self._requests: list[asyncio.Future[None]] = []
         self._task: asyncio.Task[None] | None = None
         self._closed = False
-        self._up = False
-        self._missed = False
+        self._up = self._has_worked = False
         self._failures = 0
-        self._last_word = 0.0
+        self._retry_at = 0.0
+
+    @property
+    def is_failing(self) -> bool:
+        """Whether the last attempt to listen, or the last test notification, has failed."""
+        return self._failures > 0
 
     async def listen(self) -> None:
         """Wait until all wanted channels are active and earlier notifications have arrived.
@@ -105,18 +117,18 @@ class Listener:
         """
         if self._closed:
             raise Closed(_CLOSED)
-        loop = asyncio.get_running_loop()
-        request: asyncio.Future[None] = loop.create_future()
+        request: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._requests.append(request)
-        self._bell.set()
-        if self._task is None:
-            self._task = loop.create_task(self._run())
-            self._task.add_done_callback(self._on_task_done)
+        self.look()
         await request
 
     def look(self) -> None:
         """Ask the task to update its channels, without waiting for it."""
         self._bell.set()
+        if self._task is None and (self._requests or any(self._wanted())):
+            # The task must not inherit the first subscriber's trace or connection pool.
+            self._task = asyncio.create_task(self._run(), context=untraced_context())
+            self._task.add_done_callback(self._on_task_done)
 
     async def close(self) -> None:
         """Stop the background task and close the connection. Idempotent."""
@@ -130,21 +142,16 @@ class Listener:
     async def _run(self) -> None:
         try:
             # Nothing is awaited between this check and `_end`, so no new request can be missed.
-            while not self._closed and (self._requests or any(self._wanted())):
+            while await self._pause():
                 try:
                     await self._session()
-                except PoolerError:
-                    # `connect` has switched the subscribers to polling.
-                    self._settle(len(self._requests), None)
                 except Exception as error:  # noqa: BLE001 - reconnect after any failure
-                    self._up, lost = False, self._up
-                    await self._pause(error, lost=lost)
+                    self._fail(error)
         finally:
             self._end()
 
     def _end(self) -> None:
-        self._task = None
-        self._missed = False
+        self._task, self._up = None, False
         self._settle(len(self._requests), self._over)
 
     def _over(self) -> Exception:
@@ -162,9 +169,12 @@ class Listener:
         async with asyncio.timeout(self._connect_timeout):
             connection = await self._connect()
         try:
-            await self._ask(configure_long_lived(connection, self._name))
+            is_direct = await self._ask(configure_long_lived(connection, self._name))
             connection.add_termination_listener(self._on_end)
-            await self._serve(connection)
+            probe = Probe(connection, self._borrow, self._reply_timeout)
+            await probe.start(is_direct=is_direct, is_new=not self._has_worked)
+            self._has_worked = True
+            await self._serve(connection, probe)
         except BaseException:
             # Abort, because a graceful close would hang on an unresponsive server.
             connection.terminate()
@@ -173,10 +183,10 @@ class Listener:
         with contextlib.suppress(Exception):
             await connection.close(timeout=CLOSE_TIMEOUT)
 
-    async def _serve(self, connection: asyncpg.Connection) -> None:
+    async def _serve(self, connection: asyncpg.Connection, probe: Probe) -> None:
         listening: set[str] = set()
         now = asyncio.get_running_loop().time
-        next_poll = now()
+        next_poll, next_check = now(), now() + self._liveness
         while not self._closed:
             self._bell.clear()
             waiting = len(self._requests)
@@ -188,24 +198,22 @@ class Listener:
                     await self._poll(connection)
                 next_poll = now() + POLL_INTERVAL
             self._up = True
-            if self._failures:
+            # Polling must go on until the channels of all subscribers are active.
+            if self._failures and listening.issuperset(self._wanted()):
                 _log.info("listening to the %s again", self._describe)
                 self._failures = 0
-            if self._missed:
-                self._missed = False
-                self._back()
+                self._changed()
             self._settle(waiting, None)
-            next_check = self._last_word + self._liveness
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout_at(min(next_poll, next_check)):
                     await self._bell.wait()
-            if now() >= next_check and not self._bell.is_set():
+            if connection.is_closed():
+                raise ConnectionError("the server closed the connection")
+            if now() >= next_check and not self._closed:
                 if not self._requests and not any(self._wanted()):
                     return
-                if not await self._ask(connection.fetchval(ALIVE)):
-                    raise LostError("the server is a standby now")
-            if connection.is_closed():
-                raise LostError("the server closed the connection")
+                await probe.check()
+                next_check = now() + self._liveness
 
     async def _update_channels(self, connection: asyncpg.Connection, listening: set[str]) -> None:
         """LISTEN on exactly the wanted channels, and receive notifications already sent."""
@@ -220,33 +228,41 @@ class Listener:
             asked = False
         if asked:
             # The server delivers the notifications of earlier commits before this query's reply.
-            await self._ask(connection.fetchval("SELECT 1"))
+            await self._ask(connection.execute("SELECT 1"))
 
     async def _ask(self, answer: Awaitable[Any]) -> Any:
         async with asyncio.timeout(self._reply_timeout):
-            value = await answer
-        self._last_word = asyncio.get_running_loop().time()
-        return value
+            return await answer
 
-    async def _pause(self, error: Exception, *, lost: bool) -> None:
-        """Log a connection failure and wait before reconnecting."""
-        detail = reason(error) or type(error).__name__
+    def _fail(self, error: Exception) -> None:
+        """Start polling if this is the first failure, and set the time of the next attempt."""
+        text = f"cannot listen to the {self._describe}: {reason(error) or type(error).__name__}"
+        pooled = isinstance(error, DeafError) and error.is_pooler
+        level = logging.INFO if pooled and self._expects_pooler else logging.WARNING
+        _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
         longest = min(MIN_DELAY * 2 ** min(self._failures, 16), MAX_DELAY)
         # Add jitter, so that clients do not all reconnect at the same moment.
-        pause = random.uniform(longest / 2, longest)  # noqa: S311 - not for security
+        pause = (POOLER_DELAY if pooled else longest) * random.uniform(0.5, 1)  # noqa: S311
+        self._retry_at = asyncio.get_running_loop().time() + pause
         self._failures += 1
-        if lost:
-            self._missed = True
-            _log.warning("no longer listening to the %s: %s", self._describe, detail)
-        else:
-            text = f"cannot listen to the {self._describe}: {detail}"
-            _log.warning("%s; trying again in %.1f s", text, pause)
-            self._settle(len(self._requests), lambda: _refused(text, error))
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(pause):
-                while not self._closed and not self._requests and any(self._wanted()):
-                    self._bell.clear()
+        self._changed()
+        # If the connection has worked until now, waiting subscribers get another attempt.
+        if not self._up:
+            kind, message = (NotSupported, NO_CHANNELS) if pooled else (DatabaseError, text)
+            self._settle(len(self._requests), lambda: _caused(kind(message), error))
+        self._up = False
+
+    async def _pause(self) -> bool:
+        """Wait until the next attempt is due or requested. Return whether one is still needed."""
+        now = asyncio.get_running_loop().time
+        while not self._closed and (self._requests or any(self._wanted())):
+            if self._requests or now() >= self._retry_at:
+                return True
+            self._bell.clear()
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout_at(self._retry_at):
                     await self._bell.wait()
+        return False
 
     def _settle(self, number: int, error: Callable[[], Exception] | None) -> None:
         """Complete the oldest `number` pending `listen` calls, with an error if one is given."""
@@ -266,14 +282,12 @@ class Listener:
         channel: str,
         payload: object,
     ) -> None:
-        self._last_word = asyncio.get_running_loop().time()
         self._heard(channel, str(payload))
 
     def _on_end(self, connection: object) -> None:  # noqa: ARG002
         self._bell.set()
 
 
-def _refused(text: str, cause: Exception) -> DatabaseError:
-    error = DatabaseError(text)
+def _caused(error: Exception, cause: Exception) -> Exception:
     error.__cause__ = cause
     return error

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import contextvars
 import logging
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final
@@ -26,6 +25,7 @@ from sqlalchemy import (
     select,
 )
 
+from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.gate import NO_PAYLOAD
 
 if TYPE_CHECKING:
@@ -101,7 +101,7 @@ class Notifier:
             self._scheduled = True
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 # The task must not inherit the caller's trace or connection pool.
-                self._loop.call_soon_threadsafe(self._start, context=contextvars.Context())
+                self._loop.call_soon_threadsafe(self._start, context=untraced_context())
 
     async def close(self) -> None:
         """Send the pending notifications of transactions that have committed, then stop."""

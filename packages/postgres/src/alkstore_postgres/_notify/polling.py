@@ -1,4 +1,4 @@
-"""Poll the tables for changes where LISTEN is unavailable.
+"""Poll the tables for changes while LISTEN does not work.
 
 A poll first reads the server's snapshot, which changes whenever a writing transaction ends. If the
 snapshot is unchanged, no other query runs. Notifications leave no trace in the tables, so
@@ -9,16 +9,15 @@ again.
 from __future__ import annotations
 
 import asyncio
-import contextvars
 import logging
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import Closed
-from alkstore_core.errors import NotSupported
-from alkstore_core.spi import Fired, Topic
+from alkstore_core.spi import Topic
 from alkstore_core.sql.expressions import as_json
 from alkstore_core.sql.ops.signals import READY_QUEUES, SCHEDULES_STATE, STREAM_TAILS
 from alkstore_core.support.names import RESERVED_PREFIX, SCHEDULER_LOCK
+from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.catch_up import SNAPSHOT
 
 if TYPE_CHECKING:
@@ -31,22 +30,21 @@ if TYPE_CHECKING:
 _log = logging.getLogger(__name__)
 
 DEFAULT_INTERVAL: Final = 0.5
-"""Seconds between polls behind a pooler, unless `poll_interval` is set."""
+"""Seconds between polls, unless `poll_interval` is set."""
 
 MAX_DELAY: Final = 30.0
 """The longest pause between polls, in seconds, while the database does not answer."""
-
-NO_CHANNELS: Final = (
-    "listen() is unavailable with poll_interval or through a pooler in transaction mode, because "
-    "polling cannot detect notifications; give listen_url, set to an address that supports "
-    "LISTEN, and no poll_interval"
-)
 
 Seen = tuple[str, dict[Topic, Any]]
 """A poll's result: the server's snapshot, and a value for each topic that may have changed.
 
 A topic's subscribers are woken when its value differs from the previous poll's.
 """
+
+
+def can_poll(topic: Topic) -> bool:
+    """Return whether a topic's changes show in the tables, unlike an application's notification."""
+    return topic.kind != "channel" or topic.name.startswith(RESERVED_PREFIX)
 
 
 def poll(topics: Sequence[Topic], since: str | None) -> Op[Seen]:
@@ -74,7 +72,7 @@ def poll(topics: Sequence[Topic], since: str | None) -> Op[Seen]:
 
 
 class Poller:
-    """Wakes a hub's subscribers by polling, for as long as it has any.
+    """Wakes a hub's subscribers by polling.
 
     Polling sees only a stream's highest offset, so a lower offset that commits late wakes nobody.
     Readers that were waiting for it retry on a timer; see `rechecks`.
@@ -86,12 +84,14 @@ class Poller:
         read: Callable[[Sequence[Topic], str | None], Awaitable[Seen]],
         interval: float,
         describe: str,
+        on_back: Callable[[], None],
     ) -> None:
-        """Configure the poller. `read` executes the `poll` operation on the database."""
+        """Configure the poller. `read` runs `poll`, and `on_back` is called after an outage."""
         self._hub = hub
         self._read = read
         self._interval = interval
         self._describe = describe
+        self._on_back = on_back
         self._task: asyncio.Task[None] | None = None
         self._last: dict[Topic, Any] = {}
         self._has_new_topics = True
@@ -100,26 +100,25 @@ class Poller:
         """Subscribe to the changes that are committed from now on.
 
         Raises:
-            NotSupported: The topic is one of the application's channels.
             DatabaseError: The database cannot be read.
 
         """
-        if topic.kind == "channel" and not topic.name.startswith(RESERVED_PREFIX):
-            raise NotSupported(NO_CHANNELS)
         _, seen = await self._read((topic,), None)
         # Report existing changes before attaching, so that they wake only earlier subscribers.
         self._wake(seen)
         self._has_new_topics = True
         return self._hub.attach(topic)
 
-    def update(self) -> None:
-        """Start or stop polling, according to whether the hub has subscribers."""
-        if self._task is None and self._hub.topics:
+    def update(self, *, needed: bool) -> None:
+        """Start or stop polling, according to whether it is needed and the hub has subscribers."""
+        needed = needed and any(map(can_poll, self._hub.topics))
+        if self._task is None and needed:
             # The task must not inherit the first subscriber's trace or connection pool.
-            self._task = asyncio.create_task(self._run(), context=contextvars.Context())
-        elif self._task is not None and not self._hub.topics:
+            self._task = asyncio.create_task(self._run(), context=untraced_context())
+        elif self._task is not None and not needed:
             self._task.cancel()
             self._task = None
+            self._last.clear()
 
     async def close(self) -> None:
         """Stop polling."""
@@ -134,18 +133,20 @@ class Poller:
             await asyncio.sleep(pause)
             since = None if failures or self._has_new_topics else snapshot
             self._has_new_topics = False
+            topics = tuple(filter(can_poll, self._hub.topics))
             try:
-                snapshot, seen = await self._read(tuple(self._hub.topics), since)
+                snapshot, seen = await self._read(topics, since)
             except Closed:
                 return
             except Exception as error:  # noqa: BLE001 - polling must survive any failure
+                if not failures:
+                    _log.warning("cannot poll for changes: %s", error)
                 failures += 1
-                _log.warning("cannot poll for changes: %s", error)
                 continue
             if failures:
                 failures = 0
                 _log.info("polling the %s again", self._describe)
-                self._hub.fire_all(Fired.RECONNECTED)
+                self._on_back()
             self._wake(seen)
             self._last = {topic: self._last.get(topic) for topic in self._hub.topics}
 

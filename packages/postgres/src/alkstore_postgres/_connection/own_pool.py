@@ -1,0 +1,218 @@
+"""The store's own pool, which opens connections on demand and closes idle ones."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import deque
+from time import monotonic
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from alkstore_core.support.untraced import untraced_context
+from alkstore_postgres._connection.overflow import WAIT_SECONDS
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    import asyncpg
+
+    from alkstore_postgres._connection.lease import Lease
+
+_log = logging.getLogger("alkstore_postgres._connection.pool")
+
+IDLE_SECONDS: Final = 5.0
+"""A connection that is unused for this long is closed, unless it is the last free one."""
+
+BUSY_SHARE: Final = 0.1
+"""The pool is busy while calls use it for more than this share of the time."""
+
+RETRY_SECONDS: Final = 2.0
+"""The pause after a failure to open a further connection."""
+
+
+class _Request(NamedTuple):
+    answer: asyncio.Future[Lease]
+    since: float
+    is_long: bool
+    is_urgent: bool
+
+
+class OwnPool:
+    """Lends up to `size` connections, most recently used first, and one more to urgent requests.
+
+    Unless the pool is busy, a request first waits briefly for a running call. So the concurrent
+    checks of an idle worker share one connection.
+
+    Connections open in the background, and a request takes whichever is free first. If the server
+    refuses a connection, or a pooler keeps it waiting, the open ones serve all requests.
+    """
+
+    def __init__(self, connect: Callable[[], Awaitable[Lease]], size: int, timeout: float) -> None:
+        self._connect = connect
+        self._size = size
+        self._timeout = timeout
+        self._open: set[asyncpg.Connection] = set()
+        self._idle: dict[asyncpg.Connection, tuple[Lease, float]] = {}
+        self._in_calls: dict[asyncpg.Connection, float] = {}
+        self._in_transactions: set[asyncpg.Connection] = set()
+        self._opening: set[asyncio.Task[None]] = set()
+        self._requests: deque[_Request] = deque()
+        self._refusal: Exception | None = None
+        self._busy_until = self._retry_at = 0.0
+        self._serving: asyncio.TimerHandle | None = None
+        self._trimming: asyncio.TimerHandle | None = None
+        self._warned = self._closed = False
+
+    async def take(self, *, is_long: bool, is_urgent: bool) -> Lease:
+        """Lend a connection. `is_long` means that the application decides when it comes back.
+
+        Raises `TimeoutError` if none is free in time, or the error that prevents opening one.
+        """
+        answer: asyncio.Future[Lease] = asyncio.get_running_loop().create_future()
+        request = _Request(answer, monotonic(), is_long, is_urgent)
+        (self._requests.appendleft if is_urgent else self._requests.append)(request)
+        self._serve()
+        try:
+            if not answer.done():
+                await asyncio.wait([answer], timeout=self._timeout)
+                # Opening a connection has its own timeout.
+                for opening in () if self._refusal else tuple(self._opening):
+                    if not answer.done():
+                        either: list[asyncio.Future[Any]] = [answer, opening]
+                        await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
+        except BaseException:
+            if answer.done() and answer.exception() is None:
+                self.put(answer.result())
+            raise
+        finally:
+            if not answer.done():
+                self._requests.remove(request)
+        if answer.done():
+            return answer.result()
+        raise TimeoutError from self._refusal
+
+    def put(self, lease: Lease) -> None:
+        """Add a new connection, or take a lent one back."""
+        raw, now = lease.raw, monotonic()
+        if raw.is_closed() or raw.is_in_transaction():
+            lease.drop()
+            self._forget(raw)
+            return
+        if raw not in self._open:
+            self._open.add(raw)
+            raw.add_termination_listener(self._forget)
+        self._in_transactions.discard(raw)
+        used = now - self._in_calls.pop(raw, now)
+        # Remember at most a second of past idleness or load.
+        self._busy_until = min(max(self._busy_until, now - 1) + used / BUSY_SHARE, now + 1)
+        self._idle[raw] = lease, now
+        self._serve()
+        if self._trimming is None:
+            self._trim()
+
+    async def close(self) -> None:
+        """Return the free connections to SQLAlchemy, and close the others when they come back."""
+        self._closed = True
+        for timer in (self._serving, self._trimming):
+            if timer is not None:
+                timer.cancel()
+        self._trimming = None
+        while self._idle:
+            self._idle.popitem()[1][0].put_back()
+        if opening := [task for task in self._opening if task.cancel()]:
+            await asyncio.wait(opening)
+
+    def _serve(self) -> None:
+        """Lend free connections to the waiting requests, and open more if they do not suffice."""
+        requests, now = self._requests, monotonic()
+        while requests:
+            if self._in_calls and now > self._busy_until:
+                latest = next(reversed(self._in_calls.values()))
+                if (wait := min(requests[0].since, latest) + WAIT_SECONDS - now) > 0:
+                    self._serve_after(wait)
+                    return
+            request = next(filter(self._may_take, requests), None) if self._idle else None
+            if request is None:
+                self._grow(now)
+                return
+            requests.remove(request)
+            self._lend(request, now)
+
+    def _may_take(self, request: _Request) -> bool:
+        count, transactions = len(self._open), len(self._in_transactions)
+        if request.is_urgent:
+            return True
+        # The server may refuse the next connection, so transactions leave one for heartbeats.
+        takes_last = request.is_long and transactions > 0 and transactions + 1 >= count
+        return count - len(self._idle) < self._size and (count >= self._size or not takes_last)
+
+    def _lend(self, request: _Request, now: float) -> None:
+        raw, (lease, _) = self._idle.popitem()
+        if request.is_long:
+            if self._in_transactions and self._idle:
+                # The connection that is left for heartbeats is needed, even if it is not used.
+                spare = next(reversed(self._idle))
+                self._idle[spare] = self._idle[spare][0], now
+            self._in_transactions.add(raw)
+        else:
+            self._in_calls[raw] = now
+        request.answer.set_result(lease)
+
+    def _grow(self, now: float) -> None:
+        count = len(self._open) + len(self._opening)
+        if (room := self._size + self._requests[0].is_urgent - count) <= 0:
+            return
+        # A short burst of calls is over before many connections could help, so add one at a time.
+        long = sum(request.is_long for request in self._requests)
+        wanted = min(long + 1, len(self._requests))
+        if count and self._refusal is not None:
+            if now < self._retry_at:
+                self._serve_after(self._retry_at - now)
+                return
+            wanted = 1
+        for _ in range(min(wanted - len(self._opening), room)):
+            # The task must not inherit the caller's trace.
+            self._opening.add(asyncio.create_task(self._add(), context=untraced_context()))
+
+    async def _add(self) -> None:
+        try:
+            try:
+                lease = await self._connect()
+            finally:
+                self._opening = {each for each in self._opening if each != asyncio.current_task()}
+        except Exception as error:  # noqa: BLE001 - passed on to the callers
+            self._refusal, self._retry_at = error, monotonic() + RETRY_SECONDS
+            while self._requests and not (self._open or self._opening):
+                self._requests.popleft().answer.set_exception(error)
+            if self._open and not self._warned:
+                self._warned = True
+                _log.warning("%s; continuing with %d open connections", error, len(self._open))
+            self._serve()
+        else:
+            self._refusal = None
+            self.put(lease)
+
+    def _forget(self, raw: asyncpg.Connection) -> None:
+        """Stop counting a connection that has closed."""
+        self._open.discard(raw)
+        self._in_transactions.discard(raw)
+        self._in_calls.pop(raw, None)
+        if raw in self._idle:
+            self._idle.pop(raw)[0].drop()
+        self._retry_at = 0.0
+        self._serve()
+
+    def _trim(self) -> None:
+        """Close the connections that have been idle for too long."""
+        self._trimming = None
+        while len(self._idle) > (not self._closed):
+            raw, (_, since) = next(iter(self._idle.items()))
+            if (left := since + IDLE_SECONDS - monotonic()) > 0 and not self._closed:
+                self._trimming = asyncio.get_running_loop().call_later(left, self._trim)
+                return
+            self._forget(raw)
+
+    def _serve_after(self, seconds: float) -> None:
+        if self._serving is not None:
+            self._serving.cancel()
+        self._serving = asyncio.get_running_loop().call_later(seconds, self._serve)

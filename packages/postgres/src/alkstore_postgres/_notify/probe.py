@@ -1,0 +1,117 @@
+"""Test a listening connection with a notification that is sent through the store's pool.
+
+This one test fails for a dead connection, a pooler in transaction mode, another database, and a
+server that is no longer the primary.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import secrets
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_postgres._connection.poolers import holds
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    import asyncpg
+
+    Borrow = Callable[[], contextlib.AbstractAsyncContextManager[asyncpg.Connection]]
+
+ARRIVAL_TIMEOUT: Final = 3.0
+"""Seconds to wait for a test notification after it has been sent."""
+
+ROUNDS: Final = 5
+"""How many times to look for signs of a shared session before running LISTEN through a pooler."""
+
+UNLISTEN_TRIES: Final = 100
+"""How many times to ask a pooler for the session that ran LISTEN."""
+
+
+class DeafError(Exception):
+    """Notifications do not reach the connection. With `is_pooler`, they probably never will."""
+
+    def __init__(self, *, is_pooler: bool) -> None:
+        super().__init__(
+            "the address leads to a pooler in transaction mode"
+            if is_pooler
+            else "a test notification did not reach the connection, which may be lost or lead to "
+            "another server or database"
+        )
+        self.is_pooler = is_pooler
+
+
+class Probe:
+    """Tests one connection, on a channel of its own.
+
+    The connection must be idle during a test. A pooler in transaction mode then gives it no
+    session, so the notification cannot arrive by chance.
+    """
+
+    def __init__(self, connection: asyncpg.Connection, borrow: Borrow, timeout: float) -> None:
+        self._connection = connection
+        self._borrow = borrow
+        self._timeout = timeout
+        self._channel = f"{RESERVED_PREFIX}test_{secrets.token_hex(16)}"
+        self._arrived = asyncio.Event()
+
+    async def start(self, *, is_direct: bool, is_new: bool) -> None:
+        """Run the first test. `is_new` means that no connection has passed one yet."""
+        is_pooler = is_new and not is_direct
+        async with asyncio.timeout(self._timeout):
+            if is_pooler and await self._is_visibly_shared():
+                raise DeafError(is_pooler=True)
+            await self._connection.add_listener(self._channel, lambda *_: self._arrived.set())
+        try:
+            await self.check(is_pooler=is_pooler)
+        except BaseException:
+            if not is_direct:
+                with contextlib.suppress(Exception):
+                    await self._unlisten()
+            raise
+
+    async def check(self, *, is_pooler: bool = False) -> None:
+        """Send a notification, and raise unless it arrives."""
+        self._arrived.clear()
+        # A read-only server still delivers notifications. The error closes the pooled connection,
+        # so that the pool also moves on to the new primary.
+        send = (
+            "CASE WHEN current_setting('transaction_read_only') = 'off' "
+            f"THEN pg_notify('{self._channel}', '') IS NOT NULL END"
+        )
+        async with asyncio.timeout(self._timeout), self._borrow() as sender:
+            if sender.is_in_transaction():  # Begun by the application's "connect" listener.
+                await sender.execute("COMMIT")
+            if not await holds(sender, send):
+                raise ConnectionError("the server is read-only")
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(min(ARRIVAL_TIMEOUT, self._timeout)):
+                await self._arrived.wait()
+        if not self._arrived.is_set():
+            raise DeafError(is_pooler=is_pooler)
+
+    async def _is_visibly_shared(self) -> bool:
+        """Return whether the backend changes or also serves the pool, which spares it a LISTEN."""
+        async with self._connection.transaction():
+            statement = await self._connection.prepare("SELECT pg_backend_pid()", name="")
+            same = f"pg_backend_pid() = {int(await statement.fetchval())}"
+        async with self._borrow() as other:
+            for _ in range(ROUNDS):
+                if await holds(other, same) or not await holds(self._connection, same):
+                    return True
+        return False
+
+    async def _unlisten(self) -> None:
+        """Remove the channel from the pooler's session. If it stays, nobody notifies it again."""
+        # UNLISTEN takes effect at the commit, so the query tells whether this is that session.
+        sql = (
+            f"UNLISTEN {self._channel}; "
+            f"SELECT FROM pg_listening_channels() AS name WHERE name = '{self._channel}'"
+        )
+        async with asyncio.timeout(ARRIVAL_TIMEOUT):
+            for _ in range(UNLISTEN_TRIES):
+                if await self._connection.execute(sql) == "SELECT 1":
+                    return

@@ -1,0 +1,164 @@
+"""The store opens connections on demand, closes idle ones, and works at a connection limit."""
+
+import asyncio
+import uuid
+from urllib.parse import urlsplit
+
+import pytest
+from pgbouncer import PgBouncer
+from server import sqlalchemy_url
+from sqlalchemy.ext.asyncio import create_async_engine
+from waiting import until
+
+from alkstore_core import DatabaseError, InvalidArgument, StopToken
+from alkstore_core.worker import App
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._connection import own_pool
+
+SESSIONS = """
+SELECT count(*) FROM pg_stat_activity
+WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid()
+"""
+
+
+@pytest.fixture
+def has_sessions(sql):
+    """Wait until the database has this many sessions besides the test's."""
+
+    async def wait(number):
+        async def reached():
+            return await sql.fetchval(SESSIONS) == number
+
+        await until(reached)
+
+    return wait
+
+
+@pytest.fixture
+async def limited_to(sql, postgres_url):
+    """Return the URL of a role that may open this many connections."""
+    role, address = f"limited_{uuid.uuid4().hex}", urlsplit(postgres_url)
+    await sql.execute(f"CREATE ROLE {role} LOGIN PASSWORD '{role}'")
+    await sql.execute(f"GRANT CREATE ON DATABASE {address.path[1:]} TO {role}")
+
+    async def limit(connections):
+        await sql.execute(f"ALTER ROLE {role} CONNECTION LIMIT {connections}")
+        return address._replace(netloc=f"{role}:{role}@{address.hostname}:{address.port}").geturl()
+
+    yield limit
+    await sql.execute(f"DROP OWNED BY {role}; DROP ROLE {role}")
+
+
+async def burst(store):
+    """Run many calls and transactions at once, and check that each took effect."""
+
+    async def work(number):
+        queue = store.queue(f"q{number}")
+        async with store.transaction() as tx:
+            await tx.enqueue_tx(f"q{number}", number)
+        assert await (await queue.claim_one("w")).ack()
+
+    await asyncio.gather(*map(work, range(20)))
+
+
+async def test_idle_connections_close(store, has_sessions, monkeypatch):
+    """After a burst a producer keeps one connection, and closing the store ends that one."""
+    monkeypatch.setattr(own_pool, "IDLE_SECONDS", 0.05)
+    async with store.begin_tx(), store.begin_tx():
+        await burst(store)
+    await has_sessions(1)
+    await store.close()
+    await has_sessions(0)
+
+
+async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypatch):
+    """Concurrent short calls wait for each other, even if one caller gives up."""
+    monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
+    monkeypatch.setattr(own_pool, "BUSY_SHARE", 1e9)
+    proxy = await proxy_to(postgres_url)
+    async with PostgresStore(proxy.url) as store:
+        calls = [asyncio.ensure_future(store.queue("q").stats()) for _ in range(9)]
+        calls.insert(1, asyncio.ensure_future(store.begin_tx()))
+        await asyncio.sleep(0)
+        calls.pop(1).cancel()
+        await asyncio.gather(*calls)
+    assert 1 == proxy.connections
+
+
+async def test_steady_load_reuses_its_connections(postgres_url, proxy_to, monkeypatch):
+    """`pool_size` in the URL limits the connections, and none of them is opened twice."""
+    monkeypatch.setattr(own_pool, "IDLE_SECONDS", 600)
+    proxy = await proxy_to(postgres_url)
+    async with PostgresStore(f"{proxy.url}?pool_size=3") as store:
+        async with store.begin_tx(), store.begin_tx(), store.begin_tx():
+            pass
+        for _ in range(3):
+            await burst(store)
+    assert 3 == proxy.connections
+
+
+@pytest.mark.parametrize("size", ["0", "-1", "2.5", "many"])
+def test_invalid_pool_size(size):
+    """The error names the parameter."""
+    with pytest.raises(InvalidArgument, match="pool_size is"):
+        PostgresStore(f"postgresql://localhost/shop?pool_size={size}")
+
+
+async def test_a_blocked_call_does_not_block_others(store, sql):
+    """While one call waits for a lock, the next one gets another connection."""
+    async with sql.transaction():
+        await sql.execute("LOCK alkstore.__alkstore_events")
+        blocked = asyncio.ensure_future(store.stream("s").publish(1))
+        assert [1, 2] == [await store.queue("q").enqueue(n) for n in range(2)]
+        assert not blocked.done()
+    assert 1 == await blocked
+
+
+async def test_a_worker_with_one_connection(limited_to, postgres_url, caplog):
+    """It cannot listen, but runs jobs and periodic tasks, and logs that once."""
+    async with PostgresStore(await limited_to(1)) as limited:
+        app, stop, ran = App(limited), StopToken(), set()
+        app.task(lambda: ran.add("mail"), name="mail")
+        app.task(lambda: ran.add("tick"), name="tick", every=1)
+        worker = asyncio.create_task(app.run(stop=stop, signals=False))
+        await until(lambda: "tick" in ran)
+        async with PostgresStore(postgres_url) as producer:
+            await App(producer).task(lambda: None, name="mail").enqueue()
+        await until(lambda: "mail" in ran)
+        await burst(limited)
+        stop.stop()
+        await worker
+    assert 1 == caplog.text.count("polling instead")
+
+
+async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
+    """At the server's limit, the transaction that would take the last connection waits."""
+    opts = PostgresOpts(pool_timeout=0.2)
+    async with PostgresStore(await limited_to(3), opts=opts) as store:
+        await store.queue("q").enqueue(1)
+        handle = await store.queue("q").claim_one("w")
+        async with store.begin_tx(), store.begin_tx():
+            with pytest.raises(DatabaseError, match="too many connections for role"):
+                await store.begin_tx()
+            assert await handle.heartbeat(60)
+
+
+async def test_an_applications_engine_at_the_limit(limited_to):
+    """Calls and transactions wait for the connections that its pool already has."""
+    engine = create_async_engine(sqlalchemy_url(await limited_to(2)))
+    async with PostgresStore(engine) as store:
+        await burst(store)
+    await engine.dispose()
+
+
+@pytest.mark.once
+@pytest.mark.parametrize(
+    "settings",
+    [{"max_client_conn": "3"}, {"pool_mode": "session", "default_pool_size": "2"}],
+    ids=["refuses clients", "keeps clients waiting"],
+)
+async def test_a_full_pooler(postgres_url, settings):
+    """The connections that it serves do all the work."""
+    with PgBouncer(postgres_url, settings) as pooler:
+        async with PostgresStore(f"{pooler.url}?pgbouncer=true") as store:
+            await burst(store)

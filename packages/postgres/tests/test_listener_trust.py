@@ -1,0 +1,79 @@
+"""The store polls unless test notifications reach its listener."""
+
+import asyncio
+
+import asyncpg
+import pytest
+from waiting import until
+
+from alkstore_core.support.names import RECONNECTED
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._notify import listener, probe, signals
+
+pytestmark = pytest.mark.once
+
+
+@pytest.fixture(autouse=True)
+def impatient(monkeypatch):
+    """Poll and reconnect often."""
+    monkeypatch.setattr(signals, "DEFAULT_INTERVAL", 0.01)
+    monkeypatch.setattr(listener, "MAX_DELAY", 0.05)
+
+
+def receive(receiver):
+    """Wait for a receiver's next item."""
+    return asyncio.wait_for(receiver.recv(), 20)
+
+
+async def test_polling_until_listening_works(store, postgres_url, proxy_to, caplog):
+    """Jobs and events arrive meanwhile. Channels get one wake, when they work again."""
+    proxy = await proxy_to(postgres_url)
+    async with PostgresStore(postgres_url, opts=PostgresOpts(listen_url=proxy.url)) as waiting:
+        news, wakes = await waiting.listen("news"), await waiting.queue("q").wakes()
+        proxy.refuse()
+        proxy.cut()
+        await until(lambda: proxy.connections > 3)
+        events = await waiting.stream("s").subscribe("c")
+        await store.queue("q").enqueue(1)
+        await store.stream("s").publish(2)
+        assert "q" == (await receive(wakes)).channel
+        assert 2 == (await receive(events)).payload_as(int)
+        proxy.refuse(refusing=False)
+        assert RECONNECTED == (await receive(news)).channel
+        await store.notify("news")
+        assert "news" == (await receive(news)).channel
+        assert waiting._runtime.engine.signals._poller._task is None
+    assert 1 == len(caplog.messages)
+
+
+@pytest.mark.parametrize("writes", [True, False])
+async def test_a_planned_switchover(own_server, writes, monkeypatch):
+    """The old primary is only set read-only. A store follows, whether or not it tries to write."""
+    monkeypatch.setattr(probe, "ARRIVAL_TIMEOUT", 0.2)
+    async with PostgresStore(own_server.url):
+        new = await asyncio.to_thread(own_server.standby)
+    url = own_server.url.replace(f":{own_server.port}", f":{own_server.port},127.0.0.1:{new.port}")
+    try:
+        async with PostgresStore(url) as store:
+            store._runtime.engine.signals._listener._liveness = 0.05
+            events = await store.stream("s").subscribe("c")
+            await asyncio.to_thread(new.promote)
+            old = await asyncpg.connect(own_server.url)
+            await old.execute("ALTER SYSTEM SET default_transaction_read_only = on")
+            await old.execute("SELECT pg_reload_conf()")
+            await old.close()
+            if writes:
+                await until(lambda: moves(store, new.port))
+            async with PostgresStore(new.url) as producer:
+                await producer.stream("s").publish("moved")
+                assert "moved" == (await receive(events)).payload_as(str)
+    finally:
+        new.stop()
+
+
+async def moves(store, port):
+    """Replace the pool's connection as a failed write does. Return whether it is on `port`."""
+    lease = await store._runtime.engine._connections.take()
+    arrived = await lease.raw.fetchval("SELECT inet_server_port()") == port
+    await (lease.give_back() if arrived else lease.discard())
+    return arrived

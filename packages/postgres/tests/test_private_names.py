@@ -1,0 +1,22 @@
+"""The names that the package uses although SQLAlchemy and asyncpg do not document them."""
+
+import asyncio
+
+from server import sqlalchemy_url
+from sqlalchemy import util
+from sqlalchemy.ext.asyncio import create_async_engine
+
+
+async def test_private_names_exist(postgres_url):
+    """If this fails after an upgrade, adapt the module that is named beside the assertion."""
+    engine = create_async_engine(sqlalchemy_url(postgres_url), max_overflow=7)
+    assert 7 == engine.pool._max_overflow  # overflow.py
+    async with engine.connect() as connection:
+        assert connection.sync_connection._Connection__can_reconnect is True  # tx_connection.py
+        raw = (await connection.get_raw_connection()).driver_connection
+        assert raw._transport.get_extra_info("socket") is not None  # hosts.py
+        assert "off" == raw.get_settings().in_hot_standby  # hosts.py
+        assert "off" == raw.get_settings().default_transaction_read_only  # hosts.py
+    # pool.py, dedicated.py and _identity.py
+    assert 1 == await util.greenlet_spawn(util.await_only, asyncio.sleep(0, 1))
+    await engine.dispose()
