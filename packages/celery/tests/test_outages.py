@@ -12,7 +12,7 @@ from celery.app.trace import build_tracer
 from celery.exceptions import SoftTimeLimitExceeded
 from celery_rig import PATIENCE, until
 
-from alkstore_celery import Backend, _outages
+from alkstore_celery import Backend, _backlog, _outages, using
 from alkstore_core import DatabaseError
 
 
@@ -121,6 +121,26 @@ def test_retry_settings_apply(postgres_url, rigs, allow, pauses, settings):
 
     run(rig, store)
     assert ("SUCCESS", []) == (rig.app.AsyncResult("t").state, pauses)
+
+
+def test_events_outlast_an_outage(postgres_url, rigs, allow, monkeypatch):
+    """Their sender never waits. They keep their order, and only a limited number is kept."""
+    monkeypatch.setattr(_backlog, "LIMIT", 3)
+    rig = rigs(postgres_url)
+    with rig.app.events.default_dispatcher() as events:
+        assert events.producer.channel
+        allow(False)
+        for number in range(5):
+            events.send(f"task-{number}")
+        with using(tx=object()):  # Commands that are sent in a transaction are all kept.
+            for _ in range(5):
+                rig.app.control.enable_events()
+    allow(True)
+    commands = rig.store.stream("kombu:celery.pidbox")
+    until(lambda: commands.bounds().count == 5)
+    stored = [each.payload_as(dict) for each in rig.store.stream("kombu:celeryev").read_since(0, 9)]
+    keys = [each["properties"]["delivery_info"]["routing_key"] for each in stored]
+    assert ["task.0", "task.1", "task.2"] == keys
 
 
 @pytest.mark.slow

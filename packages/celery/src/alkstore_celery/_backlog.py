@@ -7,12 +7,13 @@ import atexit
 import contextlib
 import contextvars
 import functools
+import math
 import os
+import time
 from collections import deque
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_celery._background import log, retry_until_done, running_loop
-from alkstore_core import AlkstoreError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -25,11 +26,13 @@ if TYPE_CHECKING:
 INTERVAL_S: Final = 0.1
 """Seconds between two rounds of writes. The first write after a quiet period is not delayed."""
 
-BATCH: Final = 1000
+BATCH: Final = 500
 LIMIT: Final = 20_000
-"""The most items that wait under one key. During a long outage, later ones are dropped."""
+"""The most expendable items that wait under one key. In a long outage, later ones are dropped."""
 
-FLUSH_S: Final = 3.0
+FLUSH_S: Final = 15.0
+FLUSH_EXPENDABLE_S: Final = 3.0
+"""Seconds without progress after which a process exits with items unwritten."""
 
 _backlogs: dict[tuple[int, SyncStore[Any]], Backlog] = {}
 
@@ -46,10 +49,16 @@ def backlog_of(store: SyncStore[Any]) -> Backlog:
 
 
 def flush_all(**_: object) -> None:
-    """Give this process's pending writes a few seconds to finish, before it exits."""
+    """Let this process's pending writes finish, before it exits."""
     for (pid, store), backlog in list(_backlogs.items()):
         if pid == os.getpid() and store.is_open:
             backlog.flush()
+
+
+class _Pending(NamedTuple):
+    write: Write
+    is_expendable: bool
+    items: deque[Any]
 
 
 class Backlog:
@@ -58,16 +67,15 @@ class Backlog:
     def __init__(self, store: SyncStore[Any]) -> None:
         self._store = store
         self._loop = store.call(running_loop)
-        self._pending: dict[str, tuple[Write, deque[Any]]] = {}
+        self._pending: dict[str, _Pending] = {}
         self._is_scheduled = False
         self._is_full = False
         self._task: asyncio.Task[None] | None = None
-        self._writing = asyncio.Lock()
 
-    def add(self, key: str, write: Write, item: Any) -> None:
-        """Pass `item` to `write(store, items)` soon. A key keeps the first `write` given for it."""
-        items = self._pending.setdefault(key, (write, deque()))[1]
-        if len(items) < LIMIT:
+    def add(self, key: str, write: Write, item: Any, *, is_expendable: bool = False) -> None:
+        """Pass `item` to `write(store, items)` soon. Each key keeps its first `write`."""
+        items = self._pending.setdefault(key, _Pending(write, is_expendable, deque())).items
+        if len(items) < LIMIT or not is_expendable:
             items.append(item)
         elif not self._is_full:
             self._is_full = True
@@ -79,15 +87,25 @@ class Backlog:
 
     def waiting(self, key: str) -> list[Any]:
         """Return a key's items that may not have been committed yet."""
-        return list(self._pending[key][1].copy()) if key in self._pending else []
+        return list(self._pending[key].items.copy()) if key in self._pending else []
 
     def flush(self) -> None:
-        """Wait until the pending items are written, for at most `FLUSH_S`."""
-        if self._has_items():
-            try:
-                self._store.call(lambda: asyncio.wait_for(self._write(), FLUSH_S))
-            except (TimeoutError, AlkstoreError):
+        """Wait until the pending items are written, or until their number stops falling."""
+        fewest, deadline = math.inf, 0.0
+        while left := self._left():
+            if (count := sum(len(each.items) for each in left)) < fewest:
+                is_brief = all(each.is_expendable for each in left)
+                fewest, deadline = (
+                    count,
+                    time.monotonic() + (FLUSH_EXPENDABLE_S if is_brief else FLUSH_S),
+                )
+            if time.monotonic() > deadline:
                 log.warning("the database is unavailable; some events or commands were not sent")
+                return
+            time.sleep(INTERVAL_S / 10)
+
+    def _left(self) -> list[_Pending]:
+        return [each for each in list(self._pending.values()) if each.items]
 
     def _start(self) -> None:
         if self._task is None or self._task.done():
@@ -95,28 +113,24 @@ class Backlog:
 
     async def _run(self) -> None:
         while True:
-            await self._write()
+            for key, pending in list(self._pending.items()):
+                await self._write(key, pending)
+            self._is_full = False
             await asyncio.sleep(INTERVAL_S)
             # Clear the flag before looking, so that an item that arrives later starts a new task.
             self._is_scheduled = False
-            if not self._has_items():
+            if not self._left():
                 return
             self._is_scheduled = True
 
-    def _has_items(self) -> bool:
-        return any(items for _, items in list(self._pending.values()))
-
-    async def _write(self) -> None:
-        async with self._writing:
-            for key, (write, items) in list(self._pending.items()):
-                waiting = list(items.copy())
-                for start in range(0, len(waiting), BATCH):
-                    batch = waiting[start : start + BATCH]
-                    try:
-                        work = functools.partial(write, self._store.wrapped, batch)
-                        await retry_until_done(f"write to {key}", work)
-                    except AlkstoreError as error:
-                        log.warning("cannot write to %s: %s", key, error)
-                    for _ in batch:
-                        items.popleft()
-            self._is_full = False
+    async def _write(self, key: str, pending: _Pending) -> None:
+        waiting = self.waiting(key)
+        for start in range(0, len(waiting), BATCH):
+            batch = waiting[start : start + BATCH]
+            try:
+                work = functools.partial(pending.write, self._store.wrapped, batch)
+                await retry_until_done(f"write to {key}", work)
+            except Exception as error:  # noqa: BLE001 - no caller could handle it.
+                log.error("cannot write to %s: %r", key, error)
+            for _ in batch:
+                pending.items.popleft()

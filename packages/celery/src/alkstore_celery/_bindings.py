@@ -60,7 +60,7 @@ class Bindings:
         else:
             # The caller must not wait for a second connection while it holds one. Writing in its
             # transaction would block other senders on the binding's row.
-            database.backlog().add(self._backlog_key, self._save, binding)
+            database.backlog().add(self._backlog_key, self._save, binding, is_expendable=True)
         # Also keep the binding in memory. On SQLite the write may roll back with the caller's
         # transaction, and kombu would not declare the binding again.
         self.declared.add(binding)

@@ -114,20 +114,21 @@ class PublishingChannel(virtual.Channel):
 
     def _broadcast(self, payload: Any, exchange: str, routing_key: str) -> None:
         """Send a control message or an event. On Postgres, these do not wait for a commit."""
-        database, options = self.database, self.options
+        database, options, is_event = self.database, self.options, not exchange.endswith(".pidbox")
 
         async def send(target: Any, payloads: list[Any]) -> None:
             await broadcasts.publish(target, exchange, payloads, options)
 
         if database.open_transaction() is None:
             # A worker reports several events per task, so they share commits.
-            is_later = not exchange.endswith(".pidbox") and routing_key != "task.sent"
+            is_later = is_event and routing_key != "task.sent"
         else:
             # The caller must not wait for a second connection while it holds one. On SQLite the
             # message joins the transaction, whose write lock would block it.
             is_later = not database.is_sqlite
         if is_later and not database.is_private:
-            database.backlog().add(broadcasts.stream_name(exchange, options), send, payload)
+            stream = broadcasts.stream_name(exchange, options)
+            database.backlog().add(stream, send, payload, is_expendable=is_event)
         else:
             database.write(lambda to: send(to, [payload]), join=database.is_sqlite)
 
