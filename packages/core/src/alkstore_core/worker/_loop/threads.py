@@ -7,13 +7,12 @@ import contextlib
 import contextvars
 import logging
 import queue
-import sys
 import threading
 from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.support.logs import event
-from alkstore_core.support.native_threads import AROUND_CALL, HANDLER_THREAD, SPAWN
+from alkstore_core.support.native_threads import AROUND_CALL, HANDLER_THREAD, SPAWN, adopt_locals
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -59,10 +58,7 @@ class Threads:
         def work() -> T:
             if (thread := threading.get_ident()) != home:
                 HANDLER_THREAD.set(thread)
-                # asgiref hides its `Local` values, such as Django's language and time zone, from
-                # any thread to which it has not moved them itself.
-                if move := getattr(sys.modules.get("asgiref.sync"), "_restore_context", None):
-                    move(contextvars.copy_context())
+                adopt_locals()
             with AROUND_CALL.get()():
                 return function(*args, **kwargs)
 
