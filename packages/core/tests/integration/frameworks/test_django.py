@@ -74,7 +74,7 @@ def test_backend_under_the_test_runner(run):
 
 def test_settings(run):
     """The hooks and the time zone apply to every kind of task, and bad values are reported."""
-    assert "Ran 6 tests" in run("django", "test", "shop.settings_cases")
+    assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")
 
 
 @pytest.mark.slow

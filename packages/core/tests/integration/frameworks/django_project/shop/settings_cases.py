@@ -5,12 +5,13 @@ from datetime import UTC, datetime
 
 import django
 from django.core import checks, mail
-from django.test import TestCase, override_settings
+from django.test import SimpleTestCase, TestCase, override_settings
 from django.utils import translation
 from django.utils.log import AdminEmailHandler
 
 from alkstore_core import ManualClock
 from alkstore_core.django import app
+from alkstore_core.django._settings import database_url
 from alkstore_core.worker import current_job
 from alkstore_mem.testing import drain
 from shop import hooks, jobs, tasks
@@ -83,6 +84,16 @@ class Hooks(TestCase):
             with self.settings(ALKSTORE={key: value}):
                 (message,) = problems("alkstore.E001", "alkstore.E004")
                 assert key in message and named in message, message  # noqa: PT018
+
+
+class Options(SimpleTestCase):
+    """The options of alkstore's own connections."""
+
+    @override_settings(ALKSTORE={"OPTIONS": {"pool_size": 3}})
+    def test_pool_size(self):
+        """It reaches the Postgres URL, also of a shard, and SQLite ignores it."""
+        for url in database_url(), database_url("default"):
+            assert url.startswith("postgres") == ("pool_size=3" in url)
 
 
 @override_settings(TIME_ZONE="Asia/Tokyo")
