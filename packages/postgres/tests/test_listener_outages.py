@@ -29,7 +29,8 @@ TERMINATE = (
 )
 IDLE_IN_TRANSACTION = (
     "SELECT count(*) FROM pg_stat_activity "
-    "WHERE application_name LIKE 'alkstore%' AND state LIKE 'idle in transaction%'"
+    "WHERE application_name LIKE 'alkstore%' AND state LIKE 'idle in transaction%' "
+    "AND datname = current_database()"
 )
 
 

@@ -255,7 +255,7 @@ async def test_undeclared_pooler_of_an_applications_engine(postgres_url, pooled_
     assert [] == await leftovers(pooled_url)
 
 
-async def test_undeclared_session_pooler(postgres_url):
+async def test_undeclared_session_pooler(postgres_url, caplog):
     """It carries LISTEN, so the application's channels work."""
     with PgBouncer(postgres_url, {"pool_mode": "session", "default_pool_size": "9"}) as pooler:
         async with (
@@ -265,6 +265,10 @@ async def test_undeclared_session_pooler(postgres_url):
         ):
             await other.notify("cache")
             assert "cache" == (await asyncio.wait_for(wakes.recv(), 10)).channel
+            async with store.stream("s").subscribe("c") as events:
+                await other.stream("s").publish(1)
+                assert await asyncio.wait_for(events.recv(), 10)
+    assert "" == caplog.text
 
 
 async def test_listen_url_of_a_transaction_pooler(postgres_url, pooled_url, caplog):

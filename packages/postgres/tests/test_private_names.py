@@ -17,6 +17,6 @@ async def test_private_names_exist(postgres_url):
         assert raw._transport.get_extra_info("socket") is not None  # hosts.py
         assert "off" == raw.get_settings().in_hot_standby  # hosts.py
         assert "off" == raw.get_settings().default_transaction_read_only  # hosts.py
-    # pool.py, dedicated.py and _identity.py
+    # lease.py and _identity.py
     assert 1 == await util.greenlet_spawn(util.await_only, asyncio.sleep(0, 1))
     await engine.dispose()

@@ -20,7 +20,6 @@ from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.driver import TRIES, execute
-from alkstore_postgres._connection.hosts import STANDBY, UnfitError
 from alkstore_postgres._connection.lease import GRACE
 from alkstore_postgres._connection.pool import classify, lost_prepared_statements, unsent
 from alkstore_postgres._connection.tx_connection import RollbackWatch, TxConnection
@@ -85,7 +84,8 @@ class Transactions:
         """
         tries = TRIES
         while True:
-            connection, raw = await self._connect()
+            connection, raw = await self._connections.check_out(_start)
+            connection.on_return = partial(self._connections.take_back, raw)
             watch = RollbackWatch(raw)
             if raw.is_closed():
                 # Try again without counting an attempt, because a server restart leaves every
@@ -97,6 +97,7 @@ class Transactions:
                 if raw.is_in_transaction():
                     # A previous user left a transaction open directly on the driver.
                     await raw.execute("ROLLBACK", timeout=self._timeout)
+                await self._connections.reject_standby(raw)
                 await raw.execute(self._connections.begin(raw), timeout=self._timeout)
                 await connection.adopt(watch)
                 break
@@ -119,14 +120,6 @@ class Transactions:
         )
         record.info[_LOSE] = connection, session.lose
         return session
-
-    async def _connect(self) -> tuple[TxConnection, asyncpg.Connection]:
-        connection, raw = await self._connections.check_out(_start)
-        connection.on_return = partial(self._connections.take_back, raw)
-        if self._connections.is_on_standby(raw):
-            await _give_up(connection, raw)
-            raise self._connections.unreachable(UnfitError(STANDBY))
-        return connection, raw
 
     async def _commit(
         self, connection: TxConnection, raw: asyncpg.Connection, watch: RollbackWatch

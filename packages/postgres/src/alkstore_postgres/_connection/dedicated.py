@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from sqlalchemy.util import greenlet_spawn
+from sqlalchemy import Engine
+from sqlalchemy.ext.asyncio import AsyncEngine
 
 from alkstore_postgres._connection.poolers import is_direct
 
 if TYPE_CHECKING:
     import asyncpg
-    from sqlalchemy.ext.asyncio import AsyncEngine
 
 DEAD_CLIENT_SETTINGS: Final = {
     "tcp_keepalives_idle": "15",
@@ -27,6 +27,12 @@ notifications.
 _SET: Final = "SELECT set_config(n, v, false) FROM unnest($1::text[], $2::text[]) AS given(n, v)"
 
 
+def with_new_pool(engine: AsyncEngine) -> AsyncEngine:
+    """Return an engine with the same connect arguments and pool listeners, and an empty pool."""
+    sync = engine.sync_engine
+    return AsyncEngine(Engine(sync.pool.recreate(), sync.dialect, sync.url))
+
+
 async def connect_like(engine: AsyncEngine) -> asyncpg.Connection:
     """Open a connection with the engine's configuration, but outside its pool.
 
@@ -34,9 +40,7 @@ async def connect_like(engine: AsyncEngine) -> asyncpg.Connection:
         Exception: whatever SQLAlchemy or asyncpg raise when the server cannot be reached.
 
     """
-    # A recreated pool has the engine's connect arguments and event listeners, and is empty.
-    pool = engine.sync_engine.pool.recreate()
-    fairy = await greenlet_spawn(pool.connect)
+    fairy = await with_new_pool(engine).raw_connection()
     connection: asyncpg.Connection = fairy.driver_connection
     fairy.detach()
     return connection

@@ -126,7 +126,8 @@ class OwnPool:
         """Lend free connections to the waiting requests, and open more if they do not suffice."""
         requests, now = self._requests, monotonic()
         while requests:
-            if self._in_calls and now > self._busy_until:
+            is_patient = now > self._busy_until or (requests[0].is_urgent and not self._idle)
+            if self._in_calls and is_patient:
                 latest = next(reversed(self._in_calls.values()))
                 if (wait := min(requests[0].since, latest) + WAIT_SECONDS - now) > 0:
                     self._serve_after(wait)

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
+from functools import partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import asyncpg
-from sqlalchemy import Engine, QueuePool, exc
+from sqlalchemy import QueuePool, exc
 from sqlalchemy.ext.asyncio import AsyncEngine, create_async_engine
 
 from alkstore_core import DatabaseError
@@ -17,12 +18,16 @@ from alkstore_core.spi import APART
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.current_lease import CURRENT_LEASE
-from alkstore_postgres._connection.dedicated import DEAD_CLIENT_SETTINGS, connect_like
+from alkstore_postgres._connection.dedicated import (
+    DEAD_CLIENT_SETTINGS,
+    connect_like,
+    with_new_pool,
+)
 from alkstore_postgres._connection.hosts import STANDBY, UnfitError, is_standby
 from alkstore_postgres._connection.lease import GRACE, Lease
 from alkstore_postgres._connection.overflow import OverflowGuard
 from alkstore_postgres._connection.own_pool import OwnPool
-from alkstore_postgres._connection.poolers import Connector, is_direct
+from alkstore_postgres._connection.poolers import Connector, holds, is_direct
 from alkstore_postgres._connection.urls import application_name
 from alkstore_postgres._ops.eviction import mark_sql
 
@@ -159,7 +164,8 @@ class Connections:
         if own:
             # Behind a pooler, the session has no such setting.
             self.begin_call += f"; SET LOCAL statement_timeout = {_milliseconds(opts)}"
-        self._pool = OwnPool(self._open, opts.pool_size, opts.pool_timeout)
+        connect = partial(self._connect, self._served_lease_of, engine)
+        self._pool = OwnPool(connect, opts.pool_size, opts.pool_timeout)
         self._apart: AsyncEngine | None = None
         self._guard = OverflowGuard()
 
@@ -194,12 +200,11 @@ class Connections:
                     bare = await is_direct(lease.raw, _IS_READ_COMMITTED, timeout=GRACE)
                     lease.info[_BARE] = bare
                 lease.bare = lease.info[_BARE]
-            if self.is_on_standby(lease.raw):
-                raise UnfitError(STANDBY)  # noqa: TRY301 - closed like after any other failure
+            await self.reject_standby(lease.raw)
         except BaseException as error:
             await lease.discard()
             if isinstance(error, Exception):
-                raise self.unreachable(error) from error
+                raise self._unreachable(error) from error
             raise
         return lease
 
@@ -265,16 +270,18 @@ class Connections:
         if self._own:
             await self.engine.dispose()
 
-    def is_on_standby(self, raw: asyncpg.Connection) -> bool:
-        """Return whether the application's engine has connected to a standby server.
+    async def reject_standby(self, raw: asyncpg.Connection) -> None:
+        """Raise `UnfitError` if the application's engine has connected to a standby server.
 
         Stream reads on a standby could skip events. The store's own engine needs no such check,
         because it rejects standbys when it connects.
         """
-        return not self._own and not self._opts.pgbouncer and is_standby(raw)
+        # Ask the server too, because a pooler may report outdated status.
+        suspected = not self._own and is_standby(raw)
+        if suspected and await holds(raw, "pg_is_in_recovery()", timeout=GRACE):
+            raise UnfitError(STANDBY)
 
-    def unreachable(self, error: BaseException) -> DatabaseError:
-        """Return the error for a failed connection attempt."""
+    def _unreachable(self, error: BaseException) -> DatabaseError:
         detail = reason(error) or "timed out"
         return DatabaseError(f"cannot connect to the {self._describe}: {detail}")
 
@@ -293,9 +300,7 @@ class Connections:
         if not APART.get():
             return self.engine
         if self._apart is None:
-            sync = self.engine.sync_engine
-            # A recreated pool has the engine's connect arguments and event listeners.
-            self._apart = AsyncEngine(Engine(sync.pool.recreate(), sync.dialect, sync.url))
+            self._apart = with_new_pool(self.engine)
         return self._apart
 
     async def _take_own(self, *, is_long: bool, is_urgent: bool) -> Lease:
@@ -308,19 +313,16 @@ class Connections:
             raise self._exhausted(error.__cause__) from error
         return lease
 
-    async def _open(self) -> Lease:
-        async def connect(engine: AsyncEngine) -> Lease:
-            lease = await self._lease_of(engine)
-            try:
-                if not lease.bare:
-                    # A full pooler in session mode accepts a client, but does not serve it.
-                    await lease.raw.execute("SELECT")
-            except BaseException:
-                lease.drop()
-                raise
-            return lease
-
-        return await self._connect(connect, self.engine)
+    async def _served_lease_of(self, engine: AsyncEngine) -> Lease:
+        lease = await self._lease_of(engine)
+        try:
+            if not lease.bare:
+                # A full pooler in session mode accepts a client, but does not serve it.
+                await lease.raw.execute("SELECT")
+        except BaseException:
+            lease.drop()
+            raise
+        return lease
 
     async def _lease_of(self, engine: AsyncEngine) -> Lease:
         fairy = await engine.raw_connection()
@@ -343,7 +345,7 @@ class Connections:
             raise self._exhausted() from error
         except Exception as error:
             # The error may come from the driver, SQLAlchemy or the application's listeners.
-            raise self.unreachable(error) from error
+            raise self._unreachable(error) from error
 
 
 def _is_full(error: BaseException | None) -> bool:
