@@ -18,9 +18,6 @@ from alkstore_postgres import PostgresOpts, PostgresStore, cli
 from alkstore_postgres._connection.dedicated import DEAD_CLIENT_SETTINGS
 from alkstore_postgres._notify import probe
 
-pytestmark = pytest.mark.once
-
-
 SESSIONS = (
     "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() "
     "AND backend_type = 'client backend' AND pid <> pg_backend_pid()"
