@@ -206,7 +206,7 @@ def retryable(function: Callable[[], T]) -> T:
 
 
 def _needs_rollback(tx: Any) -> bool:
-    return bool(getattr(tx, "needs_rollback", False))
+    return hasattr(tx, "in_atomic_block") and bool(tx.needs_rollback)
 
 
 @contextlib.contextmanager

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextvars
 import math
+import threading
 import time
 import traceback
 from typing import TYPE_CHECKING, Any, Final, TypeVar
@@ -11,7 +12,6 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from celery import current_app
 from celery.exceptions import SoftTimeLimitExceeded, WorkerTerminate
 from celery.platforms import EX_FAILURE
-from celery.utils import log as celery_log
 
 from alkstore_celery._background import log
 
@@ -31,6 +31,7 @@ That transaction can hold SQLite's write lock, or a pooler's last connection.
 """
 
 _is_consumer = contextvars.ContextVar("is_consumer", default=False)
+_cold_shutdown = threading.Event()
 
 
 def note_consumer(**_: object) -> None:
@@ -38,14 +39,27 @@ def note_consumer(**_: object) -> None:
     _is_consumer.set(True)
 
 
+def watch_shutdown(worker: Any) -> None:
+    """End all waits when a cold shutdown has passed its soft timeout.
+
+    Celery sets its own flag too late: its signal handler first stores the states of the cancelled
+    tasks, and waits for the pool.
+    """
+    wait_for_tasks = worker.wait_for_soft_shutdown
+
+    def wait_then_give_up() -> None:
+        wait_for_tasks()
+        _cold_shutdown.set()
+
+    worker.wait_for_soft_shutdown = wait_then_give_up
+
+
 def patience(*, for_results: bool, is_sqlite: bool, in_transaction: bool) -> float:
     """Return how many seconds the caller waits for the database. 0 means Celery's usual retries."""
     task = _worker_task()
     if task is None:
-        # The consumer stores the results of tasks that were revoked, killed or lost. It also does
-        # so in the signal handler of a cold shutdown, which must not wait.
-        is_signalled = getattr(celery_log, "_in_sighandler", False)
-        return math.inf if for_results and _is_consumer.get() and not is_signalled else 0
+        # The consumer stores the results of tasks that were revoked, killed or lost.
+        return math.inf if for_results and _is_consumer.get() else 0
     if not _is_running(task):
         return BLOCKED_S if is_sqlite else math.inf
     if is_sqlite:
@@ -88,7 +102,8 @@ def _is_terminating() -> bool:
     from celery.worker import state  # noqa: PLC0415 - only workers need it.
 
     # The flag holds an exit code, which can be 0.
-    return state.should_terminate is not None and state.should_terminate is not False
+    flag = state.should_terminate
+    return _cold_shutdown.is_set() or (flag is not None and flag is not False)
 
 
 def _worker_task() -> Any:

@@ -12,7 +12,7 @@ from celery.exceptions import ImproperlyConfigured
 
 from alkstore_celery._backlog import flush_all
 from alkstore_celery._database import SCHEME, Database
-from alkstore_celery._outages import note_consumer
+from alkstore_celery._outages import note_consumer, watch_shutdown
 from alkstore_core import AlkstoreError, open_store
 
 
@@ -40,6 +40,7 @@ def prepare_worker(sender: Any, **_: object) -> None:
 
     conf = sender.app.conf
     databases = _databases(conf.broker_read_url, conf.broker_write_url, conf.result_backend)
+    watch_shutdown(sender)
     signals.worker_ready.connect(note_consumer)
     # A pool's process exits without running `atexit` functions.
     signals.worker_process_shutdown.connect(flush_all)
