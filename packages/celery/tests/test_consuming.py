@@ -1,6 +1,5 @@
 """Requeues, dead messages, early acknowledgements, revokes and prefetching."""
 
-import importlib.util
 import os
 import signal
 import time
@@ -18,7 +17,6 @@ from alkstore_celery._leases import REQUEUED
 from alkstore_core.extensions import Deaths
 
 CELERY = Queue("celery", no_declare=True)
-HAS_GEVENT = bool(importlib.util.find_spec("gevent"))
 slow = pytest.mark.slow
 
 
@@ -136,7 +134,7 @@ def test_a_requeue_at_shutdown_is_not_counted(postgres_url, rigs):
 
 
 @slow
-@pytest.mark.parametrize("pool", ["threads", "solo", *["gevent"] * HAS_GEVENT])
+@pytest.mark.parametrize("pool", ["threads", "solo", "gevent"])
 def test_a_task_is_acknowledged_before_it_starts(postgres_url, rigs, pool):
     """So it cannot be delivered again, even if no other thread runs from then on."""
     rig = rigs(postgres_url)
@@ -211,7 +209,7 @@ def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
 
 
 @slow
-@pytest.mark.parametrize("pool", ["prefork", "threads"])
+@pytest.mark.parametrize("pool", ["prefork", "gevent"])
 def test_disable_prefetch(postgres_url, rigs, pool):
     """A worker claims a message only when it has a free slot."""
     rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})

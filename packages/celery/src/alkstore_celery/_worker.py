@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from billiard.einfo import ExceptionInfo  # type: ignore[import-untyped]
 from celery import bootsteps
+from celery.app.trace import fast_trace_task, trace_task_ret
 from celery.concurrency import solo, thread
 from celery.exceptions import Ignore
 from celery.worker import state
@@ -17,6 +18,7 @@ from celery.worker.consumer import Tasks
 from celery.worker.request import Request
 
 from alkstore_celery import _deaths
+from alkstore_celery._background import log
 from alkstore_celery._channel import Channel
 
 if TYPE_CHECKING:
@@ -60,7 +62,10 @@ class WorkerStep(bootsteps.StartStopStep):
 
     def free_slots(self) -> int:
         """Return the concurrency, minus the unfinished tasks that have been acknowledged."""
-        limit = self._consumer.controller.max_concurrency or self._consumer.pool.num_processes
+        pool = self._consumer.pool
+        # In older Celery versions, a green pool's `num_processes` counts only its busy greenlets.
+        size = pool.limit if pool.is_green else pool.num_processes
+        limit = self._consumer.controller.max_concurrency or size
         tags = [request.message.delivery_tag for request in list(state.requests.values())]
         return int(limit) - sum(not self._channel.holds(tag) for tag in tags)
 
@@ -79,7 +84,10 @@ class WorkerStep(bootsteps.StartStopStep):
     def _apply(self, target: Callable[..., Any], *args: Any, **options: Any) -> Any:
         """Submit a task to the pool."""
         request = getattr(options.get("accept_callback"), "__self__", None)
-        if isinstance(request, Request) and isinstance(channel := request.message.channel, Channel):
+        if not isinstance(request, Request):
+            if target in {fast_trace_task, trace_task_ret}:
+                log.error("cannot find a task's request, so it may start before it is acknowledged")
+        elif isinstance(channel := request.message.channel, Channel):
             if self._is_in_process and not request.task.acks_late:
                 options["accept_callback"], target = _acknowledged_first(request, target)
             for name in ("callback", "error_callback") if self.disables_prefetch else ():

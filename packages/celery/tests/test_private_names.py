@@ -1,0 +1,35 @@
+"""The private and undocumented names of other libraries that have no public alternative."""
+
+import inspect
+from pkgutil import resolve_name
+
+from celery.backends.base import Backend
+from celery.concurrency.base import BasePool
+from django.db import ConnectionHandler
+
+NAMES = {
+    "celery.app.trace": ["fast_trace_task", "trace_task_ret"],
+    "celery.backends.base:KeyValueStoreBackend": [
+        "_ensure_not_eager",
+        "_get_result_meta",
+        "_store_result",
+    ],
+    "celery.concurrency.base:BasePool": ["is_green", "num_processes"],
+    "celery.result:AsyncResult": ["_maybe_set_cache"],
+    "celery.utils.functional": ["_regen"],
+    "celery.worker:WorkController": ["wait_for_soft_shutdown"],
+    "celery.worker.consumer:Gossip": ["compatible_transports"],
+    "celery.worker.consumer:Mingle": ["compatible_transports"],
+    "celery.worker.state": ["requests", "revoked", "should_stop", "should_terminate"],
+    "kombu.transport.virtual:Channel": ["_get_message_priority", "_inplace_augment_message"],
+}
+
+
+def test_private_names():
+    """Each still exists, and Celery still calls the methods that this package replaces."""
+    owners = [(resolve_name(path), names) for path, names in NAMES.items()]
+    connection = ConnectionHandler({"default": {"ENGINE": "django.db.backends.sqlite3"}})["default"]
+    owners.append((connection, ["in_atomic_block", "is_in_memory_db", "needs_rollback"]))
+    assert [] == [name for owner, names in owners for name in names if not hasattr(owner, name)]
+    assert "self._store_result" in inspect.getsource(Backend.store_result)
+    assert "self.on_apply" in inspect.getsource(BasePool.apply_async)
