@@ -68,8 +68,11 @@ class OwnPool:
 
         Raises `TimeoutError` if none is free in time, or the error that prevents opening one.
         """
+        now = monotonic()
+        if self._idle and not (self._requests or self._in_calls or self._in_transactions):
+            return self._lend(now, is_long=is_long)
         answer: asyncio.Future[Lease] = asyncio.get_running_loop().create_future()
-        request = _Request(answer, monotonic(), is_long, is_urgent)
+        request = _Request(answer, now, is_long, is_urgent)
         (self._requests.appendleft if is_urgent else self._requests.append)(request)
         self._serve()
         try:
@@ -137,7 +140,7 @@ class OwnPool:
                 self._grow(now)
                 return
             requests.remove(request)
-            self._lend(request, now)
+            request.answer.set_result(self._lend(now, is_long=request.is_long))
 
     def _may_take(self, request: _Request) -> bool:
         count, transactions = len(self._open), len(self._in_transactions)
@@ -147,9 +150,9 @@ class OwnPool:
         takes_last = request.is_long and transactions > 0 and transactions + 1 >= count
         return count - len(self._idle) < self._size and (count >= self._size or not takes_last)
 
-    def _lend(self, request: _Request, now: float) -> None:
+    def _lend(self, now: float, *, is_long: bool) -> Lease:
         raw, (lease, _) = self._idle.popitem()
-        if request.is_long:
+        if is_long:
             if self._in_transactions and self._idle:
                 # The connection that is left for heartbeats is needed, even if it is not used.
                 spare = next(reversed(self._idle))
@@ -157,7 +160,7 @@ class OwnPool:
             self._in_transactions.add(raw)
         else:
             self._in_calls[raw] = now
-        request.answer.set_result(lease)
+        return lease
 
     def _grow(self, now: float) -> None:
         count = len(self._open) + len(self._opening)
