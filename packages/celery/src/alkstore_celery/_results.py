@@ -73,6 +73,7 @@ class ResultBackend(KeyValueStoreBackend):
         elif self.always_retry:
             policy["max_retries"] = None
         self._retry_policy = {**self.retry_policy, **policy}
+        self._errback = self._retry_policy.pop("errback", None)
         self._has_limit = policy.get("max_retries") is not None or bool(policy.get("timeout"))
         if not self.always_retry:
             chosen = Settings({}, conf.maps[:-1], prefix=conf.prefix)  # Without the defaults.
@@ -267,10 +268,10 @@ class ResultBackend(KeyValueStoreBackend):
         def seconds() -> float:
             return 0 if self._has_limit else self.database.patience(for_results=True)
 
-        def pause(error: Exception, pauses: Iterator[float], _: int) -> float:
+        def pause(error: Exception, pauses: Iterator[float], retries: int) -> float:
             if seconds():  # `wait` has used them up.
                 raise error
-            return next(pauses)
+            return float(self._errback(error, pauses, retries) if self._errback else next(pauses))
 
         arguments = (function, UnavailableError, seconds)
         value: T = retry_over_time(
