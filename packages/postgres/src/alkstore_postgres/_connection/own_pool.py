@@ -78,11 +78,10 @@ class OwnPool:
         try:
             if not answer.done():
                 await asyncio.wait([answer], timeout=self._timeout)
-                # Opening a connection has its own timeout.
-                for opening in () if self._refusal else tuple(self._opening):
-                    if not answer.done():
-                        either: list[asyncio.Future[Any]] = [answer, opening]
-                        await asyncio.wait(either, return_when=asyncio.FIRST_COMPLETED)
+            # Opening a connection has its own timeout.
+            while not answer.done() and self._opening and self._refusal is None:
+                awaited: list[asyncio.Future[Any]] = [answer, *self._opening]
+                await asyncio.wait(awaited, return_when=asyncio.FIRST_COMPLETED)
         except BaseException:
             if answer.done() and answer.exception() is None:
                 self.put(answer.result())
@@ -122,8 +121,9 @@ class OwnPool:
         self._trimming = None
         while self._idle:
             self._idle.popitem()[1][0].put_back()
-        if opening := [task for task in self._opening if task.cancel()]:
-            await asyncio.wait(opening)
+        opening, self._opening = self._opening, set()
+        if cancelled := [task for task in opening if task.cancel()]:
+            await asyncio.wait(cancelled)
 
     def _serve(self) -> None:
         """Lend free connections to the waiting requests, and open more if they do not suffice."""
