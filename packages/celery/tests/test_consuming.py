@@ -10,6 +10,7 @@ from celery import chord
 from celery.exceptions import ChordError, NotRegistered, TaskRevokedError
 from celery_rig import PATIENCE, receive, until
 from kombu import Queue
+from kombu.serialization import registry
 
 from alkstore_celery import DeadMessageError, _deaths, _revokes
 from alkstore_celery._database import values
@@ -177,6 +178,16 @@ def test_a_revoke_needs_no_running_worker(postgres_url, rigs):
     assert isinstance(result.get(PATIENCE, propagate=False), TaskRevokedError)
     assert isinstance(whole.get(PATIENCE, propagate=False), ChordError)
     assert [] == rig.runs("ran")
+
+
+def test_commands_are_sent_in_a_disabled_format(rig):
+    """`setup_security` disables JSON only for the messages that a process receives."""
+    registry.disable("json")
+    try:
+        rig.app.control.revoke("x")
+    finally:
+        registry.enable("json")
+    assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
 
 
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):

@@ -32,7 +32,9 @@ _PREFIX: Final = "revoked/"
 
 def revoked_by(command: Message, prefix: str) -> list[str]:
     """Return the keys to store for an outgoing control command: none unless it is a revoke."""
-    body = loads(command["body"], command["content-type"], command["content-encoding"])
+    # This process has just encoded the body, so decode it even if its format is disabled for
+    # incoming messages, as JSON is by `setup_security`.
+    body = loads(command["body"], command["content-type"], command["content-encoding"], force=True)
     if not isinstance(body, dict):
         return []
     method, arguments = body.get("method"), body.get("arguments") or {}
