@@ -39,6 +39,7 @@ class Activity:
         self._workers = {runner: shard for shard, runner in each if isinstance(runner, Loop)}
         self.consumers = [runner for _, runner in each if isinstance(runner, Consumer)]
         self.grace = max((runner.grace for runner in runners), default=0.0)
+        self.lease = max((each._lease.seconds for each in self.consumers), default=0)  # noqa: SLF001
         self.budget = JobBudget(max_jobs)
         for worker in self._workers:
             worker.share_budget(self.budget)

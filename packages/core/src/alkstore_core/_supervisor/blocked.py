@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import signal
+import time
 from typing import TYPE_CHECKING
 
 from alkstore_core._supervisor.process import CHECK_S, DUMP_STACKS
@@ -32,26 +33,33 @@ async def kill_if_blocked(
     """Kill the process once it has sent no heartbeat for `silence` seconds and holds no claim.
 
     A job may block the event loop, or hold the GIL, for as long as its claim lasts and still
-    succeed. After that, other workers run the job, so killing the process loses nothing.
+    succeed. After that, other workers run the job, so killing the process loses nothing. The same
+    holds for a consumer and its lease.
 
     Args:
         process: The process to watch.
         silence: The seconds without a heartbeat after which the process counts as blocked.
         stores: For each database that the process serves, a function that opens it.
-        database_s: How long to wait for the databases. One that fails or is late holds no claim.
+        database_s: How long to wait for the databases. If one fails or is late, its last answer
+            stands. The process is not killed while none answers.
 
     """
+    claimed_until = [0.0] * len(stores)
     while True:
         await asyncio.sleep(CHECK_S)
-        if process.silent_s < silence:
+        if process.silent_s < max(silence, process.report.lease):
             continue
-        checks = [asyncio.create_task(_holds_claim(each, process.report)) for each in stores]
+        checks = [asyncio.create_task(_claimed_for(each, process.report)) for each in stores]
         try:
-            done, _ = await asyncio.wait(checks, timeout=database_s)
+            await asyncio.wait(checks, timeout=database_s)
         finally:
             for check in checks:
                 check.cancel()
-        if any(check.result() for check in done):
+        now, is_answered = time.monotonic(), False
+        for index, check in enumerate(checks):
+            if check.done() and (seconds := check.result()) is not None:
+                claimed_until[index], is_answered = now + seconds, True
+        if not is_answered or now < max(claimed_until):
             await asyncio.sleep(min(database_s, silence))
         elif process.silent_s >= silence:
             break
@@ -66,11 +74,15 @@ async def kill_if_blocked(
     process.send_signal(signal.SIGKILL)
 
 
-async def _holds_claim(open_store: Callable[[], Awaitable[Store]], report: Report) -> bool:
-    async def check(records: Records) -> bool:
-        return bool([job.id async for job in claimed_jobs(records, report)])
+async def _claimed_for(open_store: Callable[[], Awaitable[Store]], report: Report) -> int | None:
+    """Return the seconds until a process holds no claim, or `None` if the database fails."""
+
+    async def check(records: Records) -> int:
+        now = await records.store.now()
+        ends = [(job.claim_expires_at or now) + 1 async for job in claimed_jobs(records, report)]
+        return max(ends, default=now) - now
 
     try:
         return await call(await open_store(), check)
     except DatabaseError:
-        return False
+        return None

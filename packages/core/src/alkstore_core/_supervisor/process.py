@@ -65,6 +65,9 @@ class Report:
     pid: int
     ready: bool = False
     grace: float = 0
+    lease: float = 0
+    """The longest `lease` of the child's consumers."""
+
     worker_ids: Sequence[str] = ()
     """The `Job.worker_id` values of the child's claims. Sent before the first claim."""
 

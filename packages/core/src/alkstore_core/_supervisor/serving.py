@@ -50,7 +50,8 @@ async def serve(
                 return
             monitors = [asyncio.create_task(_end_burst(activity, child))] if settings.burst else []
             if child:
-                child.report(ready=True, grace=activity.grace, worker_ids=activity.worker_ids())
+                ids = activity.worker_ids()
+                child.report(ready=True, grace=activity.grace, lease=activity.lease, worker_ids=ids)
                 monitors.append(asyncio.create_task(child.monitor(activity)))
             for task in monitors:
                 task.add_done_callback(lambda _: stop.stop())

@@ -1,0 +1,79 @@
+"""The supervisor does not kill a blocked process that may still finish its work."""
+
+import asyncio
+from types import SimpleNamespace
+
+import pytest
+
+from alkstore_core import open_store
+from alkstore_core._supervisor import blocked
+from alkstore_core._supervisor.process import Report
+from alkstore_core.errors import DatabaseError
+
+
+@pytest.fixture
+async def store(tmp_path, monkeypatch):
+    """Provide a store, and make the supervisor check without pausing."""
+    monkeypatch.setattr(blocked, "CHECK_S", 0)
+    async with open_store(f"sqlite:///{tmp_path}/jobs.db") as store:
+        yield store
+
+
+async def is_killed(store, answers, **report):
+    """Watch a blocked process. `answers` says for each database which of its checks succeed."""
+    signals, over = [], asyncio.Event()
+    process = SimpleNamespace(
+        pid=1, silent_s=100, report=Report(pid=1, **report), send_signal=signals.append
+    )
+
+    def opener(each, store):
+        async def open_it():
+            if not each:
+                over.set()
+            if each and each.pop(0):
+                return store
+            raise DatabaseError("down")
+
+        return open_it
+
+    async with open_store("mem:") as other:
+        stores = [opener(*pair) for pair in zip(answers, (store, other), strict=False)]
+        task = asyncio.create_task(blocked.kill_if_blocked(process, 0, stores, 60))
+        task.add_done_callback(lambda _: over.set())
+        await over.wait()
+        task.cancel()
+        await asyncio.wait([task])
+    return bool(signals)
+
+
+@pytest.mark.parametrize("answers", [[[False] * 3], [[True, False, False], [True] * 3]])
+async def test_a_claim_outlasts_an_outage(store, answers):
+    """That holds for the only database, and for one shard among several."""
+    await store.queue("pay").enqueue(1)
+    await store.queue("pay").claim_one("worker")
+    assert not await is_killed(store, answers, worker_ids=["worker"])
+
+
+async def test_a_shard_that_is_down_does_not_protect_a_process(store):
+    """The replacement can serve the other shards."""
+    assert await is_killed(store, [[False] * 3, [True] * 3], worker_ids=["worker"])
+
+
+@pytest.mark.parametrize(("lease", "killed"), [(30, True), (3600, False)])
+async def test_a_consumer_may_block_for_its_lease(store, lease, killed):
+    """Its event would otherwise be started again for ever."""
+    checked = []
+
+    async def open_it():
+        checked.append(True)
+        return store
+
+    process = SimpleNamespace(
+        pid=1, silent_s=100, report=Report(pid=1, lease=lease), send_signal=lambda _: None
+    )
+    task = asyncio.create_task(blocked.kill_if_blocked(process, 60, [open_it], 60))
+    for _ in range(10):
+        await asyncio.sleep(0)
+    task.cancel()
+    await asyncio.wait([task])
+    assert bool(checked) is killed
