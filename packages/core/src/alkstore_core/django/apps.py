@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import threading
+import time
+from typing import TYPE_CHECKING, Final
 
 from django.apps import AppConfig
 from django.core import checks
@@ -17,8 +21,43 @@ from alkstore_core.django._checks import check_settings
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing
 from alkstore_core.django._stores import in_memory_engine
 
-_unreachable: set[str] = set()
-"""The aliases that no request waits for again, because opening their store has failed."""
+if TYPE_CHECKING:
+    from alkstore_core.django._stores import DjangoSource
+
+OPEN_S: Final = 3.0
+"""Seconds after a process's first request during which requests wait for Postgres stores."""
+
+RETRY_S: Final = 10.0
+"""The fewest seconds between two attempts to open a Postgres store."""
+
+
+class _Opener:
+    """Opens a store in the background, so that a silent server cannot hold up requests."""
+
+    def __init__(self, source: DjangoSource) -> None:
+        self._source = source
+        self._lock = threading.Lock()
+        self._tried = threading.Event()
+        self._retry_at = time.monotonic()
+        self._deadline = self._retry_at + OPEN_S
+
+    def start(self) -> None:
+        if time.monotonic() >= self._retry_at and self._lock.acquire(blocking=False):
+            threading.Thread(target=self._open, name="alkstore-open", daemon=True).start()
+
+    def wait(self) -> None:
+        self._tried.wait(max(0, self._deadline - time.monotonic()))
+
+    def _open(self) -> None:
+        with contextlib.suppress(Exception):
+            self._source.open_sync()
+        self._retry_at = time.monotonic() + RETRY_S
+        self._lock.release()
+        self._tried.set()
+
+
+_openers: dict[tuple[int, str], _Opener] = {}
+"""The opener for each process id and alias."""
 
 
 class AlkstoreConfig(AppConfig):
@@ -47,16 +86,21 @@ def _before_request(**_: object) -> None:
     switch to another request while the write lock is held. That request would block the whole
     process waiting for the lock, and then fail with "database is locked".
     """
+    openers = []
     for source in project_app()._sources:  # noqa: SLF001 - internal to core.
         # Ignore errors, so that views without jobs still work. The first enqueue opens the store
         # again and raises the error.
         with contextlib.suppress(Exception):
-            if not is_testing() and source.alias not in _unreachable:
-                try:
-                    source.open_sync()
-                except Exception:  # noqa: BLE001
-                    if connections[source.alias].vendor != "sqlite":
-                        _unreachable.add(source.alias)
+            if is_testing() or source.ready(blocking=True) is not None:
+                continue
+            if connections[source.alias].vendor == "sqlite":
+                source.open_sync()
+            else:
+                opener = _openers.setdefault((os.getpid(), source.alias), _Opener(source))
+                opener.start()
+                openers.append(opener)
+    for opener in openers:
+        opener.wait()
 
 
 def _before_migrate(using: str, **_: object) -> None:
