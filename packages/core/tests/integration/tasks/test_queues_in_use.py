@@ -82,3 +82,14 @@ class TestPairsInUse(OnEveryEngine):
                 assert (await ref.status()).state == "succeeded"
             await reaches(ref, state="succeeded")
             assert (await other.status()).state == "pending"
+
+    async def test_a_worker_without_queues_searches_while_a_handler_stands_by(
+        self, store, monkeypatch
+    ):
+        """The process that is on duty for the handler may serve no tasks."""
+        monkeypatch.setattr(discovery, "NEW_PAIRS_S", 0.02)
+        monkeypatch.setattr(discovery, "FULL_SEARCH_S", 3600)
+        app, tasks = build(store, [*QUEUES, "urgent"])
+        async with serving(app.runners(store, queues=["urgent"])[0]):
+            store._runtime.queue_wakes.stand_by(lambda: None, ["emails"])
+            await reaches(await tasks[1].using(queue="urgent").enqueue(), state="succeeded")

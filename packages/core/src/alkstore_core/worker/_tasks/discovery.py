@@ -17,7 +17,7 @@ from alkstore_core._state.task_names import DAY
 from alkstore_core.spi import Fired
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Container
+    from collections.abc import Callable, Collection
 
     from alkstore_core._records import Records
     from alkstore_core.tasks._definition.definition import Definition
@@ -47,7 +47,7 @@ class Discovery:
         records: Records,
         routing: Routing,
         executor_of: Callable[[Definition], Executor],
-        known: Container[str],
+        known: Collection[str],
         add: Callable[[Route], None],
     ) -> None:
         self._records = records
@@ -88,7 +88,9 @@ class Discovery:
                 if fired or began >= due:
                     await self.search()
                     due = began + FULL_SEARCH_S
-                elif not records.can_skip_check(NEW_PAIRS_S):
+                # A worker without queues takes no turns. If its store is on standby, that is for
+                # other handlers, and the process on duty may not serve these tasks.
+                elif not (self._known and records.can_skip_check(NEW_PAIRS_S)):
                     await self.search(full=False)
                     pause = min(max(NEW_PAIRS_S, COST * (time() - began)), LONGEST_PAUSE_S)
 
