@@ -10,7 +10,7 @@ from alkstore_core._app.shard_runner import flattened
 from alkstore_core._records import Records
 from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._supervisor.recovery import reported_queue
-from alkstore_core.errors import DatabaseError
+from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import in_shard
 from alkstore_core.worker import Consumer
@@ -91,6 +91,8 @@ class Activity:
                 if self._quiet() and not await self._backlog() and self._quiet(claimed):
                     _log.info("no job is ready; exiting", extra=event("burst.done"))
                     return
+            except Closed:
+                pass  # A shard's store closes as the process stops, for example at --max-jobs.
             except DatabaseError as error:
                 _log.warning("cannot check for ready jobs: %s", error, extra=event("burst.failed"))
                 await asyncio.sleep(1)
