@@ -78,7 +78,7 @@ async def job_middleware(_: object, call_next: CallNext) -> object:
     loan: Loan | None = Loan(worker.async_backends)
     try:
         return await call_next()
-    except asyncio.CancelledError:
+    except (asyncio.CancelledError, TimeoutError):
         loan = None  # A thread that the job has abandoned may still be using the backends.
         raise
     finally:

@@ -1,0 +1,38 @@
+"""A job's cache backend goes to the next job only if nothing may still be using it."""
+
+import subprocess
+import sys
+
+SITE = """
+import asyncio, contextlib, django
+from django.conf import settings
+from django.core.cache import caches
+
+settings.configure(DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3"}})
+django.setup()
+from alkstore_core.django._connections import job_middleware, managing_connections
+
+seen = []
+
+async def run(error):
+    async def job():
+        seen.append(caches["default"])
+        raise error
+
+    with contextlib.suppress(error):
+        await asyncio.create_task(job_middleware(None, job))
+
+async def main():
+    with managing_connections():
+        for error in (ValueError, TimeoutError, asyncio.CancelledError, ValueError):
+            await run(error)
+
+asyncio.run(main())
+print(*[seen.index(backend) for backend in seen])
+"""
+
+
+def test_a_backend_is_dropped_after_a_timeout():
+    """The job's own `wait_for` may have abandoned a thread that uses it. Other errors keep it."""
+    output = subprocess.check_output([sys.executable, "-c", SITE], text=True)
+    assert output.split() == ["0", "0", "2", "3"]
