@@ -40,6 +40,9 @@ NOT_APPLICABLE = {
             "test_asyncresult_get_cancels_subscription",
         )
     },
+    "test_tasks.py::test_tasks::test_revoked_by_headers_simple_canvas": (
+        "undoes a revoke by clearing the worker's memory, but revokes are stored"
+    ),
     "test_canvas.py::test_chord::test_chord_on_error": "reads the Redis backend's keys",
     "test_inspect.py::test_Inspect::test_scheduled": "countdowns wait in the database",
     "test_connection_recovery.py": "tests the Redis transport",
