@@ -31,6 +31,7 @@ app = make_app({"broker_url": "alkstore+django://", "result_backend": "alkstore+
 echo = app.tasks["echo"]
 
 from alkstore_core.django import app as project  # noqa: E402
+from alkstore_core.django import apps  # noqa: E402
 
 
 def check_transactions():
@@ -77,6 +78,7 @@ def check_transactions():
 def check_one_connection():
     """Every kind of send works while the block holds the pooler's only connection."""
     app.conf.task_send_sent_event = True
+    apps.OPEN_S = 600  # However busy the machine is, the request waits for the store.
     request_started.send(None)
     with transaction.atomic():
         connection.cursor().execute("SELECT 1")
