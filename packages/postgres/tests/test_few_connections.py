@@ -143,6 +143,15 @@ async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
             assert await handle.heartbeat(60)
 
 
+async def test_own_transactions_use_the_spare_connection(limited_to):
+    """A unique enqueue needs a brief transaction, which does not wait for the application's."""
+    async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=2)) as store:
+        mail = App(store).task(lambda: None, name="mail").using(unique_key="ada")
+        async with store.begin_tx():
+            first, second = await mail.enqueue(), await mail.enqueue()
+        assert first.id == second.id
+
+
 async def test_an_applications_engine_at_the_limit(limited_to):
     """Calls and transactions wait for the connections that its pool already has."""
     engine = create_async_engine(sqlalchemy_url(await limited_to(2)))

@@ -14,6 +14,7 @@ from alkstore_core._ids import channel as channel  # noqa: PLC0414 - used throug
 from alkstore_core._ids import new_id as new_id  # noqa: PLC0414 - used through this module
 from alkstore_core._ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
 from alkstore_core.spi import RecordWrite, Topic
+from alkstore_core.support.brief import BRIEF
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
@@ -100,8 +101,13 @@ class Records:
     @contextlib.asynccontextmanager
     async def transaction(self) -> AsyncGenerator[Session]:
         """Provide a session whose writes commit together at the end of the block."""
-        async with self.store.transaction() as tx, tx._use_session() as session:  # noqa: SLF001
-            yield session
+        async with contextlib.AsyncExitStack() as stack:
+            brief = BRIEF.set(True)
+            try:
+                tx = await stack.enter_async_context(self.store.transaction())
+            finally:
+                BRIEF.reset(brief)
+            yield await stack.enter_async_context(tx._use_session())  # noqa: SLF001
 
     async def get(self, key: str) -> StoredRecord | None:
         """Read one record."""

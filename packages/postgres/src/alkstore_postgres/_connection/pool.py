@@ -17,6 +17,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import APART
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.brief import BRIEF
 from alkstore_core.support.current_lease import CURRENT_LEASE
 from alkstore_postgres._connection.dedicated import (
     DEAD_CLIENT_SETTINGS,
@@ -237,7 +238,7 @@ class Connections:
         """
         if self._own:
             apart = APART.get()
-            (await self._take_own(is_long=not apart, is_urgent=apart)).put_back()
+            (await self._take_own(is_long=not (apart or BRIEF.get()), is_urgent=apart)).put_back()
             return await self._connect(connect, self.engine)
         engine, pool = self._callers_engine(), self.engine.sync_engine.pool
         deadline = time.monotonic() + self._opts.pool_timeout
