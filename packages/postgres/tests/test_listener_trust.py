@@ -46,6 +46,19 @@ async def test_polling_until_listening_works(store, postgres_url, proxy_to, capl
     assert 1 == len(caplog.messages)
 
 
+async def test_an_unreachable_pool_keeps_the_listener(store, postgres_url, proxy_to):
+    """While the pooler is down no test can be sent, but notifications still arrive."""
+    proxy = await proxy_to(postgres_url)
+    async with PostgresStore(proxy.url, opts=PostgresOpts(listen_url=postgres_url)) as waiting:
+        waiting._runtime.engine.signals._listener._liveness = 0.05
+        news, before = await waiting.listen("news"), proxy.connections
+        proxy.refuse()
+        proxy.cut()
+        await until(lambda: proxy.connections > before + 3)
+        await store.notify("news")
+        assert "news" == (await receive(news)).channel
+
+
 @pytest.mark.parametrize("writes", [True, False])
 async def test_a_planned_switchover(own_server, writes, monkeypatch):
     """The old primary is only set read-only. A store follows, whether or not it tries to write."""

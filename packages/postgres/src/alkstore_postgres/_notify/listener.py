@@ -12,7 +12,7 @@ from alkstore_core import Closed, DatabaseError, NotSupported
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
-from alkstore_postgres._notify.probe import DeafError, Probe
+from alkstore_postgres._notify.probe import DeafError, Probe, UnsentError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -212,7 +212,11 @@ class Listener:
             if now() >= next_check and not self._closed:
                 if not self._requests and not any(self._wanted()):
                     return
-                await probe.check()
+                try:
+                    await probe.check()
+                except UnsentError:
+                    # Polling would need the pool too, and closing would lose notifications.
+                    await self._ask(connection.execute("SELECT 1"))
                 next_check = now() + self._liveness
 
     async def _update_channels(self, connection: asyncpg.Connection, listening: set[str]) -> None:

@@ -11,6 +11,7 @@ import contextlib
 import secrets
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core import DatabaseError
 from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_postgres._connection.poolers import holds
 
@@ -42,6 +43,10 @@ class DeafError(Exception):
             "another server or database"
         )
         self.is_pooler = is_pooler
+
+
+class UnsentError(ConnectionError):
+    """The pool's address did not take the test notification, so the listener is not to blame."""
 
 
 class Probe:
@@ -82,11 +87,18 @@ class Probe:
             "CASE WHEN current_setting('transaction_read_only') = 'off' "
             f"THEN pg_notify('{self._channel}', '') IS NOT NULL END"
         )
-        async with asyncio.timeout(self._timeout), self._borrow() as sender:
-            if sender.is_in_transaction():  # Begun by the application's "connect" listener.
-                await sender.execute("COMMIT")
-            if not await holds(sender, send):
-                raise ConnectionError("the server is read-only")
+        sender = None
+        try:
+            async with asyncio.timeout(self._timeout), self._borrow() as sender:
+                if sender.is_in_transaction():  # Begun by the application's "connect" listener.
+                    await sender.execute("COMMIT")
+                if not await holds(sender, send):
+                    raise ConnectionError("the server is read-only")
+        except (TimeoutError, DatabaseError) as error:
+            # A pool without a free connection may need the listener's place on the server.
+            if sender is None and isinstance(error, TimeoutError):
+                raise
+            raise UnsentError(str(error) or "timed out") from error
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(min(ARRIVAL_TIMEOUT, self._timeout)):
                 await self._arrived.wait()
