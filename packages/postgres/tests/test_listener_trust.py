@@ -1,9 +1,11 @@
 """The store polls unless test notifications reach its listener."""
 
 import asyncio
+from urllib.parse import urlsplit
 
 import asyncpg
 import pytest
+from pgbouncer import PgBouncer
 from waiting import until
 
 from alkstore_core.support.names import RECONNECTED
@@ -90,3 +92,16 @@ async def moves(store, port):
     arrived = await lease.raw.fetchval("SELECT inet_server_port()") == port
     await (lease.give_back() if arrived else lease.discard())
     return arrived
+
+
+async def test_a_read_only_server_behind_a_pooler(own_server, postgres_url, store):
+    """Of several poolers, the one that leads to a read-only server is skipped."""
+    old, name = await asyncpg.connect(own_server.url), urlsplit(postgres_url).path[1:]
+    await old.execute(f"CREATE DATABASE {name}")
+    await old.execute(f"ALTER DATABASE {name} SET default_transaction_read_only = on")
+    await old.close()
+    with PgBouncer(own_server.url) as first, PgBouncer(postgres_url) as second:
+        url = second.url.replace("@", f"@127.0.0.1:{urlsplit(first.url).port},")
+        async with PostgresStore(url) as both:
+            await both.queue("q").enqueue(1)
+    assert 1 == (await store.queue("q").stats()).ready

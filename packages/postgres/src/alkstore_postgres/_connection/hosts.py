@@ -159,10 +159,23 @@ class Servers:
             detail = error if str(error).startswith(_TLS_MESSAGES) else SHAPE
             raise InvalidArgument(f"the URL cannot be used; {detail}") from None
         connection.set_socket_options(self._parameters.socket_options)
-        if self._skip_read_only and (fault := self._fault(connection)) is not None:
+        fault = self._fault(connection) if self._skip_read_only else await self._ask(connection)
+        if fault is not None:
             connection.terminate()
             raise UnfitError(fault if place is not None else f"{fault}: {_ELSEWHERE}")
         return connection
+
+    async def _ask(self, connection: asyncpg.Connection) -> str | None:
+        """Ask one of several servers whether it is read-only, since a pooler may not report it."""
+        if len(self._places) == 1:
+            return None
+        sql = "SELECT WHERE current_setting('transaction_read_only') = 'on'"
+        try:
+            status = await connection.execute(sql, timeout=self._timeout)
+        except BaseException:
+            connection.terminate()
+            raise
+        return _READ_ONLY if status == "SELECT 1" else None
 
     def _fault(self, connection: asyncpg.Connection) -> str | None:
         if is_standby(connection):
