@@ -75,6 +75,7 @@ async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypa
     """Concurrent short calls wait for each other, even if one caller gives up."""
     monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "BUSY_SHARE", 1e9)
+    monkeypatch.setattr(own_pool, "BUSY_RATE", 1e9)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url) as store:
         calls = [asyncio.ensure_future(store.queue("q").stats()) for _ in range(9)]
@@ -141,6 +142,17 @@ async def test_transactions_leave_a_connection_for_heartbeats(limited_to):
             with pytest.raises(DatabaseError, match="too many connections for role"):
                 await store.begin_tx()
             assert await handle.heartbeat(60)
+
+
+async def test_the_listener_leaves_its_place_to_heartbeats(limited_to, caplog):
+    """With two connections, a transaction would otherwise block every call of a worker."""
+    async with PostgresStore(await limited_to(2), opts=PostgresOpts(pool_timeout=60)) as store:
+        queue = store.queue("q")
+        await queue.enqueue(1)
+        handle = await queue.claim_one("w")
+        async with queue.wakes(), store.begin_tx():
+            assert await handle.heartbeat(60)
+    assert "the pool needs this connection; polling instead" in caplog.text
 
 
 async def test_own_transactions_use_the_spare_connection(limited_to):

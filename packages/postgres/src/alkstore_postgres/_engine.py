@@ -93,6 +93,7 @@ class PostgresEngine(SqlEngine):
             poll_interval=opts.poll_interval or (DEFAULT_INTERVAL if only_polls else None),
             catch_up=CatchUp(self._compiler),
             notify=self._notify,
+            is_starved=lambda: self._connections.is_starved(),  # noqa: PLW0108
             describe=self._describe,
             connect_timeout=opts.connect_timeout * self._servers_to_try(opts.listen_url),
             name=f"{self._name()} listener",

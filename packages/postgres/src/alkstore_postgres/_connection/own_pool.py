@@ -23,8 +23,12 @@ _log = logging.getLogger("alkstore_postgres._connection.pool")
 IDLE_SECONDS: Final = 5.0
 """A connection that is unused for this long is closed, unless it is the last free one."""
 
-BUSY_SHARE: Final = 0.1
-"""The pool is busy while calls use it for more than this share of the time."""
+BUSY_RATE: Final = 20
+BUSY_SHARE: Final = 0.5
+"""The pool is busy above this many calls a second, or while they take this share of the time."""
+
+SLOW_CALL_SECONDS: Final = 0.1
+"""A longer call counts as this long in the average, because it probably waited for a lock."""
 
 RETRY_SECONDS: Final = 2.0
 """The pause after a failure to open a further connection."""
@@ -58,10 +62,16 @@ class OwnPool:
         self._opening: set[asyncio.Task[None]] = set()
         self._requests: deque[_Request] = deque()
         self._refusal: Exception | None = None
-        self._busy_until = self._retry_at = 0.0
+        self._busy_until = self._retry_at = self._call_seconds = 0.0
         self._serving: asyncio.TimerHandle | None = None
         self._trimming: asyncio.TimerHandle | None = None
         self._warned = self._closed = False
+
+    @property
+    def blocking_refusal(self) -> Exception | None:
+        """Why no connection could be opened, if requests wait and transactions hold them all."""
+        is_blocked = self._requests and len(self._in_transactions) == len(self._open)
+        return self._refusal if is_blocked else None
 
     async def take(self, *, is_long: bool, is_urgent: bool) -> Lease:
         """Lend a connection. `is_long` means that the application decides when it comes back.
@@ -104,9 +114,12 @@ class OwnPool:
             self._open.add(raw)
             raw.add_termination_listener(self._forget)
         self._in_transactions.discard(raw)
-        used = now - self._in_calls.pop(raw, now)
-        # Remember at most a second of past idleness or load.
-        self._busy_until = min(max(self._busy_until, now - 1) + used / BUSY_SHARE, now + 1)
+        if raw in self._in_calls:
+            used = now - self._in_calls.pop(raw)
+            self._call_seconds += (min(used, SLOW_CALL_SECONDS) - self._call_seconds) / 8
+            # Remember at most a second of past idleness or load.
+            load = max(used / BUSY_SHARE, 1 / BUSY_RATE)
+            self._busy_until = min(max(self._busy_until, now - 1) + load, now + 1)
         self._idle[raw] = lease, now
         self._serve()
         if self._trimming is None:
@@ -131,8 +144,11 @@ class OwnPool:
         while requests:
             is_patient = now > self._busy_until or (requests[0].is_urgent and not self._idle)
             if self._in_calls and is_patient:
-                latest = next(reversed(self._in_calls.values()))
-                if (wait := min(requests[0].since, latest) + WAIT_SECONDS - now) > 0:
+                # Across a network, allow for one slow call or for a short queue of usual ones.
+                latest, usual = next(reversed(self._in_calls.values())), self._call_seconds
+                stuck_at = latest + max(WAIT_SECONDS, 3 * usual)
+                late_at = requests[0].since + max(WAIT_SECONDS, 10 * usual)
+                if (wait := min(stuck_at, late_at) - now) > 0:
                     self._serve_after(wait)
                     return
             request = next(filter(self._may_take, requests), None) if self._idle else None

@@ -170,6 +170,10 @@ class Connections:
         self._apart: AsyncEngine | None = None
         self._guard = OverflowGuard()
 
+    def is_starved(self) -> bool:
+        """Return whether calls can go on only if a connection outside the pool is closed."""
+        return _is_full(self._pool.blocking_refusal)
+
     def begin(self, raw: asyncpg.Connection) -> str:
         """Return the SQL that begins a transaction shared with the application's statements."""
         statements = [BEGIN if APART.get() else _BEGIN]

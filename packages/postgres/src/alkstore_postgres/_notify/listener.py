@@ -51,6 +51,10 @@ NO_CHANNELS: Final = (
 )
 
 
+class StarvedError(Exception):
+    """Raised by a poll to close the listening connection, and leave its place to the pool."""
+
+
 class Listener:
     """Runs LISTEN on a dedicated connection, from a background task.
 
@@ -245,6 +249,7 @@ class Listener:
         level = logging.INFO if pooled and self._expects_pooler else logging.WARNING
         _log.log(logging.DEBUG if self._failures else level, "%s; polling instead", text)
         longest = min(MIN_DELAY * 2 ** min(self._failures, 16), MAX_DELAY)
+        longest = MAX_DELAY if isinstance(error, StarvedError) else longest
         # Add jitter, so that clients do not all reconnect at the same moment.
         pause = (POOLER_DELAY if pooled else longest) * random.uniform(0.5, 1)  # noqa: S311
         self._retry_at = asyncio.get_running_loop().time() + pause

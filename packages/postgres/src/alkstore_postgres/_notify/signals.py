@@ -15,7 +15,7 @@ from alkstore_core.support.names import RESERVED_PREFIX
 from alkstore_core.support.peers import PeerSignals
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._notify.cooldown import Cooldown
-from alkstore_postgres._notify.listener import NO_CHANNELS, Listener
+from alkstore_postgres._notify.listener import NO_CHANNELS, Listener, StarvedError
 from alkstore_postgres._notify.polling import DEFAULT_INTERVAL, Poller, can_poll
 
 if TYPE_CHECKING:
@@ -51,17 +51,20 @@ class PostgresSignals(Hub, PeerSignals):
         poll_interval: float | None = None,
         catch_up: CatchUp | None = None,
         notify: Callable[[str, str], None] | None = None,
+        is_starved: Callable[[], bool] = bool,
         **options: Any,
     ) -> None:
         """Configure the listener, which connects with the first subscription.
 
         `borrow` lends a pooled connection, `read` runs a poll, and `notify` sends a payload on a
-        channel in the background. With `poll_interval`, the store only polls.
+        channel in the background. With `poll_interval`, the store only polls. `is_starved` tells
+        whether the pool needs the listener's place on a full server.
         """
         super().__init__()
         self._schema = schema
         self._catch_up = catch_up
         self._notify = notify
+        self._is_starved = is_starved
         self._peers: dict[Peer, tuple[Topic, Subscription]] = {}
         self._on_standby: Callable[[], bool] = bool
         self._by_channel: dict[str, Topic] = {}
@@ -169,6 +172,9 @@ class PostgresSignals(Hub, PeerSignals):
         self.cooldown.notified(topic)
 
     async def _poll(self, connection: asyncpg.Connection) -> None:
+        # Heartbeats matter more than wakes, but the application's channels cannot be polled.
+        if self._is_starved() and all(map(can_poll, self.topics)):
+            raise StarvedError("the server is full, and the pool needs this connection")
         if len(self._by_channel) > len(self._topics):
             self._prune()
             self._listener.look()
