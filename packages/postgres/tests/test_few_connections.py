@@ -74,7 +74,7 @@ async def test_idle_connections_close(store, has_sessions, monkeypatch):
 async def test_light_load_shares_one_connection(postgres_url, proxy_to, monkeypatch):
     """Concurrent short calls wait for each other, even if one caller gives up."""
     monkeypatch.setattr(own_pool, "WAIT_SECONDS", 600)
-    monkeypatch.setattr(own_pool, "BUSY_SHARE", 1e9)
+    monkeypatch.setattr(own_pool, "DISTANT_SECONDS", 600)
     monkeypatch.setattr(own_pool, "BUSY_RATE", 1e9)
     proxy = await proxy_to(postgres_url)
     async with PostgresStore(proxy.url) as store:

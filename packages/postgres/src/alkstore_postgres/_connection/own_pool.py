@@ -24,8 +24,10 @@ IDLE_SECONDS: Final = 5.0
 """A connection that is unused for this long is closed, unless it is the last free one."""
 
 BUSY_RATE: Final = 20
-BUSY_SHARE: Final = 0.5
-"""The pool is busy above this many calls a second, or while they take this share of the time."""
+"""The pool is busy above this many calls a second. An idle worker that polls makes about half."""
+
+DISTANT_SECONDS: Final = 0.02
+"""If calls usually take this long, two may run at once even while the pool is not busy."""
 
 SLOW_CALL_SECONDS: Final = 0.1
 """A longer call counts as this long in the average, because it probably waited for a lock."""
@@ -118,8 +120,7 @@ class OwnPool:
             used = now - self._in_calls.pop(raw)
             self._call_seconds += (min(used, SLOW_CALL_SECONDS) - self._call_seconds) / 8
             # Remember at most a second of past idleness or load.
-            load = max(used / BUSY_SHARE, 1 / BUSY_RATE)
-            self._busy_until = min(max(self._busy_until, now - 1) + load, now + 1)
+            self._busy_until = min(max(self._busy_until, now - 1) + 1 / BUSY_RATE, now + 1)
         self._idle[raw] = lease, now
         self._serve()
         if self._trimming is None:
@@ -143,9 +144,10 @@ class OwnPool:
         requests, now = self._requests, monotonic()
         while requests:
             is_patient = now > self._busy_until or (requests[0].is_urgent and not self._idle)
-            if self._in_calls and is_patient:
+            usual = self._call_seconds
+            if is_patient and len(self._in_calls) >= (1 if usual < DISTANT_SECONDS else 2):
                 # Across a network, allow for one slow call or for a short queue of usual ones.
-                latest, usual = next(reversed(self._in_calls.values())), self._call_seconds
+                latest = next(reversed(self._in_calls.values()))
                 stuck_at = latest + max(WAIT_SECONDS, 3 * usual)
                 late_at = requests[0].since + max(WAIT_SECONDS, 10 * usual)
                 if (wait := min(stuck_at, late_at) - now) > 0:
