@@ -3,6 +3,7 @@
 import os
 import signal
 import time
+from datetime import datetime
 from types import SimpleNamespace
 
 import pytest
@@ -190,6 +191,41 @@ def test_commands_are_sent_in_a_disabled_format(rig):
     assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
 
 
+@slow
+def test_a_discarded_task_does_not_revoke_its_id_again(postgres_url, rigs, monkeypatch):
+    """A message that was sent after the revoke had ended still runs."""
+    monkeypatch.setattr(_revokes, "LATER_MESSAGES_S", 0)
+    rig = rigs(postgres_url)
+    rig.send("note", "old", task_id="x")
+    rig.app.control.revoke("x")
+    revoked_at = time.time()
+    until(lambda: rig.store.now() > revoked_at)
+    rig.send("note", "new", task_id="x")
+    start(rig, "threads")
+    until(rig.is_idle)
+    assert [0, 1] == [len(rig.runs(name)) for name in ("old", "new")]
+
+
+def test_commands_use_the_task_serializer(url, rigs):
+    """Kombu refuses to read every format but JSON, unless it is told to."""
+    rig = rigs(url, settings={"task_serializer": "pickle"})
+    rig.app.control.revoke("x")
+    assert 1 == len(rig.store.call(values(rig.store.wrapped).scan, "revoked/"))
+
+
+def test_a_revoke_stays_within_its_control_exchange(url, rigs):
+    """Two applications that share a database may use the same task ids and stamps."""
+    rig = rigs(url, settings={"control_exchange": "other"})
+    rig.send("echo", 1, task_id="x")
+    rig.app.control.revoke("x")
+    claimed = [(job, job.payload_as(dict)) for job in rig.queue.jobs()]
+    found = [
+        len(rig.store.call(_revokes.find, rig.store.wrapped, f"{name}.pidbox", claimed))
+        for name in ("celery", "other")
+    ]
+    assert [0, 1] == found
+
+
 def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
     """It is deleted afterwards, and does not cover a much later task with the same id."""
     store = rig.store.wrapped
@@ -198,7 +234,7 @@ def test_a_revoke_lasts_as_long_as_its_message(rig, monkeypatch):
     claimed = [(job, job.payload_as(dict))]
 
     def is_revoked():
-        return bool(rig.store.call(_revokes.find, store, "", claimed))
+        return bool(rig.store.call(_revokes.find, store, "celery.pidbox", claimed))
 
     with monkeypatch.context() as patch:
         patch.setattr(_revokes, "LATER_MESSAGES_S", -3600)
@@ -233,3 +269,14 @@ def test_disable_prefetch(postgres_url, rigs, pool):
     assert until(lambda: rig.app.control.ping(limit=1))
     assert 1 == rig.queue.stats().ready
     assert "Ignoring" not in (rig.home / "worker.log").read_text()
+
+
+@slow
+def test_an_eta_in_the_worker_occupies_no_slot(postgres_url, rigs):
+    """An ETA without a time zone waits there, and not in the database."""
+    rig = rigs(postgres_url, settings={"worker_disable_prefetch": True})
+    for _ in range(3):
+        rig.send("echo", 1, eta=datetime.fromisoformat("2999-01-01"))
+    result = rig.send("echo", 2)
+    start(rig, "threads")
+    assert 2 == result.get(PATIENCE)

@@ -8,11 +8,13 @@ from urllib.parse import urlsplit
 
 import psycopg
 import pytest
+from billiard.pool import soft_timeout_sighandler
 from celery.app.trace import build_tracer
-from celery.exceptions import SoftTimeLimitExceeded
+from celery.exceptions import SoftTimeLimitExceeded, TimeLimitExceeded
 from celery_rig import PATIENCE, until
 
 from alkstore_celery import Backend, _backlog, _outages, using
+from alkstore_celery._database import Database
 from alkstore_core import DatabaseError
 
 
@@ -68,6 +70,28 @@ def test_a_finished_task_waits(postgres_url, rigs, allow, pauses, then):
         request = {"chord": rig.sig("echo"), "group": "g"}
     run(rig, lambda: allow(False), **request)
     assert ("SUCCESS", 1, 3) == (rig.app.AsyncResult("t").state, len(rig.queue.jobs()), len(pauses))
+
+
+def test_a_soft_time_limit_does_not_repeat_a_send(postgres_url, rigs, monkeypatch):
+    """The limit passes when the chain's next task has been stored, before the reply arrives."""
+    rig, patiently, signals = rigs(postgres_url), Database._patiently, [signal.SIGUSR1]
+
+    def interrupted(database, function):
+        def call():
+            value = function()
+            if signals and rig.queue.jobs():
+                signal.raise_signal(signals.pop())
+            return value
+
+        return patiently(database, call)
+
+    monkeypatch.setattr(Database, "_patiently", interrupted)
+    before = signal.signal(signal.SIGUSR1, soft_timeout_sighandler)
+    try:
+        run(rig, lambda: None, chain=[rig.sig("echo")])
+    finally:
+        assert soft_timeout_sighandler is signal.signal(signal.SIGUSR1, before)
+    assert ("SUCCESS", 1, []) == (rig.app.AsyncResult("t").state, len(rig.queue.jobs()), signals)
 
 
 def test_a_running_task_waits_until_its_time_limit(postgres_url, rigs, allow, pauses):
@@ -157,3 +181,36 @@ def test_a_cold_shutdown_ends_the_wait(postgres_url, rigs, allow, capfd, pool):
     worker.wait(PATIENCE)
     allow(True)
     assert "PENDING" == result.state
+
+
+@pytest.mark.slow
+def test_a_time_limit_starts_with_its_task(postgres_url, rigs, allow, capfd):
+    """In the gevent pool, it does not count the wait for the acknowledgement."""
+    rig = rigs(postgres_url)
+    rig.app.send_task("occupy", ("a",), ignore_result=True)
+    waits = rig.app.send_task("occupy", ("b",), time_limit=1)
+    rig.start("gevent", "--without-mingle", "--include=celery_depot", "-c1", "--loglevel=info")
+    until(lambda: rig.runs("a") and f"{waits.id}] received" in capfd.readouterr().err)
+    allow(False)
+    rig.let_finish("a")
+    time.sleep(2)
+    allow(True)
+    assert isinstance(waits.get(PATIENCE, propagate=False), TimeLimitExceeded)
+    assert 1 == len(rig.runs("b"))
+
+
+@pytest.mark.slow
+def test_a_cold_shutdown_ends_the_wait_for_an_ack(postgres_url, rigs, allow, capfd):
+    """The worker exits, and the prefetched task stays in its queue."""
+    rig = rigs(postgres_url)
+    for name in "ab":
+        rig.app.send_task("occupy", (name,), ignore_result=True)
+    worker = rig.start("threads", "--without-mingle", "--include=celery_depot", "-c1")
+    until(lambda: rig.runs("a") and not rig.queue.stats().ready)
+    allow(False)
+    rig.let_finish("a")
+    until(lambda: "cannot acknowledge a message" in capfd.readouterr().err)
+    worker.send_signal(signal.SIGQUIT)
+    worker.wait(PATIENCE)
+    allow(True)
+    assert ([], 1) == (rig.runs("b"), len(rig.queue.jobs()))

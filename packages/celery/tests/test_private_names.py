@@ -8,6 +8,7 @@ from celery.concurrency.base import BasePool
 from django.db import ConnectionHandler
 
 NAMES = {
+    "billiard.pool": ["SIG_SOFT_TIMEOUT", "soft_timeout_sighandler"],
     "celery.app.trace": ["fast_trace_task", "trace_task_ret"],
     "celery.backends.base:KeyValueStoreBackend": [
         "_ensure_not_eager",
@@ -15,6 +16,7 @@ NAMES = {
         "_store_result",
     ],
     "celery.concurrency.base:BasePool": ["is_green", "num_processes"],
+    "celery.concurrency.gevent": ["Timeout"],
     "celery.result:AsyncResult": ["_maybe_set_cache"],
     "celery.utils.functional": ["_regen"],
     "celery.worker:WorkController": ["wait_for_soft_shutdown"],

@@ -68,7 +68,8 @@ class Channel(PublishingChannel):
     def basic_publish(self, message: Message, exchange: str, routing_key: str, **kw: Any) -> None:
         """Send a message. If it revokes tasks, first store that for workers that start later."""
         is_command = exchange and exchange.endswith(".pidbox") and not exchange.startswith("reply.")
-        if is_command and (keys := revokes.revoked_by(message, self.options.global_keyprefix)):
+        prefix = f"{self.options.global_keyprefix}{exchange}"
+        if is_command and (keys := revokes.revoked_by(message, prefix)):
             revokes.store_revokes(self.database, keys)
         super().basic_publish(message, exchange, routing_key, **kw)
 
@@ -182,9 +183,9 @@ class Channel(PublishingChannel):
             if not feeder.prefetch:
                 feeder.changed.set()
             if delivery.lease.outcome is None and (consumer := self._consumer_of(delivery.queue)):
-                if delivery.is_revoked and self.worker and (task := task_id_of(delivery.message)):
-                    self.worker.revoke(task)
-                consumer.callback(self._message(delivery, no_ack=consumer.no_ack))
+                revoked = task_id_of(delivery.message) if delivery.is_revoked else None
+                with self.worker.revoking(revoked) if self.worker else contextlib.nullcontext():
+                    consumer.callback(self._message(delivery, no_ack=consumer.no_ack))
                 return True
         return False
 

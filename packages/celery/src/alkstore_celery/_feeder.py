@@ -20,6 +20,8 @@ from alkstore_celery._messages import Message, from_payload
 from alkstore_core.extensions import Deaths, prune_expired
 
 if TYPE_CHECKING:
+    from contextlib import AbstractContextManager
+
     from alkstore_celery._background import Background
     from alkstore_celery._options import Options
     from alkstore_core import Job, JobHandle
@@ -50,11 +52,12 @@ class Worker(Protocol):
     """What a channel needs of the Celery worker that it feeds. `WorkerStep` documents it."""
 
     disables_prefetch: bool
+    control_exchange: str
 
     @property
     def is_stopping(self) -> bool: ...
     def free_slots(self) -> int: ...
-    def revoke(self, task_id: str) -> None: ...
+    def revoking(self, task_id: str | None) -> AbstractContextManager[None]: ...
     def report(self, deaths: Deaths, job: Job) -> None: ...
 
 
@@ -219,8 +222,10 @@ class Feeder:
         async def check() -> set[int]:
             for handle in (handle for handle, message in messages.items() if not message):
                 await handle.fail("not a Celery message: use another queue for other jobs")
-            claimed = [each[:2] for each in held] if self.worker else []
-            return await revokes.find(self._store, self._options.global_keyprefix, claimed)
+            if self.worker is None:
+                return set()
+            prefix = self._options.global_keyprefix + self.worker.control_exchange
+            return await revokes.find(self._store, prefix, [each[:2] for each in held])
 
         revoked = await retry_until_done("check messages", check)
         for job, message, _ in held:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from alkstore_celery._background import Signal, log, retry_until_done
+from alkstore_celery._outages import is_terminating
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -112,12 +113,15 @@ class Leases:
 
         If the claim has expired, another worker may have the message. The one that deletes it wins.
         """
-        if lease.outcome is not None:
+        if lease not in self.unsettled:
             return False
         store, tries = self._background.store, 0
 
         async def delete() -> bool:
             nonlocal tries
+            if tries and is_terminating():
+                self.settle(lease, Outcome.RELEASE)
+                return False
             tries += 1
             if await (handle := lease.handle).ack():
                 return True
@@ -139,7 +143,7 @@ class Leases:
         except BaseException:
             self.settle(lease, Outcome.RELEASE)
             raise
-        if self._held.get(lease.handle.job.id) is lease:
+        if lease.outcome is None and self._held.get(lease.handle.job.id) is lease:
             del self._held[lease.handle.job.id]
         return is_ours
 

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import contextvars
 import math
+import signal
 import threading
 import time
 import traceback
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from billiard.pool import SIG_SOFT_TIMEOUT, soft_timeout_sighandler  # type: ignore[import-untyped]
 from celery import current_app
 from celery.exceptions import SoftTimeLimitExceeded, WorkerTerminate
 from celery.platforms import EX_FAILURE
@@ -16,7 +19,7 @@ from celery.platforms import EX_FAILURE
 from alkstore_celery._background import log
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Generator
 
 T = TypeVar("T")
 
@@ -82,7 +85,8 @@ def wait(function: Callable[[], T], outage: type[Exception], seconds: Callable[[
         try:
             if failures:
                 time.sleep(PAUSE_S)
-            return function()
+            with _no_soft_limit_after_task():
+                return function()
         except SoftTimeLimitExceeded:
             if (task := _worker_task()) is None or _is_running(task):
                 raise
@@ -90,7 +94,7 @@ def wait(function: Callable[[], T], outage: type[Exception], seconds: Callable[[
             deadline = deadline or time.monotonic() + seconds()
             if time.monotonic() >= deadline:
                 raise
-            if _is_terminating():
+            if is_terminating():
                 log.error("the worker stops without waiting for the database: %s", error)
                 raise WorkerTerminate(EX_FAILURE) from error
             if failures % LOG_EVERY == 0:
@@ -98,7 +102,31 @@ def wait(function: Callable[[], T], outage: type[Exception], seconds: Callable[[
             failures += 1
 
 
-def _is_terminating() -> bool:
+@contextlib.contextmanager
+def _no_soft_limit_after_task() -> Generator[None]:
+    """Ignore the soft time limit of a task that has returned.
+
+    It would interrupt a send that may still commit, and the next try would send the message twice.
+    """
+    task = _worker_task()
+    if (
+        task is None
+        or threading.current_thread() is not threading.main_thread()
+        or SIG_SOFT_TIMEOUT is None
+        or signal.getsignal(SIG_SOFT_TIMEOUT) is not soft_timeout_sighandler
+        or _is_running(task)
+    ):
+        yield
+        return
+    try:
+        signal.signal(SIG_SOFT_TIMEOUT, lambda *_: None)
+        yield
+    finally:
+        signal.signal(SIG_SOFT_TIMEOUT, soft_timeout_sighandler)
+
+
+def is_terminating() -> bool:
+    """Return whether a cold shutdown has ended this process's waits."""
     from celery.worker import state  # noqa: PLC0415 - only workers need it.
 
     # The flag holds an exit code, which can be 0.

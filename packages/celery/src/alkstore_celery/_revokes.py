@@ -8,8 +8,10 @@ import time
 from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
+from kombu.exceptions import DecodeError
 from kombu.serialization import loads
 
+from alkstore_celery._background import log
 from alkstore_celery._database import values
 from alkstore_celery._messages import task_id_of
 from alkstore_core import Store
@@ -31,10 +33,18 @@ _PREFIX: Final = "revoked/"
 
 
 def revoked_by(command: Message, prefix: str) -> list[str]:
-    """Return the keys to store for an outgoing control command: none unless it is a revoke."""
-    # This process has just encoded the body, so decode it even if its format is disabled for
-    # incoming messages, as JSON is by `setup_security`.
-    body = loads(command["body"], command["content-type"], command["content-encoding"], force=True)
+    """Return the keys to store for an outgoing control command: none unless it is a revoke.
+
+    `prefix` is the command's exchange, with the `global_keyprefix`. It separates applications.
+    """
+    try:
+        # This process has just encoded the body, so decode it even if its format is disabled for
+        # incoming messages, as pickle is by default and JSON is by `setup_security`.
+        kind, encoding = command["content-type"], command["content-encoding"]
+        body = loads(command["body"], kind, encoding, force=True)
+    except DecodeError as error:
+        log.warning("cannot read a control command; if it is a revoke, it is not stored: %r", error)
+        return []
     if not isinstance(body, dict):
         return []
     method, arguments = body.get("method"), body.get("arguments") or {}

@@ -5,6 +5,8 @@ Only workers import this module.
 
 from __future__ import annotations
 
+import contextlib
+import importlib
 import logging
 from typing import TYPE_CHECKING, Any
 
@@ -22,7 +24,7 @@ from alkstore_celery._background import log
 from alkstore_celery._channel import Channel
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Generator
 
     from alkstore_core import Job
     from alkstore_core.extensions import Deaths
@@ -37,6 +39,7 @@ class WorkerStep(bootsteps.StartStopStep):
         super().__init__(consumer, **options)
         self._consumer = consumer
         self._channel: Any = None
+        self.control_exchange: str = consumer.app.control.mailbox.exchange.name
         self.disables_prefetch = bool(consumer.app.conf.get("worker_disable_prefetch"))
         if self.disables_prefetch:
             logging.getLogger(Tasks.__module__).addFilter(self._is_true)
@@ -67,11 +70,22 @@ class WorkerStep(bootsteps.StartStopStep):
         size = pool.limit if pool.is_green else pool.num_processes
         limit = self._consumer.controller.max_concurrency or size
         tags = [request.message.delivery_tag for request in list(state.requests.values())]
+        # A message that waits in the worker for its ETA needs no slot. Celery raises the prefetch
+        # count by one for each.
+        limit += max(self._consumer.qos.value - self._consumer.initial_prefetch_count, 0)
         return int(limit) - sum(not self._channel.holds(tag) for tag in tags)
 
-    def revoke(self, task_id: str) -> None:
-        """Make Celery discard a task when it receives it."""
+    @contextlib.contextmanager
+    def revoking(self, task_id: str | None) -> Generator[None]:
+        """Make Celery discard a task that it receives in the block, but no later one of that id."""
+        if task_id is None or task_id in state.revoked:
+            yield
+            return
         state.revoked.add(task_id)
+        try:
+            yield
+        finally:
+            state.revoked.discard(task_id)
 
     def report(self, deaths: Deaths, job: Job) -> None:
         """Log a dead message and fail its task."""
@@ -89,6 +103,7 @@ class WorkerStep(bootsteps.StartStopStep):
                 log.error("cannot find a task's request, so it may start before it is acknowledged")
         elif isinstance(channel := request.message.channel, Channel):
             if self._is_in_process and not request.task.acks_late:
+                target = _timed_from_start(self._consumer.pool, target, options)
                 options["accept_callback"], target = _acknowledged_first(request, target)
             for name in ("callback", "error_callback") if self.disables_prefetch else ():
                 options[name] = _followed_by(options[name], channel.refill)
@@ -119,11 +134,40 @@ def _acknowledged_first(
             request.on_accepted(*args)
 
     def run(*args: Any, **kwargs: Any) -> Any:
-        if is_ours:
-            return target(*args, **kwargs)
-        try:
-            raise Ignore  # noqa: TRY301 - `ExceptionInfo` needs a traceback.
-        except Ignore:
-            return True, ExceptionInfo(), 0
+        return target(*args, **kwargs) if is_ours else _ignored()
 
     return accept, run
+
+
+def _timed_from_start(
+    pool: Any, target: Callable[..., Any], options: dict[str, Any]
+) -> Callable[..., Any]:
+    """Move gevent's time limit from `options` into the target.
+
+    The pool's own clock would also count the wait for the acknowledgement.
+    """
+    if not pool.is_green:
+        return target
+    module = importlib.import_module("celery.concurrency.gevent")
+    if not isinstance(pool, module.TaskPool):
+        return target
+    limit = pool.timeout if options.get("timeout") is None else options["timeout"]
+    options["timeout"] = 0
+
+    def run(*args: Any, **kwargs: Any) -> Any:
+        try:
+            with module.Timeout(limit):
+                return target(*args, **kwargs)
+        except module.Timeout:
+            options["timeout_callback"](soft=False, timeout=limit)
+            return _ignored()
+
+    return run if limit else target
+
+
+def _ignored() -> tuple[bool, Any, int]:
+    """Return the outcome of a task for which Celery should record nothing."""
+    try:
+        raise Ignore  # noqa: TRY301 - `ExceptionInfo` needs a traceback.
+    except Ignore:
+        return True, ExceptionInfo(), 0
