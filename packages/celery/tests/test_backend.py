@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from celery import Celery, group
 from celery.app.task import Context
+from celery.exceptions import WorkerLostError
 from celery_rig import until
 from kombu.exceptions import EncodeError
 
@@ -41,6 +42,29 @@ def test_states(url, rigs):
     assert "SUCCESS" == pickle.loads(pickle.dumps(backend)).get_state(result.id)
     result.forget()
     assert "PENDING" == backend.get_state(result.id)
+
+
+@pytest.mark.parametrize("killed_in", [None, "add_part", "close"])
+def test_a_success_commits_with_its_chord(url, rigs, monkeypatch, killed_in):
+    """Celery does nothing more for a lost process's task if its success is stored."""
+    rig = rigs(url)
+    backend, body = rig.app.backend, rig.sig("echo")
+    first, last = (Context(id=f"t{n}", group="g", group_index=n, chord=body) for n in range(2))
+    backend.set_chord_size("g", 2)
+    backend.mark_as_done("t0", 0, first)
+
+    async def killed(*_):
+        raise WorkerLostError
+
+    if killed_in:
+        with monkeypatch.context() as patch:
+            patch.setattr(_chords.Chord, killed_in, killed)
+            with pytest.raises(WorkerLostError):
+                backend.mark_as_done("t1", 1, last)
+        assert ("PENDING", []) == (backend.get_state("t1"), bodies(rig))
+    backend.mark_as_done("t1", 1, last)
+    assert [0, 1] == [rig.app.AsyncResult(name).get(1) for name in ("t0", "t1")]
+    assert ["([0, 1],)"] == bodies(rig)
 
 
 def test_a_group_after_a_failed_task_fails(rig):

@@ -14,10 +14,13 @@ from kombu.utils.encoding import bytes_to_str
 from alkstore_celery._background import log
 from alkstore_celery._chords import Chord, Progress
 from alkstore_celery._database import retryable
-from alkstore_celery._results import ResultBackend, from_json, to_json, ttl_of
+from alkstore_celery._results import ResultBackend, from_json, held_results, to_json, ttl_of
 from alkstore_celery._transactions import Scope
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_celery._results import Write
     from alkstore_core import Store
 
 
@@ -58,39 +61,70 @@ class Backend(ResultBackend):
         chord = self._chord(chord_id)
         self._write(lambda to: chord.update(to, change), canvas=True)
 
+    def mark_as_done(
+        self, task_id: str, result: Any, request: Any = None, *args: Any, **kwargs: Any
+    ) -> None:
+        """Store a task's success, in the same commit as its effect on its chord.
+
+        If a pool process is lost after it has stored a success, Celery takes the chord to be done
+        too, and does nothing more for it.
+        """
+        is_part = request and request.chord and request.group and request.id
+        token = held_results.set([] if is_part else None)
+        try:
+            super().mark_as_done(task_id, result, request, *args, **kwargs)
+            for write in held_results.get() or ():  # A subclass has counted the task in its way.
+                self._write(write, canvas=False)
+        finally:
+            held_results.reset(token)
+
     def on_chord_part_return(self, request: Any, state: str, result: Any, **_: Any) -> None:
         """Record a header task's outcome. If it was the last, send the chord's body or fail it."""
         if not request.group or not request.id:
             return
-        chord = self._chord(request.group)
+        chord, results = self._chord(request.group), held_results.get() or ()
+        held_results.set(None)
         outcome = [request.id, state, self.encode_result(result, state)]
         part = [getattr(request, "group_index", None), to_json(self.encode(outcome))]
 
         async def add(store: Store) -> Progress:
             async with store.transaction() as tx:
-                return await chord.add_part(tx, str(request.id), part)
+                progress = await chord.add_part(tx, str(request.id), part)
+                for write in () if progress.is_due else results:
+                    await write(tx)
+                return progress
+
+        def finish(body: Any, arguments: list[Any]) -> bool:
+            return self._retry(
+                lambda: retryable(lambda: self._send_body(chord, body, arguments, results))
+            )
 
         if not self._retry(lambda: self.database.call(add)).is_due:
             return
         body = maybe_signature(request.chord, app=self.app)
         try:
             arguments = self._header_values(*self._retry(lambda: self.database.call(chord.read)))
-            self._retry(lambda: retryable(lambda: self._send_body(chord, body, arguments)))
+            finish(body, arguments)
         except Exception as error:  # noqa: BLE001 - stored as the result of the chord's body
             log.exception("Chord %r raised: %r", request.group, error)
-            if self._retry(lambda: retryable(lambda: self._send_body(chord, None, []))):
+            if finish(None, []):
                 failure = (
                     error if isinstance(error, ChordError) else _failure("Callback error:", error)
                 )
                 self.chord_error_from_stack(body, failure)
 
-    def _send_body(self, chord: Chord, body: Any, arguments: list[Any]) -> bool:
+    def _send_body(
+        self, chord: Chord, body: Any, arguments: list[Any], results: Sequence[Write]
+    ) -> bool:
         """Mark a chord as finished and, in the same transaction, send `body` unless it is `None`.
 
-        Return false, sending nothing, if another caller has already finished the chord.
+        Return false, sending nothing, if another caller has already finished the chord. The last
+        task's `results` are written in either case.
         """
         with self.database.store().transaction() as tx, Scope(tx, self.database.url):
             is_mine: bool = tx.call(chord.close)
+            for write in results:
+                tx.call(write)
             if is_mine and body is not None:
                 body.delay(arguments)
         return is_mine

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import math
 import time
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from celery import states
@@ -25,6 +26,8 @@ from alkstore_core.extensions import prune_expired
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Iterator
 
+    Write = Callable[[Any], Awaitable[None]]
+
 T = TypeVar("T")
 
 FIRST_POLL_S: Final = 0.005
@@ -33,6 +36,9 @@ PRUNE_EVERY: Final = 200
 
 A batch can delete more rows than these writes add, so expired results do not pile up.
 """
+
+held_results: Final[ContextVar[list[Write] | None]] = ContextVar("held_results", default=None)
+"""If set, the write of a result is added to this list, for the caller to run in its transaction."""
 
 
 def to_json(encoded: str | bytes) -> Any:
@@ -228,8 +234,17 @@ class ResultBackend(KeyValueStoreBackend):
                 if old and self.decode(from_json(old.value))["status"] == states.SUCCESS:
                     return
 
-        self._write(store, canvas=False)
+        if (held := held_results.get()) is None:
+            self._write(store, canvas=False)
+        else:
+            held.append(store)
+            if self._is_time_to_prune():
+                self._retry(lambda: self.database.call(prune_expired))
         return result
+
+    def _is_time_to_prune(self) -> bool:
+        self._writes += 1
+        return (self._writes - 1) % PRUNE_EVERY == 0
 
     def _write(self, work: Callable[[Any], Awaitable[object]], *, canvas: bool) -> None:
         """Run a write, with retries. Pass `canvas=True` if it saves the state of a group or chord.
@@ -237,7 +252,7 @@ class ResultBackend(KeyValueStoreBackend):
         Such writes join the caller's transaction. A write of a task's own state joins it only on
         SQLite, where that transaction's write lock would block a separate write.
         """
-        prunes, self._writes = self._writes % PRUNE_EVERY == 0, self._writes + 1
+        prunes = self._is_time_to_prune()
 
         async def write(target: Any) -> None:
             # Delete expired results here, because workers do so only if the broker is alkstore too.
