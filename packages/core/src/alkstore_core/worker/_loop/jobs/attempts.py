@@ -182,6 +182,8 @@ class Attempts:
         if keeps_claim:
             text = "%s: job %d timed out; it keeps its lock and limits until its thread returns"
             _log.warning(text, executor.label, job.id, extra=extra)
+        elif executor.interrupts and cause is not Cause.SHUTDOWN:
+            _log.warning("%s: interrupting job %d (%s)", executor.label, job.id, why, extra=extra)
         else:
             text = "%s: job %d is still running in its thread (%s); its claim will expire"
             _log.warning(text, executor.label, job.id, why, extra=extra)
