@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import deque
-from time import monotonic
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core.support.untraced import untraced_context
@@ -80,7 +79,7 @@ class OwnPool:
 
         Raises `TimeoutError` if none is free in time, or the error that prevents opening one.
         """
-        now = monotonic()
+        now = _now()
         if self._idle and not (self._requests or self._in_calls or self._in_transactions):
             return self._lend(now, is_long=is_long)
         answer: asyncio.Future[Lease] = asyncio.get_running_loop().create_future()
@@ -107,7 +106,7 @@ class OwnPool:
 
     def put(self, lease: Lease) -> None:
         """Add a new connection, or take a lent one back."""
-        raw, now = lease.raw, monotonic()
+        raw, now = lease.raw, _now()
         if raw.is_closed() or raw.is_in_transaction():
             lease.drop()
             self._forget(raw)
@@ -141,7 +140,7 @@ class OwnPool:
 
     def _serve(self) -> None:
         """Lend free connections to the waiting requests, and open more if they do not suffice."""
-        requests, now = self._requests, monotonic()
+        requests, now = self._requests, _now()
         while requests:
             is_patient = now > self._busy_until or (requests[0].is_urgent and not self._idle)
             usual = self._call_seconds
@@ -203,7 +202,7 @@ class OwnPool:
             finally:
                 self._opening = {each for each in self._opening if each != asyncio.current_task()}
         except Exception as error:  # noqa: BLE001 - passed on to the callers
-            self._refusal, self._retry_at = error, monotonic() + RETRY_SECONDS
+            self._refusal, self._retry_at = error, _now() + RETRY_SECONDS
             while self._requests and not (self._open or self._opening):
                 self._requests.popleft().answer.set_exception(error)
             if self._open and not self._warned:
@@ -229,7 +228,7 @@ class OwnPool:
         self._trimming = None
         while len(self._idle) > (not self._closed):
             raw, (_, since) = next(iter(self._idle.items()))
-            if (left := since + IDLE_SECONDS - monotonic()) > 0 and not self._closed:
+            if (left := since + IDLE_SECONDS - _now()) > 0 and not self._closed:
                 self._trimming = asyncio.get_running_loop().call_later(left, self._trim)
                 return
             self._forget(raw)
@@ -238,3 +237,8 @@ class OwnPool:
         if self._serving is not None:
             self._serving.cancel()
         self._serving = asyncio.get_running_loop().call_later(seconds, self._serve)
+
+
+def _now() -> float:
+    """Return the time on the clock that the pool's timers use."""
+    return asyncio.get_running_loop().time()
