@@ -30,6 +30,7 @@ def test_store_opens_before_the_view(tmp_path):
 
 
 SILENT_SITE = """
+import os
 import socket
 
 import django
@@ -50,6 +51,7 @@ apps.OPEN_S = 0.01
 request_started.send(None)
 connection = server.accept()
 request_started.send(None)
+os._exit(0)  # Do not wait for the store to close.
 """
 
 

@@ -208,7 +208,7 @@ async def test_a_process_with_a_blocked_event_loop_is_replaced_once_its_claims_e
     shorten = "import alkstore_core._supervisor.parent as p\np.SILENCE_S = p.DATABASE_S = 1\n"
     site.source.write_text(site.source.read_text() + shorten)
     ref = await site.task("block", max_attempts=1, visibility_timeout=3).enqueue("wait")
-    site.start("--processes", "1")
+    site.start("--processes", "1", "--queue", "block", "--queue", "plain")
     (first,) = await site.seen("wait")
     (job,) = await site.store.queue("block").jobs()
     await site.store.queue("plain").enqueue("quick")
