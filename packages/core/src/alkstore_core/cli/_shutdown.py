@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import StopToken
 from alkstore_core.cli._open_store import run
@@ -13,6 +13,8 @@ from alkstore_core.support.os_signals import StopRequests, on_signals
 if TYPE_CHECKING:
     import signal
     from collections.abc import Callable, Coroutine, Generator
+
+WAKE_S: Final = 0.5
 
 
 def run_until_stopped(work: Callable[[StopToken], Coroutine[Any, Any, None]]) -> None:
@@ -50,7 +52,16 @@ def interrupted_at_once() -> Generator[None]:
         yield
 
 
+def _keep_waking() -> None:
+    """Wake the event loop regularly, because Python runs a signal's handler only when it is awake.
+
+    A signal does not wake the loop if it arrives just before the loop waits, or in another thread.
+    """
+    asyncio.get_running_loop().call_later(WAKE_S, _keep_waking)
+
+
 async def _race(work: Coroutine[Any, Any, None], stop: StopToken) -> None:
+    _keep_waking()
     working = asyncio.ensure_future(work)
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((working, stopped), return_when=asyncio.FIRST_COMPLETED)
