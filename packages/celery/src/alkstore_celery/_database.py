@@ -130,10 +130,10 @@ class Database:
             return bool(cursor.fetchone()[0] == "read committed")
         return False
 
-    def patience(self, *, for_results: bool) -> float:
-        """Return how many seconds the caller waits during an outage; see `outages.patience`."""
+    def timeout(self, *, for_results: bool) -> float:
+        """Return how many seconds the caller waits during an outage; see `outages.timeout`."""
         is_open = self.open_transaction() is not None
-        return outages.patience(
+        return outages.timeout(
             for_results=for_results, is_sqlite=self.is_sqlite, in_transaction=is_open
         )
 
@@ -187,7 +187,7 @@ class Database:
 
     def _patiently(self, function: Callable[[], T]) -> T:
         def seconds() -> float:
-            return self.patience(for_results=False) if self._waits else 0
+            return self.timeout(for_results=False) if self._waits else 0
 
         return outages.wait(lambda: retryable(function), UnavailableError, seconds)
 

@@ -57,7 +57,7 @@ def watch_shutdown(worker: Any) -> None:
     worker.wait_for_soft_shutdown = wait_then_give_up
 
 
-def patience(*, for_results: bool, is_sqlite: bool, in_transaction: bool) -> float:
+def timeout(*, for_results: bool, is_sqlite: bool, in_transaction: bool) -> float:
     """Return how many seconds the caller waits for the database. 0 means Celery's usual retries."""
     task = _worker_task()
     if task is None:

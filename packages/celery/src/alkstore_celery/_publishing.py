@@ -33,7 +33,7 @@ def is_internal(exchange: str) -> bool:
 
 
 class _Declared(Sequence[Any]):
-    """The reply to `queue_declare`. It counts the queue's messages only if somebody reads that.
+    """The reply to `queue_declare`. It counts the messages only if the caller reads the count.
 
     Senders declare their queues, and counting would take a connection and time for every message.
     """

@@ -281,7 +281,7 @@ class ResultBackend(KeyValueStoreBackend):
         """Call a function through an outage: in a worker without limit, unless the user set one."""
 
         def seconds() -> float:
-            return 0 if self._has_limit else self.database.patience(for_results=True)
+            return 0 if self._has_limit else self.database.timeout(for_results=True)
 
         def pause(error: Exception, pauses: Iterator[float], retries: int) -> float:
             if seconds():  # `wait` has used them up.
