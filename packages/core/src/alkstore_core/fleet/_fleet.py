@@ -6,8 +6,7 @@ import contextlib
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._records import Records, ref_of
-from alkstore_core._selection import Selection, select
+from alkstore_core._records import ref_of
 from alkstore_core._state import keys, status
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.run_now import run_now
@@ -16,16 +15,14 @@ from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
+from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
 from alkstore_core.fleet._workflows import COUNTED, read_workflow
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.queues import JobSource
 from alkstore_core.spi import Topic
-from alkstore_core.store import Store
 from alkstore_core.support.names import check_name
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
 from alkstore_core.tasks._schedules import control, schedules
 from alkstore_core.tasks._schedules.stored import key_of, periodic_key
@@ -42,13 +39,14 @@ if TYPE_CHECKING:
         WorkerInfo,
         WorkflowDetails,
     )
+    from alkstore_core.queues import JobSource
     from alkstore_core.values import QueueStats
     from alkstore_core.worker import TaskSchedule
 
 DAY: Final = 86_400
 
 
-class Fleet:
+class Fleet(FleetAccess):
     """Watches and controls every worker that uses a store's database.
 
     A `queue` argument is a name or a queue handle. A task's name covers its jobs in every queue,
@@ -58,14 +56,6 @@ class Fleet:
     On an engine or schema of release 0.1, only `stats`, `job`, `cancel` and `run_schedule` work.
     The other methods raise `NotSupported`.
     """
-
-    def __init__(self, store: Store) -> None:
-        if not isinstance(store, Store):
-            raise TypeError(
-                f"Fleet needs a Store, not {type(store).__name__}; use SyncFleet with a SyncStore"
-            )
-        self._store = store
-        self._records = Records(store)
 
     async def pause(self, queue: str | JobSource) -> bool:
         """Stop workers from claiming a queue's jobs. Return false if it was already paused.
@@ -274,7 +264,7 @@ class Fleet:
 
         A finished job is found only while its result is kept.
         """
-        if not is_ref(ref := _stored(ref)):
+        if not is_ref(ref := stored_ref(ref)):
             return None
         return await reading.task_details(self._records, ref, await self._records.find_job(ref))
 
@@ -297,7 +287,7 @@ class Fleet:
                 f"offset must be at least 0, and limit from 0 to {COUNTED}; "
                 f"got offset={offset} and limit={limit}"
             )
-        ref = _stored(ref)
+        ref = stored_ref(ref)
         return await read_workflow(self._records, ref, offset, limit) if is_ref(ref) else None
 
     async def signal(self, ref: str, name: str, value: object = None) -> bool:
@@ -307,7 +297,7 @@ class Fleet:
             False if the signal was already sent, the wait has timed out, or the job is gone.
 
         """
-        signal = Signal(_stored(ref), name, value)
+        signal = Signal(stored_ref(ref), name, value)
         async with self._records.transaction() as session:
             taken = await signal.write(session)
         return await signal.has_job(self._records) if taken is None else taken
@@ -323,26 +313,3 @@ class Fleet:
             for key in (kinds.values() if kind is None else [kinds[kind]])
         }
         return None if results == {None} else True in results
-
-    async def _select(self, queue: str | JobSource) -> Selection:
-        source = self._source(queue)
-        return await select(self._store, source.name if isinstance(queue, str) else source)
-
-    async def _locate(self, queue: str | JobSource, job_id: int) -> JobSource:
-        return await (await self._select(queue)).locate(job_id)
-
-    def _source(self, queue: str | JobSource) -> JobSource:
-        if not isinstance(queue, JobSource):
-            return self._store.queue(queue)
-        if queue._runtime is not self._records.runtime:  # noqa: SLF001 - internal to core.
-            raise InvalidArgument(f"queue {queue.name!r} belongs to another store; pass its name")
-        return queue
-
-
-def _stored(ref: str) -> str:
-    """Strip the shard prefix from a `TaskRef.id`.
-
-    The prefix need not be checked: the rest of the id is random, so an id from another shard will
-    not match any job in this store.
-    """
-    return split_id(str(ref))[1]

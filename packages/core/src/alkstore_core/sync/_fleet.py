@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from alkstore_core.fleet import Fleet
+from alkstore_core.sync._fleet_access import SyncFleetAccess
 from alkstore_core.sync._queues import SyncJobSource
-from alkstore_core.sync._store import SyncStore
 
 if TYPE_CHECKING:
     from datetime import timedelta
@@ -25,14 +24,8 @@ if TYPE_CHECKING:
     from alkstore_core.worker import TaskSchedule
 
 
-class SyncFleet:
+class SyncFleet(SyncFleetAccess):
     """The synchronous version of `Fleet`, for a `SyncStore`."""
-
-    def __init__(self, store: SyncStore[Any]) -> None:
-        if not isinstance(store, SyncStore):
-            raise TypeError(f"SyncFleet needs a SyncStore, not {type(store).__name__}")
-        self._store = store
-        self._fleet = Fleet(store.wrapped)
 
     def pause(self, queue: str | SyncJobSource) -> bool:
         """Stop workers from claiming a queue's jobs. Return false if it was already paused."""
