@@ -64,9 +64,22 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
     async def close(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - asyncpg's
         """Close gracefully, or abort after `timeout` seconds (one by default)."""
         # asyncpg's own timeout does not cover its wait for a cancelled statement.
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(CLOSE_TIMEOUT if timeout is None else timeout):
-                await super().close()
+        try:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(CLOSE_TIMEOUT if timeout is None else timeout):
+                    await super().close()
+        finally:
+            self._close_socket()
+
+    def terminate(self) -> None:
+        """Close without waiting for the server."""
+        super().terminate()
+        self._close_socket()
+
+    def _close_socket(self) -> None:
+        # asyncpg 0.30 leaves the socket open when it aborts a connection that is already closing.
+        if not self._transport.is_closing():
+            self._transport.abort()
 
     def set_socket_options(self, options: Iterable[tuple[int, int, int]]) -> None:
         """Call `setsockopt` with each option, if this is a TCP connection."""

@@ -19,6 +19,7 @@ from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.brief import BRIEF
 from alkstore_core.support.current_lease import CURRENT_LEASE
+from alkstore_postgres._connection.closing_pool import ClosingPool, open_for_pool
 from alkstore_postgres._connection.dedicated import (
     DEAD_CLIENT_SETTINGS,
     connect_like,
@@ -92,9 +93,11 @@ def own_engine(url: str, opts: PostgresOpts) -> AsyncEngine:
     """Create the store's own SQLAlchemy engine."""
     name = NAME if application_name(url) is None else None
     settings = None if opts.pgbouncer else {**_SETTINGS, "statement_timeout": _milliseconds(opts)}
+    connector = Connector(url, opts.connect_timeout, name, settings)
     return create_async_engine(
         "postgresql+asyncpg://",
-        async_creator=Connector(url, opts.connect_timeout, name, settings).connect,
+        async_creator=partial(open_for_pool, connector.connect),
+        poolclass=ClosingPool,
         # `OwnPool` keeps and limits the connections. They pass through this pool only on their way
         # to and from a transaction, so it must hand out the one that it got last.
         pool_size=0,
