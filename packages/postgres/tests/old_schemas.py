@@ -17,6 +17,7 @@ UNDO = {
         DELETE FROM __alkstore_meta WHERE key = 'schema_revision';
     """,
     3: """
+        DROP TABLE __alkstore_finished_jobs;
         DROP TRIGGER __alkstore_jobs_unpin;
         DROP TRIGGER __alkstore_dead_jobs_unpin;
         DROP INDEX __alkstore_dead_jobs_unreported;

@@ -20,6 +20,7 @@ NOUNS = (
     "claim_shares",
     "claims",
     "dead_letters",
+    "finished",
     "inspection",
     "job_control",
     "locks",

@@ -78,6 +78,7 @@ class MemEngine(Engine):
     busy_timeout = BUSY_TIMEOUT
     notify_limit = None
     stores_waits = True
+    keeps_finished = True
 
     def __init__(self, database: MemDatabase | None, clock: Clock | None) -> None:
         """Configure the engine, with a private database unless one is given."""

@@ -13,7 +13,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.op import Mode, Op
-from alkstore_core.sql.tables import WAITS_REVISION
+from alkstore_core.sql.tables import FINISHED_REVISION, WAITS_REVISION
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._adapters import adapt
 from alkstore_postgres._connection.dedicated import connect_like
@@ -237,6 +237,7 @@ class PostgresEngine(SqlEngine):
         )
         self._records_gate, self._revision = records_gate(opts.schema, revision), int(revision)
         self.stores_waits = self._revision >= WAITS_REVISION
+        self.keeps_finished = self._revision >= FINISHED_REVISION
         self._home = await Home.of(self._connections, opts.schema, opts.statement_timeout + GRACE)
         if opts.migrate and self._records_gate is None:
             await self._start_index_build(revision)

@@ -68,6 +68,22 @@ FROM unwanted))))
  SELECT count(*) AS count_1, 0
 FROM locked;
 
+-- ACK_AND_KEEP
+WITH locked AS MATERIALIZED
+(SELECT alkstore.__alkstore_jobs.id AS id
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.id = ANY ($1::BIGINT[]) AND alkstore.__alkstore_jobs.attempts = ($2::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND alkstore.__alkstore_jobs.claimed_at = coalesce(($3::BIGINT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])], alkstore.__alkstore_jobs.claimed_at) AND (alkstore.__alkstore_jobs.queue || '') = ($4::TEXT[])[width_bucket(alkstore.__alkstore_jobs.id, $1::BIGINT[])] AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($5::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.id FOR UPDATE OF __alkstore_jobs),
+acked AS
+(DELETE FROM alkstore.__alkstore_jobs WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT locked.id
+FROM locked)))),
+kept AS
+(INSERT INTO alkstore.__alkstore_finished_jobs (ref, job_id, task, queue, state, arguments, headers, priority, attempts, worker, error, enqueued_at, started_at, finished_at, keep_until, details) SELECT (CAST(given_finished.ref AS TEXT)) AS anon_1, (CAST(given_finished.job_id AS BIGINT)) AS anon_2, (CAST(given_finished.task AS TEXT)) AS anon_3, (CAST(given_finished.queue AS TEXT)) AS anon_4, (CAST(given_finished.state AS TEXT)) AS anon_5, (CAST(given_finished.arguments AS JSON)) AS anon_6, (CAST(given_finished.headers AS JSON)) AS anon_7, (CAST(given_finished.priority AS BIGINT)) AS anon_8, (CAST(given_finished.attempts AS BIGINT)) AS anon_9, (CAST(given_finished.worker AS TEXT)) AS anon_10, (CAST(given_finished.error AS TEXT)) AS anon_11, (CAST(given_finished.enqueued_at AS BIGINT)) AS anon_12, (CAST(given_finished.started_at AS DOUBLE PRECISION)) AS anon_13, (CAST(given_finished.finished_at AS DOUBLE PRECISION)) AS anon_14, (CAST(given_finished.keep_until AS BIGINT)) AS anon_15, (CAST(given_finished.details AS JSON)) AS anon_16
+FROM (SELECT unnest($6::TEXT[]) AS ref, unnest($7::BIGINT[]) AS job_id, unnest($8::TEXT[]) AS task, unnest($9::TEXT[]) AS queue, unnest($10::TEXT[]) AS state, unnest($11::TEXT[]) AS arguments, unnest($12::TEXT[]) AS headers, unnest($13::BIGINT[]) AS priority, unnest($14::BIGINT[]) AS attempts, unnest($15::TEXT[]) AS worker, unnest($16::TEXT[]) AS error, unnest($17::BIGINT[]) AS enqueued_at, unnest($18::DOUBLE PRECISION[]) AS started_at, unnest($19::DOUBLE PRECISION[]) AS finished_at, unnest($20::BIGINT[]) AS keep_until, unnest($21::TEXT[]) AS details) AS given_finished
+WHERE given_finished.job_id = ANY (array((SELECT locked.id
+FROM locked))) ON CONFLICT (ref) DO UPDATE SET job_id = excluded.job_id, task = excluded.task, queue = excluded.queue, state = excluded.state, arguments = excluded.arguments, headers = excluded.headers, priority = excluded.priority, attempts = excluded.attempts, worker = excluded.worker, error = excluded.error, enqueued_at = excluded.enqueued_at, started_at = excluded.started_at, finished_at = excluded.finished_at, keep_until = excluded.keep_until, details = excluded.details)
+ SELECT count(*) AS count_1, 0
+FROM locked;
+
 -- WAIT
 WITH locked AS MATERIALIZED
 (SELECT alkstore.__alkstore_jobs.id AS id

@@ -16,7 +16,7 @@ from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.joining.owners import is_autocommit
 from alkstore_core.sql.ops.batching import MERGES
 from alkstore_core.sql.session import SqlSession
-from alkstore_core.sql.tables import WAITS_REVISION
+from alkstore_core.sql.tables import FINISHED_REVISION, WAITS_REVISION
 from alkstore_sqlite._cleanup import AutoSession
 from alkstore_sqlite._connections import FileIdentity, classify, connect
 from alkstore_sqlite._diagnosis import diagnose
@@ -228,6 +228,7 @@ class SqliteEngine(SqlEngine):
         )
         self._records_gate = records_gate(self._revision)
         self.stores_waits = self._revision >= WAITS_REVISION
+        self.keeps_finished = self._revision >= FINISHED_REVISION
         self._for_schema(self.auto)
         return self._connect()
 

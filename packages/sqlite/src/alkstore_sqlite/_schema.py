@@ -66,6 +66,15 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
         ),
         _UNPIN.format(table="__alkstore_jobs"),
         _UNPIN.format(table="__alkstore_dead_jobs"),
+        (
+            "CREATE TABLE __alkstore_finished_jobs (ref TEXT NOT NULL, job_id INTEGER NOT NULL, "
+            "task TEXT NOT NULL, queue TEXT, state TEXT NOT NULL, arguments TEXT NOT NULL, "
+            "headers TEXT NOT NULL, priority INTEGER NOT NULL, attempts INTEGER NOT NULL, "
+            "worker TEXT, error TEXT, enqueued_at INTEGER NOT NULL, started_at DOUBLE, "
+            "finished_at DOUBLE NOT NULL, keep_until INTEGER NOT NULL, details TEXT, "
+            "PRIMARY KEY (ref))"
+        ),
+        "CREATE INDEX __alkstore_finished_jobs_expiry ON __alkstore_finished_jobs (keep_until)",
     ),
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""

@@ -56,6 +56,7 @@ class _JoinOnlyEngine(SqlEngine):
     single_writer = True
     notify_limit = None
     stores_waits = True
+    keeps_finished = True
 
     def __init__(self, clock: Clock | None) -> None:
         self.clock = clock

@@ -8,6 +8,7 @@ from contextvars import ContextVar
 from itertools import accumulate
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
+from alkstore_core.spi._finished import FinishedSession, KeepingClaim
 from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._jobs import FollowUp, JobSession
 from alkstore_core.spi._records import RecordSession, RecordWrite
@@ -62,7 +63,8 @@ class Settlement(NamedTuple):
     action: Action
     """What becomes of the job.
 
-    * `ack`, `retry` and `dead` work as `Session.ack`, `requeue` and `bury`.
+    * `ack`, `retry` and `dead` work as `Session.ack`, `requeue` and `bury`. An `ack` also stores
+      the job if its claim is a `KeepingClaim`.
     * `release` works as `Session.release`, or as `snooze` if `delay` is positive.
     * `refund` restores the attempt of a job whose handler could not be stopped. The job stays
       claimed until its deadline. An engine may instead snooze it for `delay`, the seconds left.
@@ -81,7 +83,7 @@ class Settlement(NamedTuple):
     jobs: Sequence[FollowUp] = ()
 
 
-class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession):
+class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, FinishedSession):
     """The `Session` methods that take, extend and end claims.
 
     Those that serve many queues at once have defaults, which call the others.
@@ -243,6 +245,8 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession):
         else:
             live = await self.release(queue, (claim,), wake=_waking(queue))
         if live:
+            if action == "ack" and type(claim) is KeepingClaim:
+                await self.keep_finished((claim.finished,))
             if records:
                 await self.put_records(records)
             for key, version in deletions:
@@ -253,8 +257,9 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession):
 
 
 def has_writes(settlement: Settlement) -> bool:
-    """Return whether saving this outcome also writes or deletes records, or enqueues jobs."""
-    return bool(settlement.records or settlement.deletions or settlement.jobs)
+    """Return whether saving this outcome also changes records, enqueues jobs or keeps its job."""
+    writes = settlement.records or settlement.deletions or settlement.jobs
+    return bool(writes) or type(settlement.claim) is KeepingClaim
 
 
 def _waking(queue: str) -> tuple[Topic]:

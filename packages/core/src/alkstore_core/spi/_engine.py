@@ -41,6 +41,9 @@ class Engine(ABC):
     stores_waits: bool = False
     """Whether the sessions store the `Wait` that a `WaitDelay` describes. Read after `open`."""
 
+    keeps_finished: bool = False
+    """Whether the sessions implement the methods for finished jobs. Read after `open`."""
+
     auto: Session
     """The auto-commit session. Used between `open` and `close`."""
 

@@ -16,9 +16,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
+    JSON,
     BigInteger,
     Boolean,
     Column,
+    Double,
     Index,
     Integer,
     MetaData,
@@ -46,6 +48,9 @@ SCHEMA_REVISION = 3
 
 WAITS_REVISION = 3
 """The revision that added the columns of `waiting_jobs`."""
+
+FINISHED_REVISION = 3
+"""The revision that added `finished_jobs`."""
 
 PREFIX = "__alkstore_"
 
@@ -174,6 +179,33 @@ marked_dead_jobs: Table = _with_columns(
 
 add_ref_index(jobs, postgresql_with={"fillfactor": 45})
 add_ref_index(dead_jobs)
+
+# Postgres's `json` keeps the text as it is. `jsonb` would reorder keys and rewrite numbers, and a
+# job that is run again must get the same arguments.
+_Json = JSON().with_variant(Text(), "sqlite")
+
+finished_jobs: Table = Table(
+    PREFIX + "finished_jobs",
+    metadata,
+    Column("ref", Text, primary_key=True),
+    Column("job_id", _BigInt, nullable=False),
+    Column("task", Text, nullable=False),
+    Column("queue", Text),
+    Column("state", Text, nullable=False),
+    Column("arguments", _Json, nullable=False),
+    Column("headers", _Json, nullable=False),
+    Column("priority", _BigInt, nullable=False),
+    Column("attempts", _BigInt, nullable=False),
+    Column("worker", Text),
+    Column("error", Text),
+    Column("enqueued_at", _BigInt, nullable=False),
+    Column("started_at", Double),
+    Column("finished_at", Double, nullable=False),
+    Column("keep_until", _BigInt, nullable=False),
+    Column("details", _Json),
+)
+"""Jobs that succeeded or were cancelled. The columns are the fields of `FinishedJob`."""
+Index(PREFIX + "finished_jobs_expiry", finished_jobs.c.keep_until)
 
 records: Table = Table(
     PREFIX + "records",

@@ -50,6 +50,27 @@ CREATE TABLE __alkstore_events (
 );
 CREATE INDEX __alkstore_events_stream ON __alkstore_events (stream, "offset");
 
+CREATE TABLE __alkstore_finished_jobs (
+	ref TEXT NOT NULL,
+	job_id INTEGER NOT NULL,
+	task TEXT NOT NULL,
+	queue TEXT,
+	state TEXT NOT NULL,
+	arguments TEXT NOT NULL,
+	headers TEXT NOT NULL,
+	priority INTEGER NOT NULL,
+	attempts INTEGER NOT NULL,
+	worker TEXT,
+	error TEXT,
+	enqueued_at INTEGER NOT NULL,
+	started_at DOUBLE,
+	finished_at DOUBLE NOT NULL,
+	keep_until INTEGER NOT NULL,
+	details TEXT,
+	PRIMARY KEY (ref)
+);
+CREATE INDEX __alkstore_finished_jobs_expiry ON __alkstore_finished_jobs (keep_until);
+
 CREATE TABLE __alkstore_jobs (
 	id INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT,
 	queue TEXT NOT NULL,

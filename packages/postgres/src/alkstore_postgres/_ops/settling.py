@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from sqlalchemy import (
     ARRAY,
     BigInteger,
+    Double,
     Text,
     and_,
     any_,
@@ -35,11 +36,18 @@ from sqlalchemy import (
 from sqlalchemy.dialects.postgresql import BYTEA
 from sqlalchemy.sql.expression import Grouping
 
+from alkstore_core.spi import FinishedJob
 from alkstore_core.sql.dialect import NOW, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, unclaimed, unlapsed
-from alkstore_core.sql.ops import queues
+from alkstore_core.sql.ops import finished, queues
 from alkstore_core.sql.ops.dead_letters import as_dead
-from alkstore_core.sql.ops.settling import distinct_rounds, plain_acks, uses_records, wait_of
+from alkstore_core.sql.ops.settling import (
+    distinct_rounds,
+    finished_of,
+    plain_acks,
+    uses_records,
+    wait_of,
+)
 from alkstore_core.sql.ops.waits import as_waiting
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -66,9 +74,15 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_postgres._notify.gate import Wake
 
-_TEXTS = frozenset(
-    {"queue", "action", "reason", "error", "key", "value", "version", "owner", "headers"}
+_TEXTS = (
+    *("queue", "action", "reason", "error", "key", "value", "version", "owner", "headers"),
+    *("ref", "task", "state", "arguments", "worker", "details"),
 )
+_TYPES: dict[str, Any] = {
+    **dict.fromkeys(_TEXTS, Text),
+    **dict.fromkeys(("started_at", "finished_at"), Double),
+    "payload": BYTEA,
+}
 
 # The statement's parameters are groups of parallel arrays, and these are each group's fields. `job`
 # is the id of the claimed job that the record or follow-up job belongs to.
@@ -94,6 +108,7 @@ class Shape(NamedTuple):
     as_text: bool = False
     """Send arrays as text: an application's connection may be set up to send lists as JSON."""
     waits: bool = False
+    finished: bool = False
 
 
 class _Builder:
@@ -118,7 +133,7 @@ class _Builder:
         self.is_live = among(jobs.c.id, self.live)
 
     def array(self, group: str, field: str) -> ColumnElement[Any]:
-        kind = ARRAY(BYTEA if field == "payload" else Text if field in _TEXTS else BigInteger)
+        kind = ARRAY(_TYPES.get(field, BigInteger))
         if not self._as_text:
             return bindparam(f"{group}_{field}", type_=kind)
         # The subquery makes Postgres parse the text only once. The outer cast makes ANY treat the
@@ -200,6 +215,10 @@ class _Builder:
         rows = select(*new.values()).where(among(given.job, self.live))
         return insert(jobs).from_select(list(new), rows).cte("enqueued")
 
+    def finished(self) -> CTE:
+        given = self.rows("finished", FinishedJob._fields).c
+        return finished.insert_from(given, among(given.job_id, self.live)).cte("kept")
+
 
 @functools.cache
 def statement(shape: Shape) -> Select[Any] | Delete:
@@ -222,6 +241,8 @@ def statement(shape: Shape) -> Select[Any] | Delete:
         writes.append(build.deletions())
     if shape.follow_ups:
         writes.append(build.follow_ups())
+    if shape.finished:
+        writes.append(build.finished())
     count = func.count()
     woken = ZERO if shape.notify is None else case((count > ZERO, shape.notify.scalar_subquery()))
     return select(count, woken).select_from(build.live).add_cte(*writes)
@@ -240,6 +261,7 @@ ACK_ALIKE = delete(jobs).where(_Builder(alike=True).is_live)
 ACK = statement(Shape())
 ACK_AND_PUT = statement(Shape(records=True, notify=NOTIFY_ALL))
 ACK_AND_DELETE = statement(Shape(deletions=True))
+ACK_AND_KEEP = statement(Shape(finished=True))
 WAIT = statement(Shape(endings=True, records=True, notify=TRY_NOTIFY_ALL, waits=True))
 SETTLE = statement(
     Shape(endings=True, records=True, deletions=True, follow_ups=True, notify=TRY_NOTIFY_ALL)
@@ -277,6 +299,8 @@ def settle(
         for queue, payload, spec in each.jobs
     ]
     given |= _arrays("follow_up", _FOLLOW_UP, follow_ups)
+    kept = finished_of(ordered)
+    given |= _arrays("finished", FinishedJob._fields, kept)
     if as_text:
         given = _as_text(given)
     notify = None
@@ -284,7 +308,7 @@ def settle(
         notify = NOTIFY_ALL if defer is None else TRY_NOTIFY_ALL
         given["channels"] = as_json(channels)
     parts = ("record_key" in given, "deletion_key" in given, bool(follow_ups))
-    result = yield statement(Shape(endings, *parts, notify, as_text, has_waits)), given
+    result = yield statement(Shape(endings, *parts, notify, as_text, has_waits, bool(kept))), given
     if not result.rows:
         return result.count
     ((count, xid),) = result.rows
@@ -326,11 +350,13 @@ def _as_text(arrays: dict[str, Any]) -> dict[str, Any]:
     return {name: f"{{{','.join(map(_element, values))}}}" for name, values in arrays.items()}
 
 
-def _element(value: int | str | bytes | None) -> str:
+def _element(value: float | str | bytes | None) -> str:
     """Write a value in the input syntax of Postgres arrays."""
     if value is None:
         return "NULL"
     if isinstance(value, int):
         return f"{value:d}"
+    if isinstance(value, float):
+        return repr(value)
     text = value if isinstance(value, str) else f"\\x{value.hex()}"
     return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

@@ -19,10 +19,10 @@ from sqlalchemy import (
     update,
 )
 
-from alkstore_core.spi import WaitDelay
+from alkstore_core.spi import KeepingClaim, WaitDelay
 from alkstore_core.sql.dialect import Elements, in_rows, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, argument, as_json, unclaimed, unlapsed
-from alkstore_core.sql.ops import dead_letters, queues
+from alkstore_core.sql.ops import dead_letters, finished, queues
 from alkstore_core.sql.ops.records import put_records
 from alkstore_core.sql.ops.waits import as_waiting
 from alkstore_core.sql.tables import DELAYED, PROCESSING, jobs, records, waiting_jobs
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
     from sqlalchemy.sql.elements import ColumnElement
 
-    from alkstore_core.spi import Claim, RecordWrite, Settlement
+    from alkstore_core.spi import Claim, FinishedJob, RecordWrite, Settlement
     from alkstore_core.sql.op import Op
 
 LARGE_VALUE: Final = 16 * 1024
@@ -128,6 +128,8 @@ def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
     names, claims, actions, _, _, *writes = zip(*settlements, strict=True)
     if actions.count("ack") < len(actions) or any(map(any, writes)):
         return None
+    if KeepingClaim in map(type, claims):
+        return None
     ids, attempts = zip(*claims, strict=True)
     times = {getattr(claim, "claimed_at", None) for claim in claims}
     alike = len(times) == 1 and attempts.count(attempts[0]) == len(attempts)
@@ -140,6 +142,12 @@ def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
     if settlement.action == "release" and isinstance(delay, WaitDelay):
         return delay.reason, delay.since
     return None, None
+
+
+def finished_of(settlements: Sequence[Settlement]) -> list[FinishedJob]:
+    """Return the finished jobs that these outcomes keep, at most one for each ref."""
+    claims = [each.claim for each in settlements if each.action == "ack"]
+    return list({c.finished.ref: c.finished for c in claims if type(c) is KeepingClaim}.values())
 
 
 def uses_records(settlements: Sequence[Settlement]) -> bool:
@@ -166,6 +174,8 @@ def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[
     live = [each for each in settlements if each.claim.id in ids]
     if not all_acks:
         yield from _end(live, stores_waits)
+    if kept := finished_of(live):
+        yield from finished.keep(kept)
     yield from _put([write for each in live for write in each.records])
     if deletions := [deletion for each in live for deletion in each.deletions]:
         yield DELETE_RECORDS, {"deletions": as_json(deletions)}

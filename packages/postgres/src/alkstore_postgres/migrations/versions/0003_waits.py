@@ -1,12 +1,12 @@
-"""Store on each job what it waits for, whether it pins records, and if its death is reported."""
+"""Keep finished jobs, and store on each job its wait, its pinned records and its death report."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sqlalchemy import BigInteger, Column, Text
+from sqlalchemy import JSON, BigInteger, Column, Double, Text
 
-from alkstore_postgres.migrations._grants import table_literal
+from alkstore_postgres.migrations._grants import grant_like, table_literal
 
 if TYPE_CHECKING:
     from alembic.operations import Operations
@@ -26,6 +26,11 @@ indexes = {
 }
 
 _ALTERED = ("__alkstore_jobs", "__alkstore_dead_jobs")
+
+_FINISHED = "__alkstore_finished_jobs"
+# Rows are inserted and later deleted, never updated. The table can be far larger than the others,
+# so its vacuum keeps the server's usual throttling.
+_STORAGE = "autovacuum_vacuum_scale_factor = 0.05, autovacuum_analyze_scale_factor = 0.02"
 
 # The trigger only inserts a row with a new key, so a deletion never waits for a lock on a record.
 _UNPIN = """CREATE FUNCTION {schema}.__alkstore_unpin() RETURNS trigger
@@ -70,12 +75,14 @@ END $alkstore$"""
 
 
 def upgrade(operations: Operations, schema: str) -> None:
-    """Add the columns. This changes only the catalog, so it is quick on a table of any size."""
+    """Add the table and columns. This rewrites no rows, so it is quick on a store of any size."""
     name = '"' + schema.replace('"', '""').replace(":", r"\:") + '"'
     for table in _ALTERED:
         # This sets the default again, under a lock that blocks no reads or writes. It fails at once
         # for a role that does not own the table, and waits long enough to cancel an autovacuum.
         operations.execute(f"ALTER TABLE {name}.{table} ALTER backoff_base_s SET STATISTICS -1")
+    _create_finished_jobs(operations, schema)
+    operations.execute(f"ALTER TABLE {name}.{_FINISHED} SET ({_STORAGE})")
     tables = ", ".join(table_literal(schema, table) for table in _ALTERED)
     operations.execute(_LOCK.format(tables=tables))
     for column in (
@@ -93,3 +100,28 @@ def upgrade(operations: Operations, schema: str) -> None:
             f"CREATE TRIGGER __alkstore_unpin AFTER DELETE ON {name}.{table} FOR EACH ROW "
             f"WHEN (OLD.pinned_ref IS NOT NULL) EXECUTE FUNCTION {name}.__alkstore_unpin()"
         )
+
+
+def _create_finished_jobs(operations: Operations, schema: str) -> None:
+    operations.create_table(
+        _FINISHED,
+        Column("ref", Text(collation="C"), primary_key=True),
+        Column("job_id", BigInteger, nullable=False),
+        Column("task", Text(collation="C"), nullable=False),
+        Column("queue", Text(collation="C")),
+        Column("state", Text, nullable=False),
+        Column("arguments", JSON, nullable=False),
+        Column("headers", JSON, nullable=False),
+        Column("priority", BigInteger, nullable=False),
+        Column("attempts", BigInteger, nullable=False),
+        Column("worker", Text),
+        Column("error", Text),
+        Column("enqueued_at", BigInteger, nullable=False),
+        Column("started_at", Double),
+        Column("finished_at", Double, nullable=False),
+        Column("keep_until", BigInteger, nullable=False),
+        Column("details", JSON),
+        schema=schema,
+    )
+    operations.create_index(f"{_FINISHED}_expiry", _FINISHED, ["keep_until"], schema=schema)
+    grant_like(operations, schema, _FINISHED, "__alkstore_jobs")

@@ -1,0 +1,182 @@
+"""Convert a job to its row in the table of finished jobs, and back.
+
+The columns `arguments` and `headers` must never break anybody's SQL query. If a value could, the
+column gets a harmless form of it, and `details` has the exact bytes.
+"""
+
+from __future__ import annotations
+
+import base64
+import functools
+import json
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+from alkstore_core._codec import accelerated
+from alkstore_core.errors import CodecError
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.integers import saturating_add
+from alkstore_core.payload import decode_payload, encode_payload
+from alkstore_core.spi import FinishedJob
+from alkstore_core.values import Job, JobState
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+KEEP_HEADER: Final = "alkstore-keep"
+"""The task's `keep_finished` in seconds when the job was enqueued, or `NEVER`."""
+NEVER: Final = "0"
+
+MAX_BYTES: Final = 64 * 2**20
+"""The largest payload that is kept whole. Of a larger one, only the short arguments are kept."""
+
+_SHORT: Final = 1000
+"""JSON of this many bytes cannot be nested deeper than payloads may be."""
+_NUL: Final = b"\\u0000"
+
+
+def finished_job(
+    job: Job,
+    state: Literal["succeeded", "cancelled"],
+    task: str,
+    queue: str | None,
+    retention: int,
+    started_at: float | None,
+    finished_at: float,
+    call: tuple[str, dict[str, Any]] | None = None,
+    timeline: Any = None,
+) -> FinishedJob:
+    """Build the row of a task's job. Never raise, whatever the job holds.
+
+    Args:
+        job: The job, with its payload.
+        state: How it ended.
+        task: The name of its task.
+        queue: Its named queue.
+        retention: The seconds for which to keep it.
+        started_at: When its last attempt began, if that attempt ended it.
+        finished_at: When it ended.
+        call: The task name and arguments to show instead, as from `Hooks.call_of`.
+        timeline: JSON data to store as `details["timeline"]`.
+
+    """
+    headers, payload = job.headers or {}, job.payload
+    more: dict[str, Any] = {"timeline": timeline} if timeline else {}
+    if call is None and len(payload) <= _SHORT and _NUL not in payload and _is_canonical(payload):
+        arguments = payload
+    else:
+        arguments = _arguments(payload, call)
+        if arguments != payload:
+            more["payload"] = base64.b64encode(payload).decode() if _fits(payload) else None
+    shown = "{}"
+    if len(headers) > 1 + (KEEP_HEADER in headers):
+        shown = _split_headers(headers, more)
+    options = (job.max_attempts, job.visibility_timeout_s, job.backoff_base_s)
+    details = _details(job.queue, *options, job.dead_letter_retention_s)
+    if more:
+        details = f"{details[:-1]},{_harmless(json.dumps(more).encode()).decode()[1:]}"
+    row = (
+        *(headers[REF_HEADER], job.id, task if call is None else _text(call[0]), queue, state),
+        *(arguments.decode(), shown, job.priority, job.attempts, job.worker_id, job.last_error),
+        job.created_at,
+        None if started_at is None else round(started_at * 1000) / 1000,
+        round(finished_at * 1000) / 1000,
+        saturating_add(-int(-finished_at // 1), retention),
+        details,
+    )
+    return tuple.__new__(FinishedJob, row)  # Faster than the named tuple's own constructor.
+
+
+def as_job(finished: FinishedJob) -> Job:
+    """Return a kept job as it was in its queue, with its exact payload, headers and options.
+
+    The payload is empty if it was larger than `MAX_BYTES`. `state` and `run_at` have no meaning.
+    """
+    details = json.loads(finished.details or "{}")
+    default = ("@".join(filter(None, (finished.task, finished.queue))), 3, 60, 5, None)
+    queue, max_attempts, visibility_timeout, backoff, keep_dead = details.get("options", default)
+    headers = json.loads(finished.headers) | details.get("headers", {})
+    if "exact_headers" in details:
+        headers = json.loads(base64.b64decode(details["exact_headers"]))
+    payload = finished.arguments.encode()
+    if "payload" in details:
+        payload = base64.b64decode(details["payload"] or "")
+    return Job(
+        id=finished.job_id,
+        queue=queue,
+        payload=payload,
+        headers={REF_HEADER: finished.ref, **headers},
+        state=JobState.PROCESSING,
+        priority=finished.priority,
+        run_at=finished.enqueued_at,
+        created_at=finished.enqueued_at,
+        expires_at=None,
+        attempts=finished.attempts,
+        max_attempts=max_attempts,
+        visibility_timeout_s=visibility_timeout,
+        backoff_base_s=backoff,
+        dead_letter_retention_s=keep_dead,
+        worker_id=finished.worker,
+        claimed_at=None if finished.started_at is None else int(finished.started_at),
+        claim_expires_at=None,
+        last_error=finished.error,
+        died_at=None,
+    )
+
+
+@functools.lru_cache(maxsize=4096)
+def _details(*options: object) -> str:
+    return f'{{"options":{encode_payload(list(options)).decode()}}}'
+
+
+def _split_headers(headers: Mapping[str, str], details: dict[str, Any]) -> str:
+    """Return the application's headers as JSON, and add the others to `details`."""
+    given = {k: v for k, v in headers.items() if k != REF_HEADER and k != KEEP_HEADER}  # noqa: PLR1714
+    if reserved := {k: v for k, v in given.items() if k.startswith("alkstore-")}:
+        details["headers"] = reserved
+    if (clean := _clean(given)) != given:
+        details["exact_headers"] = base64.b64encode(json.dumps(given).encode()).decode()
+    return encode_payload({k: v for k, v in clean.items() if k not in reserved}).decode()
+
+
+def _fits(payload: bytes) -> bool:
+    return len(payload) <= MAX_BYTES
+
+
+def _is_canonical(payload: bytes) -> bool:
+    try:
+        return accelerated.encode(accelerated.decode(payload)) == payload
+    except accelerated.REJECTED:
+        return False
+
+
+def _arguments(payload: bytes, call: tuple[str, dict[str, Any]] | None) -> bytes:
+    """Return JSON that every database accepts. That is the payload itself if `enqueue` wrote it."""
+    try:
+        value = decode_payload(payload) if call is None else call[1]
+        if not _fits(payload):
+            pairs = value.items() if isinstance(value, dict) else ()
+            value = {k: v for k, v in pairs if len(encode_payload(v)) <= _SHORT}
+        try:
+            return _harmless(encode_payload(value))
+        except CodecError:
+            return encode_payload(_clean(value))
+    except (CodecError, RecursionError):
+        return encode_payload(_text(payload[:MAX_BYTES].decode(errors="replace")))
+
+
+def _harmless(data: bytes) -> bytes:
+    """Remove the escapes of NUL and lone surrogates from JSON, which Postgres cannot query."""
+    return encode_payload(_clean(decode_payload(data))) if _NUL in data or b"\\ud" in data else data
+
+
+def _clean(value: Any) -> Any:
+    if isinstance(value, dict):
+        return dict(zip(map(_text, value), map(_clean, value.values()), strict=True))
+    if isinstance(value, list | tuple):
+        return list(map(_clean, value))
+    return _text(value) if isinstance(value, str) else value
+
+
+def _text(text: str) -> str:
+    r"""Write NUL and lone surrogates as `\x00` and `\udc80`, as stored errors have them."""
+    return text.replace("\0", "\\x00").encode("utf-8", "backslashreplace").decode()

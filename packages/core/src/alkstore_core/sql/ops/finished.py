@@ -1,0 +1,132 @@
+"""Store, read and delete finished jobs."""
+
+from __future__ import annotations
+
+from itertools import accumulate
+from typing import TYPE_CHECKING, Any, Final
+
+from sqlalchemy import (
+    JSON,
+    BigInteger,
+    Text,
+    bindparam,
+    cast,
+    delete,
+    func,
+    literal_column,
+    null,
+    select,
+    true,
+)
+
+from alkstore_core.spi import FinishedJob
+from alkstore_core.sql.dialect import NOW, Bytes, Elements, by_dialect, in_rows, upsert
+from alkstore_core.sql.expressions import ZERO, as_json, up_to
+from alkstore_core.sql.tables import finished_jobs
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from sqlalchemy import Insert
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.sql.op import Op
+
+LARGE: Final = 16 * 1024
+"""A job with more text than this is written by a statement of its own, which copies it less."""
+
+_c = finished_jobs.c
+_JSON: Final = ("arguments", "headers", "details")
+
+is_kept: ColumnElement[bool] = _c.keep_until + ZERO > NOW
+"""The job is not past its time. The sum keeps planners from choosing the index for pruning."""
+
+columns: dict[str, ColumnElement[Any]] = {
+    c.name: by_dialect(cast(c, Text), sqlite=c).label(c.name) if c.name in _JSON else c for c in _c
+}
+"""The fields of `FinishedJob`. JSON is read as text, which no driver decodes."""
+
+
+def insert_from(given: Iterable[ColumnElement[Any]], *conditions: ColumnElement[bool]) -> Insert:
+    """Build the statement that stores jobs, from a text or number for each column."""
+    values = [
+        by_dialect(cast(value, JSON if c.name in _JSON else c.type), sqlite=value)
+        for c, value in zip(_c, given, strict=True)
+    ]
+    # Without a WHERE clause, SQLite would read ON CONFLICT as part of a join.
+    new = upsert(finished_jobs).from_select(list(_c), select(*values).where(true(), *conditions))
+    changed = {c.name: new.excluded[c.name] for c in _c if c is not _c.ref}
+    return new.on_conflict_do_update(index_elements=[_c.ref], set_=changed)
+
+
+_jobs = Elements("jobs")
+KEEP = insert_from(_jobs.text_at(position) for position in range(len(_c)))
+KEEP_ONE = insert_from(bindparam(c.name, type_=Text if c.name in _JSON else c.type) for c in _c)
+
+_by_ref = in_rows(_c.ref, select(Elements("refs").text))
+_brief = columns | {"arguments": literal_column("'null'", Text), "details": null()}
+GET = select(*columns.values()).where(_by_ref, is_kept)
+GET_BRIEF = select(*_brief.values()).where(_by_ref, is_kept)
+FORGET = delete(finished_jobs).where(_by_ref)
+
+
+def _size(name: str) -> ColumnElement[int]:
+    size = by_dialect(func.octet_length(columns[name]), sqlite=func.length(cast(_c[name], Bytes)))
+    return cast(func.coalesce(size, ZERO), BigInteger)
+
+
+_sizes = select(_c.ref, _size("arguments") + _size("details"))
+SCAN = up_to(
+    "limit", _sizes.where(_c.ref > bindparam("after", type_=Text), is_kept).order_by(_c.ref)
+)
+
+_old = up_to("limit", select(_c.ref).where(_c.keep_until <= NOW).order_by(_c.keep_until))
+FIND_OLD = _old
+PRUNE = delete(finished_jobs).where(
+    in_rows(_c.ref, _old.correlate(None).with_for_update(skip_locked=True))
+)
+
+
+def keep(jobs: Sequence[FinishedJob]) -> Op[None]:
+    """Store finished jobs."""
+    small = []
+    # Postgres rejects a statement that writes the same row twice.
+    for job in {job.ref: job for job in jobs}.values():
+        if len(job.arguments) + len(job.details or "") > LARGE:
+            yield KEEP_ONE, job._asdict()
+        else:
+            small.append(job)
+    if small:
+        yield KEEP, {"jobs": as_json(small)}
+
+
+def get(refs: Sequence[str], brief: bool) -> Op[list[FinishedJob]]:
+    """Read the jobs with these refs."""
+    rows = (yield GET_BRIEF if brief else GET, {"refs": as_json(refs)}).rows
+    return [FinishedJob(*row) for row in rows]
+
+
+def scan(after: str, limit: int, max_bytes: int) -> Op[list[FinishedJob]]:
+    """Read a page of jobs in the order of their refs."""
+    while rows := (yield SCAN, {"after": after, "limit": limit}).rows:
+        count = 1 + sum(total < max_bytes for total in accumulate(size for _, size in rows))
+        refs = [ref for ref, _ in rows[:count]]
+        if found := (yield from get(refs, brief=False)):
+            return sorted(found, key=lambda job: job.ref)
+        after = refs[-1]  # They were deleted between the two statements.
+    return []
+
+
+def forget(refs: Sequence[str]) -> Op[int]:
+    """Delete the jobs with these refs."""
+    return (yield FORGET, {"refs": as_json(refs)}).count
+
+
+def has_old() -> Op[bool]:
+    """Return whether any job is past its time."""
+    return bool((yield FIND_OLD, {"limit": 1}).rows)
+
+
+def prune(limit: int) -> Op[int]:
+    """Delete jobs that are past their time, oldest first."""
+    return (yield PRUNE, {"limit": limit}).count
