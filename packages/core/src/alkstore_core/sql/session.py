@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.spi import CLAIM_BYTES, Session, TxSession
+from alkstore_core.sql.finished_session import SqlFinishedSession
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import (
     bulk,
@@ -72,7 +73,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class SqlSession(Session):
+class SqlSession(SqlFinishedSession, Session):
     """Implements each `Session` method by running SQL on `driver`.
 
     After a commit it calls `fire` to wake this process's subscribers. Pass a separate driver as
