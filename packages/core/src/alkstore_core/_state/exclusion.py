@@ -34,14 +34,14 @@ if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core._state.waits import Reason
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.spi import Settlement, StoredRecord
+    from alkstore_core.spi import Settlement, StoredRecord, Wait
     from alkstore_core.values import Job
 
 T = TypeVar("T")
 
 WAITERS_PER_READ: Final = 32
 
-_LOCKS: Final = "lock/"
+LOCKS: Final = "lock/"
 
 
 class Contender(Protocol):
@@ -67,7 +67,7 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -
     version = new_id()
     offers: dict[str, tuple[Contender, RecordWrite]] = {}
     for lock, runs in wanted.items():
-        offer(_LOCKS + lock, runs[0])
+        offer(LOCKS + lock, runs[0])
     won = set(offers)
     # A job deletes its lock record when it ends, so inserting one usually succeeds for a free lock.
     if await (await records.writer()).add_records([w for _, w in offers.values()]) < len(offers):
@@ -79,7 +79,7 @@ async def acquire(records: Records, wanted: Mapping[str, Sequence[Contender]]) -
             # If the lock record names one of the jobs that we claimed, give the lock to that job
             # and no other. A frozen worker may still be running that job under an expired claim, so
             # a different job could overlap with it.
-            runs = wanted[each.key.removeprefix(_LOCKS)]
+            runs = wanted[each.key.removeprefix(LOCKS)]
             owner = next((run for run in runs if run.ref == each.owner), None)
             if owner is not None or each.key not in held:
                 offer(each.key, owner or runs[0])
@@ -106,6 +106,25 @@ def parked(handle: JobHandle, gate: str, unique_key: str | None = None) -> Settl
 async def has_waiters(records: Records) -> bool:
     """Return whether any job is waiting for a lock or a unique key."""
     return bool(await records.reader().scan_records(keys.WAITERS, "", 1))
+
+
+async def first_waits(records: Records) -> list[tuple[Job, Wait]]:
+    """Return the first job of each queue that is waiting for each lock or unique key."""
+    pages, waits = [[head] for head in await _first_waiters(records, None)], []
+    while pages:
+        found = await locate_waits(records, (each.owner or "" for page in pages for each in page))
+        read, pages = pages, []
+        for page in read:
+            jobs = [(found[each.owner], each) for each in page if each.owner in found]
+            own = [(job.job, w) for job, each in jobs if (w := job.wait(each.read_at, each))]
+            if own := [(job, wait) for job, wait in own if wait.reason in {"lock", "unique_key"}]:
+                waits.append(own[0])
+                continue
+            # The records of cancelled jobs stay until the lock is free, so look behind them.
+            prefix = page[-1].key.rpartition("/")[0] + "/"
+            if later := await records.reader().scan_records(prefix, page[-1].key, PAGE):
+                pages.append(later)
+    return waits
 
 
 async def promote_waiters(records: Records, gates: Collection[str] | None = None) -> set[str]:
@@ -168,12 +187,12 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
     """
     # Release 0.2 stored `null` in its waiter records.
     values = {waiter.key: json.loads(waiter.value) or {} for waiter in heads}
-    locks = await records.reader().get_records(list({_LOCKS + _gate(each) for each in heads}))
+    locks = await records.reader().get_records(list({LOCKS + _gate(each) for each in heads}))
     held = await _held(records, locks)
     unique = {key for value in values.values() if (key := value.get("key"))}
     busy = await busy_keys(records, unique) if unique else set()
     blocked.update(_gate(each) for each in heads if values[each.key].get("key") in busy)
-    heads = [w for w in heads if _gate(w) not in blocked and _LOCKS + _gate(w) not in held]
+    heads = [w for w in heads if _gate(w) not in blocked and LOCKS + _gate(w) not in held]
     if not heads:
         return set()
     found = await locate_waits(records, (waiter.owner or "" for waiter in heads))

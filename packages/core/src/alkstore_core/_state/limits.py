@@ -16,11 +16,12 @@ import asyncio
 import contextlib
 import json
 import logging
+import math
 import re
 import sys
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._records import new_id, record, ref_of
+from alkstore_core._records import new_id, record, ref_of, segment
 from alkstore_core.support.logs import event, warner
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.timers import Alarm, Retrier
@@ -69,6 +70,11 @@ class Rate(NamedTuple):
     starts: int
     period: int
 
+    def __str__(self) -> str:
+        unit = next(unit for unit in reversed(_UNITS) if self.period % _UNITS[unit] == 0)
+        count = self.period // _UNITS[unit]
+        return f"{self.starts}/{count if count > 1 else ''}{unit}"
+
 
 class Limits(NamedTuple):
     """The limits of a task or a group, and the key of their record."""
@@ -79,6 +85,19 @@ class Limits(NamedTuple):
     global_concurrency: int | None
     expires: bool = False
     """Whether to delete the record once all its job starts are older than the rate's period."""
+
+
+def task_key(task: str) -> str:
+    """Return the key of the record of a task's limits."""
+    return f"limit/{segment(task)}"
+
+
+def next_start(stored: StoredRecord | None, rate: Rate) -> int | None:
+    """Return when a limit's record allows another job to start, or `None` if it does so now."""
+    starts = [_Starts(*entry) for entry in json.loads(stored.value)["starts"]] if stored else []
+    recent = [each for each in starts if stored and each.time + rate.period > stored.read_at]
+    is_reached = sum(each.jobs for each in recent) >= rate.starts
+    return math.ceil(min(recent).time + rate.period) if is_reached else None
 
 
 def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:

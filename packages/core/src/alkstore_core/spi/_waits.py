@@ -11,7 +11,7 @@ from alkstore_core.spi._signals import Topic
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.values import Job
+    from alkstore_core.values import Job, JobState
 
 
 class WaitDelay(int):
@@ -56,9 +56,26 @@ class WaitEnd(NamedTuple):
 class WaitSession(JobControlSession):
     """The `Session` methods that read and end waits. The defaults store no waits."""
 
+    if TYPE_CHECKING:
+
+        async def list_jobs(
+            self, queue: str, state: JobState | None, limit: int, after_id: int
+        ) -> list[Job]: ...
+
     async def locate_waits(self, refs: Sequence[str]) -> list[tuple[Job, Wait | None]]:
         """Like `locate_jobs`, but pair each job with its last stored wait, if it has had one."""
         return [(job, None) for job in await self.locate_jobs(refs)]
+
+    async def first_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
+        """Return each queue's unexpired job with the earliest `run_at` above the future `after`.
+
+        The payloads may be empty. The default looks only at each queue's first 500 live jobs.
+        """
+        found = []
+        for queue in queues:
+            jobs = await self.list_jobs(queue, None, 500, 0)
+            found += sorted((j for j in jobs if j.run_at > after), key=lambda j: j.run_at)[:1]
+        return found
 
     async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
         """Make delayed jobs ready, as `promote_to` does, and return how many.

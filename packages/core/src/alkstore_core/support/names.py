@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 from typing import Any, Literal
 
 from alkstore_core.errors import InvalidName, ReservedName
@@ -70,6 +71,11 @@ def split_task_queue(queue: str) -> tuple[str, str | None]:
 def is_queue_of(task: str, queue: str) -> bool:
     """Return whether a stored queue name is `task` itself or has the form `task@QUEUE`."""
     return task in {queue, split_task_queue(queue)[0]}
+
+
+def is_own_worker_id(worker_id: str) -> bool:
+    """Return whether alkstore chose this id for a worker. Celery and claim loops use other ids."""
+    return re.fullmatch(r".*:\d+:[0-9a-f]{8}", worker_id) is not None
 
 
 def check_named_queue(name: Any) -> str:

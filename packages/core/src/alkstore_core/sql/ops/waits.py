@@ -15,6 +15,7 @@ from sqlalchemy import (
     literal_column,
     null,
     select,
+    true,
     tuple_,
     type_coerce,
     union_all,
@@ -24,7 +25,7 @@ from sqlalchemy.dialects.postgresql import JSONB
 
 from alkstore_core.spi import Wait
 from alkstore_core.sql.dialect import FOREVER, NOW, Elements, by_dialect, hashed, in_rows, unindexed
-from alkstore_core.sql.expressions import as_json, without_payload
+from alkstore_core.sql.expressions import ONE, ZERO, as_json, without_payload
 from alkstore_core.sql.refs import has_any_ref
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import DELAYED, READY, dead_jobs, jobs, waiting_jobs
@@ -67,6 +68,25 @@ LOCATE_WAITS = union_all(
     .where(has_any_ref(dead_jobs, _refs)),
 )
 
+_queues = Elements("queues")
+_first = (
+    select(jobs.c.id)
+    .where(
+        jobs.c.state == DELAYED,
+        jobs.c.queue == _queues.text,
+        jobs.c.run_at > bindparam("after", type_=BigInteger),
+        func.coalesce(jobs.c.expires_at > NOW, true()),
+    )
+    .order_by(jobs.c.run_at)
+    .limit(ONE)
+    .offset(ZERO)
+    .correlate(_queues.table)
+    .scalar_subquery()
+)
+FIRST_DELAYED = without_payload(jobs).where(
+    in_rows(jobs.c.id, select(_first).select_from(_queues.table))
+)
+
 _ends = Elements("ends")
 _given = (_ends.text_at(0), _ends.integer_at(1), _ends.integer_at(2))
 
@@ -106,6 +126,12 @@ def locate_waits(refs: Sequence[str]) -> Op[list[tuple[Job, Wait | None]]]:
     """Read the live and dead jobs with these refs and their last waits, without the payloads."""
     rows = (yield LOCATE_WAITS, {"refs": as_json(refs)}).rows
     return [(job_from_row(row[:-3]), None if row[-3] is None else Wait(*row[-3:])) for row in rows]
+
+
+def first_delayed(queues: Sequence[str], after: int) -> Op[list[Job]]:
+    """Read each queue's first job that is delayed beyond `after`, without the payloads."""
+    rows = (yield FIRST_DELAYED, {"queues": as_json(queues), "after": after}).rows
+    return [job_from_row(row) for row in rows]
 
 
 def end_waits(ends: Sequence[WaitEnd], stores_waits: bool) -> Op[int]:

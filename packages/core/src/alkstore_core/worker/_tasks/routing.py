@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import sys
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from attrs import Factory, define
 
+from alkstore_core._state.serving import is_selected
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import InvalidName
 from alkstore_core.support.names import split_task_queue, task_queue
@@ -48,9 +49,8 @@ class Routing:
 
         `None` stands for the task's own queue, which has the task's name.
         """
-        names = (task.name, self._queue_of(task, stored_under))
-        is_chosen = self.chosen is None or any(name in self.chosen for name in names)
-        return is_chosen and not any(name in self.excluded for name in names)
+        queue = self._queue_of(task, stored_under)
+        return is_selected(task.name, queue, self.chosen, self.excluded)
 
     def served_tasks(self) -> list[Definition]:
         """Return the tasks whose jobs this worker runs, from at least one queue.
@@ -76,6 +76,18 @@ class Routing:
     def selection(self) -> list[list[str]]:
         """Return the names that determine which pairs of a task and a queue are served."""
         return [sorted(self.named), sorted(self.chosen or ()), sorted(self.excluded)]
+
+    def report(self) -> dict[str, Any]:
+        """Return the fields of `Server` that say which jobs this worker takes, and their limits."""
+        tasks = self.served_tasks()
+        limits = {task.name: (task.rate, task.global_concurrency) for task in tasks}
+        return {
+            "tasks": {task.name: task.queue for task in tasks},
+            "named": sorted(self.named),
+            "chosen": None if self.chosen is None else sorted(self.chosen),
+            "excluded": sorted(self.excluded),
+            "limits": {name: both for name, both in limits.items() if any(both)},
+        }
 
     def named_groups(self) -> list[QueueGroup]:
         """Return the `QueueGroup` of each declared queue."""

@@ -102,6 +102,7 @@ class TaskWorker(Loop):
         )
         self._knows_queues = asyncio.Event()
         self._intake.unread.add("cancellations")
+        self._activity.routing = routing.report()
         self._activity.versions = {version_of(each.task.function) for each in executors.values()}
 
     def definitions(self) -> list[Definition]:

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.completer import Committed
-    from alkstore_core.worker._loop.jobs.pool import Seat
+    from alkstore_core.worker._loop.jobs.pool import Limited, Seat
     from alkstore_core.worker._loop.state import Route, Run
     from alkstore_core.worker._loop.threads import Threads
 
@@ -128,6 +128,7 @@ class Loop(Runner):
             intake.executors,
             self._heartbeat.runs,
             intake.set_paused,
+            self._reached,
         )
         self._attempts = Attempts(store.mark, slots, completer, self._activity, ring, self._break)
         self._listeners: list[asyncio.Task[None]] = []
@@ -148,6 +149,19 @@ class Loop(Runner):
     def running(self) -> int:
         """The number of running handlers."""
         return self._slots.running
+
+    def _reached(self, route: Route | None) -> tuple[str, int] | None:
+        limits: list[tuple[str, Limited, int]] = [("worker", self._slots, self._slots.limit)]
+        if route is not None:
+            task, queue = route.executor, route.group
+            limits = [("task", task, task.concurrency), ("queue", queue, queue.limit)]
+        for owner, holder, own in limits:
+            # A limit that shards share is reached by the jobs of all of them.
+            part = self._seat.parts.get(holder) if self._seat else None
+            used = sum(each.used for each in part.parts) if part else holder.used
+            if used >= (size := part.size if part else own):
+                return owner, size
+        return None
 
     def snapshot(self) -> Snapshot:
         """Describe the loop for alkstore's supervisor. The result is not a stable API.

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import time
 from collections import Counter, defaultdict
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
 from alkstore_core._state.statistics.failures import failure_record
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
+from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.outcomes import Outcome
 
 if TYPE_CHECKING:
@@ -34,7 +35,11 @@ class Activity:
     executors: Iterable[Executor]
     runs: Iterable[Run]
     set_paused: Callable[[Collection[str]], None]
+    reached: Callable[[Route | None], tuple[str, int] | None]
+    """Returns the owner and size of a concurrency limit that holds up a route, or the worker."""
     stopping: bool = False
+    routing: dict[str, Any] = Factory(dict)
+    """What a worker of tasks adds to `describe`."""
     totals: dict[str, Totals] = Factory(lambda: defaultdict(Totals))
     run_times: dict[str, RunTimes] = Factory(lambda: defaultdict(RunTimes))
     mark: Callable[[], float] = time.monotonic
@@ -65,6 +70,22 @@ class Activity:
             for route in self.routes
             if route.listed or route.queue in counts
         ]
+
+    def describe(self) -> dict[str, Any]:
+        """Return the fields of `Server`: which jobs this worker takes, and whether it has room."""
+        routes, busy = self.routes, self.reached(None)
+        waiting = (route for route in routes if route in route.group.ready)
+        return {
+            "id": self.worker_id,
+            "stopping": self.stopping,
+            "queues": [
+                r.queue for r in routes if not is_queue_of(r.executor.task_name or "", r.queue)
+            ],
+            "named": [],
+            "busy": busy and busy[1],
+            "full": {} if busy else {r.queue: limit for r in waiting if (limit := self.reached(r))},
+            **self.routing,
+        }
 
     def unlisted_tasks(self) -> set[str]:
         """Return the names of tasks that this worker runs, but not from their default queue."""

@@ -234,6 +234,7 @@ class Reporter:
             "pid": os.getpid(),
             "queues": sorted(queues),
             "tasks": sorted({task for each in self.workers for task in each.unlisted_tasks()}),
+            "loops": [each.describe() for each in self.workers],
             "versions": sorted({version for each in self.workers for version in each.versions}),
             "jobs": [(j.queue, j.id, j.attempts, j.claimed_at) for j in jobs[:LISTED_JOBS]],
         }

@@ -9,7 +9,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final, cast
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._records import new_id, segment
+from alkstore_core._records import new_id
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
     acquire,
@@ -20,7 +20,7 @@ from alkstore_core._state.exclusion import (
     run_all,
 )
 from alkstore_core._state.flows import layout
-from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
+from alkstore_core._state.limits import RECHECK_S, Limiter, Limits, task_key
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.unique import confirm_keys, free_keys
 from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
@@ -98,8 +98,7 @@ class TaskAdmission(Admission):
 
         task = executor.task
         if task.rate or task.global_concurrency:
-            key = f"limit/{segment(task.name)}"
-            limits = Limits(task.name, key, task.rate, task.global_concurrency)
+            limits = Limits(task.name, task_key(task.name), task.rate, task.global_concurrency)
             self.limiters[executor] = Limiter(self._records, limits, allow)
 
     def to_check(self, runs: list[Run]) -> list[Run]:

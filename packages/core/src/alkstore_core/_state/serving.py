@@ -1,0 +1,92 @@
+"""Work out from the workers' reports which of them would take the jobs of a stored queue."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import Factory, frozen
+
+from alkstore_core._state.task_names import WORKERS
+from alkstore_core.errors import NotSupported
+from alkstore_core.support.names import split_task_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core._records import Records
+
+SILENT_S: Final = 25
+"""A worker that has not reported for this long is dead or frozen. It reports every 15 seconds."""
+
+
+def is_selected(
+    task: str, queue: str | None, chosen: Collection[str] | None, excluded: Collection[str]
+) -> bool:
+    """Return whether a worker's options select a task's jobs in a named queue."""
+    is_chosen = chosen is None or task in chosen or queue in chosen
+    return is_chosen and task not in excluded and queue not in excluded
+
+
+@frozen(kw_only=True)
+class Server:
+    """One worker loop of a live process, as of its last report."""
+
+    process: str
+    seen_at: int
+    id: str
+    stopping: bool = False
+    queues: Collection[str] = ()
+    """The stored queues that it serves, apart from those that follow from `tasks`."""
+    tasks: dict[str, str | None] = Factory(dict)
+    """Its tasks, each with the named queue that it uses by default."""
+    named: Collection[str] | None = None
+    """The named queues of its App. Releases 0.2 and 0.3 report nothing from here on."""
+    chosen: Collection[str] | None = None
+    excluded: Collection[str] = ()
+    limits: dict[str, list[Any]] = Factory(dict)
+    """The rate limit and the global concurrency of each task that has either."""
+    busy: int | None = None
+    """Its concurrency, if all its slots are in use."""
+    full: dict[str, list[Any]] = Factory(dict)
+    """For each stored queue held up by a limit in this process: `task` or `queue`, and its size."""
+
+    def takes(self, queue: str, default: str) -> bool:
+        """Return whether it would claim from a stored queue, whose task normally uses `default`."""
+        task, named = (queue, None) if queue in self.tasks else split_task_queue(queue)
+        if self.stopping or queue in self.queues or task not in self.tasks:
+            return not self.stopping and queue in self.queues
+        if self.named is None:
+            # An older worker lists the default queue if it serves it, and may serve any other.
+            return default in self.queues or queue not in {task, default}
+        named = named if named in self.named else self.tasks[task]
+        return is_selected(task, named, self.chosen, self.excluded)
+
+
+async def read_servers(records: Records) -> list[Server] | None:
+    """Return the loops of all live workers, or `None` if the store keeps no reports."""
+    with contextlib.suppress(NotSupported):
+        return [
+            Server(process=stored.key, seen_at=report["seen_at"], **_known(loop))
+            async for stored in records.scan(WORKERS)
+            for report in [json.loads(stored.value)]
+            for loop in report.get("loops") or _older_loops(report)
+        ]
+    return None
+
+
+def _known(loop: dict[str, Any]) -> dict[str, Any]:
+    """Leave out what a later release has added."""
+    return {name: value for name, value in loop.items() if hasattr(Server, name)}
+
+
+def _older_loops(report: dict[str, Any]) -> list[dict[str, Any]]:
+    loops: dict[str, dict[str, Any]] = {}
+    for queue, worker_id, _, _, stopping in report["queues"]:
+        loop = loops.setdefault(worker_id, {"id": worker_id, "queues": set(), "tasks": {}})
+        loop["queues"].add(queue)
+        loop["stopping"] = stopping
+        if "tasks" in report:  # Release 0.2 has no named queues.
+            loop["tasks"][split_task_queue(queue)[0]] = None
+    return [*loops.values(), {"id": "", "tasks": dict.fromkeys(report.get("tasks", ()))}]

@@ -1,0 +1,154 @@
+"""Find what keeps the ready jobs of a stored queue from starting."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Literal, NamedTuple
+
+from attrs import frozen
+
+from alkstore_core._records import ref_of
+from alkstore_core._selection import pauses_of
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._state.limits import Rate, next_start, task_key
+from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.serving import read_servers
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.support.names import outbox_behind, split_task_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core._records import Records
+    from alkstore_core._state.serving import Server
+    from alkstore_core.spi import StoredRecord
+
+CauseKind = Literal[
+    "paused", "no_worker", "unreported", "rate_limit", "global_concurrency", "concurrency",
+    "workers_busy", "turn",
+]  # fmt: skip
+
+
+class Cause(NamedTuple):
+    """What ready jobs are waiting for, and what an operator can do about it."""
+
+    kind: CauseKind
+    text: str
+    advice: str = "start more workers"
+    until: int | None = None
+    blocker: str | None = None
+
+
+@frozen(kw_only=True)
+class Causes:
+    """The pauses, workers and limits of some stored queues."""
+
+    names: TaskNames
+    pairs: dict[str, tuple[str, str]]
+    paused: Collection[str]
+    servers: list[Server] | None
+    takers: dict[str, list[Server]]
+    """For each queue, the workers that would take its jobs."""
+    usage: dict[str, StoredRecord]
+    """The limit records of the tasks, by key."""
+    running: set[str]
+    """The refs in those records whose jobs are running."""
+
+    @classmethod
+    async def read(cls, records: Records, queues: Collection[str]) -> Causes:
+        """Read the facts about these queues, in a number of queries that rarely depends on them."""
+        names, servers = await TaskNames.read(records.store), await read_servers(records)
+        pairs, paused, usage = await names.pairs(queues), {}, {}
+        if servers is not None:
+            paused = await read_paused(records)
+            wanted = sorted({task_key(pairs.get(queue, (queue,))[0]) for queue in queues})
+            usage = {each.key: each async for each in records.get_many(wanted)}
+        refs = [ref for each in usage.values() for ref in json.loads(each.value).get("running", ())]
+        now = max((each.read_at for each in usage.values()), default=0)
+        jobs = (await locate(records, refs)).values()
+        return cls(
+            names=names,
+            pairs=pairs,
+            paused=paused,
+            servers=servers,
+            takers={queue: takers_of(queue, servers or (), names) for queue in queues},
+            usage=usage,
+            running={ref_of(job) for job in jobs if job.standing(now) == "processing"},
+        )
+
+    def stops(self, queue: str, *, is_task: bool = False) -> list[Cause]:
+        """Return the causes that last until somebody acts: pauses, and the lack of a worker."""
+        found = [
+            Cause("paused", f"the end of the pause of {self._label(name)}", "resume it")
+            for name in pauses_of(queue, self.pairs.get(queue, ()), self.paused)
+        ]
+        is_task = is_task or queue in self.pairs or queue in self.names.defaults
+        if is_task and self.servers is not None and not self.takers[queue]:
+            task, named = self.pairs.get(queue, (queue, None))
+            what = f"task {task!r}" + (f" in queue {named!r}" if named else "")
+            advice = "start one that has the task, and whose options select its queue"
+            found.append(Cause("no_worker", f"a worker: no live worker serves {what}", advice))
+        return found
+
+    def of(self, queue: str, *, is_task: bool = False, is_late: bool = True) -> list[Cause]:
+        """Return at least one cause. `is_late` says that the job has not just become ready."""
+        if found := self.stops(queue, is_task=is_task):
+            return found
+        if not (takers := self.takers[queue]):
+            text = (
+                "a claim: no worker reports its queue, though Celery or a claim loop may serve it"
+            )
+            return [
+                Cause("unreported", text, "start a worker, or check the program that serves it")
+            ]
+        task = self.pairs.get(queue, (queue,))[0]
+        limits = self._limits(task, takers)
+        if reached := [cause for cause, is_reached in limits if is_reached]:
+            return reached
+        if all(each.busy or queue in each.full for each in takers):
+            return [self._crowded(queue, takers)]
+        # A limit that lets many jobs through has room for a moment whenever one of them ends.
+        if limits and is_late:
+            return [cause for cause, _ in limits]
+        return [Cause("turn", "a worker to claim it, after any jobs ahead of it")]
+
+    def _limits(self, task: str, takers: list[Server]) -> list[tuple[Cause, bool]]:
+        stored, found = self.usage.get(task_key(task)), []
+        rate, most = next((each.limits[task] for each in takers if task in each.limits), (0, 0))
+        value = json.loads(stored.value) if stored else {}
+        advice = "more workers cannot help, so raise the limit or enqueue less"
+        if rate:
+            until = next_start(stored, Rate(*rate))
+            text = f"the rate limit of task {task!r} ({Rate(*rate)})"
+            found.append((Cause("rate_limit", text, advice, until), until is not None))
+        if most:
+            held = sorted(self.running.intersection(value.get("running", ())))
+            text = f"a slot under the global concurrency limit of task {task!r} ({most})"
+            cause = Cause("global_concurrency", text, advice, None, next(iter(held), None))
+            found.append((cause, len(held) >= most))
+        if not found and value and any(each.named is None for each in takers):
+            text = f"a worker or a limit of task {task!r}; older workers do not report which"
+            kind: CauseKind = "global_concurrency" if value.get("running") else "rate_limit"
+            found.append((Cause(kind, text, "check its limits before you add workers"), False))
+        return found
+
+    def _crowded(self, queue: str, takers: list[Server]) -> Cause:
+        if not (held := [each.full[queue] for each in takers if not each.busy]):
+            slots = sum(each.busy or 0 for each in takers)
+            text = f"a free slot: all its workers are busy ({slots} of {slots} slots)"
+            return Cause("workers_busy", text, "start more workers, or raise their concurrency")
+        whose, size = held[0]
+        name = self.pairs.get(queue, (queue, queue))[whose == "queue"]
+        text = f"a slot under the concurrency limit of {whose} {name!r} ({size} per worker)"
+        return Cause("concurrency", text, "raise that limit, or start more workers")
+
+    def _label(self, name: str) -> str:
+        if (outbox := outbox_behind(name)) is not None:
+            return f"outbox {outbox!r}"
+        return f"{'task' if name in self.names.defaults else 'queue'} {name!r}"
+
+
+def takers_of(queue: str, servers: Collection[Server], names: TaskNames) -> list[Server]:
+    """Return the workers that would take the jobs of a stored queue."""
+    task = queue if queue in names.defaults else split_task_queue(queue)[0]
+    return [each for each in servers if each.takes(queue, names.defaults.get(task, task))]

@@ -1,0 +1,275 @@
+"""Say why jobs are not running."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import TYPE_CHECKING, Any, Final, Literal
+
+from attrs import evolve, frozen
+
+from alkstore_core._records import PAGE, Records, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.exclusion import LOCKS, lock_of
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.group_options import concurrency_of, rate_of
+from alkstore_core._state.flows.releasing import locate, released_in
+from alkstore_core._state.limits import next_start
+from alkstore_core._state.serving import SILENT_S
+from alkstore_core._state.waits import (
+    Reason,
+    has_due_time,
+    is_placeholder,
+    locate_waits,
+    read_waits,
+)
+from alkstore_core.errors import NotSupported
+from alkstore_core.fleet._causes import CauseKind, Causes
+from alkstore_core.support.names import is_own_worker_id
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core.spi import StoredRecord, Wait
+    from alkstore_core.store import Store
+    from alkstore_core.values import Job
+
+REPORTED_S: Final = 5
+"""Within this time a free worker claims a ready job, and a new worker writes its first report."""
+CHILDREN: Final = 4 * PAGE
+"""How many children one call of `explain` searches for those that are unfinished."""
+
+_UNTIL: Final = {
+    "signal": "times out",
+    "lost_worker": "claim expires",
+    "rate_limit": "next start",
+    "group": "next start",
+}
+_CHECKPOINTS: Final = {
+    "sleep": "the end of sleep",
+    "wait_for": "signal",
+    "gather": "the children of",
+    "call": "the child of",
+}
+_STATES: Final = {"processing": "running", "lapsed": "claim expired", "delayed": "waiting"}
+
+WaitKind = Literal["delay", "lost_worker", Reason, CauseKind]
+
+
+@frozen(kw_only=True)
+class WaitReason:
+    """Why a job is not running. Times are Unix seconds."""
+
+    kind: WaitKind
+    """The first of the causes that `text` names."""
+    text: str
+    """What the job is waiting for, as words that complete "waiting for". It contains no time."""
+    since: int
+    until: int | None = None
+    """When the wait ends at the latest, if that is known. `until_label` says what happens then."""
+    blocker: str | None = None
+    """The ref of the job in the way, such as the holder of the lock or an unfinished child."""
+    can_run_now: bool = False
+    """Whether `Fleet.run_now` ends the wait: a delay, or the backoff of the job or of a step."""
+
+    def __str__(self) -> str:
+        return self.text
+
+    @property
+    def until_label(self) -> str:
+        """What happens at `until`: `due`, `times out`, `claim expires` or `next start`."""
+        return _UNTIL.get(self.kind, "due")
+
+
+def due_time(job: Job, reason: WaitReason | None, now: int) -> int | None:
+    """Return a job's `run_at`, or `None` if that is a placeholder or a signal's deadline."""
+    if reason and job.standing(now) == "delayed":
+        return job.run_at if reason.kind in {"delay", "retry", "sleep"} else None
+    return job.run_at if has_due_time(job, now) else None
+
+
+async def explain(store: Store, jobs: Sequence[Job]) -> list[WaitReason | None]:
+    """Return why each job is waiting, or `None` if it is running, dead or expired."""
+    records, now = Records(store), await store.now()
+    if not (live := [job for job in jobs if not layout.has_ended(job, now)]):
+        return [None] * len(jobs)
+    facts = _Facts(await Causes.read(records, {job.queue for job in live}), now)
+    with contextlib.suppress(NotSupported):
+        await facts.read(records, [job for job in live if ref_of(job)])
+    return [None if layout.has_ended(job, now) else facts.reason(job) for job in jobs]
+
+
+class _Facts:
+    """The waits of a page of jobs, the records behind them, and the jobs in their way."""
+
+    def __init__(self, causes: Causes, now: int) -> None:
+        self.causes, self.now = causes, now
+        self.waits: dict[str, Wait] = {}
+        self.records: dict[str, StoredRecord] = {}
+        self.in_way: dict[str, list[str]] = {}
+        """For each job, the refs of the jobs that may be in its way."""
+        self.others: dict[str, Job] = {}
+
+    async def read(self, records: Records, jobs: Sequence[Job]) -> None:
+        async def load(wanted: Iterable[str]) -> None:
+            self.records |= {e.key: e async for e in records.get_many(sorted(set(wanted)))}
+
+        delayed = {ref_of(job): job for job in jobs if job.standing(self.now) == "delayed"}
+        # Pair each wait with the job as it was listed, in case it has been resumed since.
+        found = (await locate_waits(records, delayed)).items()
+        listed = [each._replace(job=delayed[ref]) for ref, each in found]
+        self.waits = await read_waits(records, listed, self.now)
+        await load(key for job in jobs for key in self._keys(job))
+        flows = {ref: self._value(layout.wait(ref)) for ref in self.waits}
+        await load(key for ref, flow in flows.items() for key in _deadlines(ref, flow))
+        groups = sorted({g for job in delayed.values() if (g := layout.group_of(job.headers))})
+        lines = [layout.line(group) for group in groups]
+        pages = await records.reader().scan_prefixes(lines, 1) if lines else []
+        fronts = dict(zip(groups, pages, strict=True))
+        share = CHILDREN // max(sum(len(flow.get("children", ())) for flow in flows.values()), 1)
+        for job in jobs:
+            ref, group = ref_of(job), layout.group_of(job.headers) or ""
+            if ref in self.waits and self.waits[ref].reason == "group":
+                active = released_in(self.records.get(layout.ACTIVE + group))
+                refs = [*active, *(place.owner or "" for place in fronts.get(group, ()))]
+                refs = [] if ref in active else refs
+            elif children := flows.get(ref, {}).get("children"):
+                # Children start in order, so the last ones are the likeliest to be unfinished.
+                refs = [
+                    layout.child(base, index)
+                    for base, count in children.items()
+                    for index in range(count)[-max(share, 1) :]
+                ]
+            else:
+                refs = [self.records[k].owner or "" for k in self._keys(job) if k in self.records]
+            self.in_way[ref] = [other for other in refs if other != ref]
+        self.others = await locate(records, (r for refs in self.in_way.values() for r in refs))
+
+    def reason(self, job: Job) -> WaitReason | None:
+        standing, is_task = job.standing(self.now), bool(ref_of(job))
+        if standing == "processing":
+            return self._lost(job)
+        if standing == "delayed":
+            own, causes = self._delayed(job), self.causes.stops(job.queue, is_task=is_task)
+            return evolve(own, text=", and ".join(each.text for each in (own, *causes)))
+        since = job.claim_expires_at if standing == "lapsed" else max(job.run_at, job.created_at)
+        is_late = self.now - (since or 0) > REPORTED_S
+        causes = self.causes.of(job.queue, is_task=is_task, is_late=is_late)
+        text, first = ", and ".join(cause.text for cause in causes), causes[0]
+        if standing == "lapsed":
+            text += f"; the claim of worker {job.worker_id!r} has expired"
+        reason = WaitReason(
+            kind=first.kind, text=text, since=since or 0, until=first.until, blocker=first.blocker
+        )
+        # A job learns that its lock is taken only when a worker claims it.
+        if (holder := self._blocker(job)) and holder.standing(self.now) == "processing":
+            text += f", and {self._lock(job, holder)}"
+            return evolve(reason, text=text, blocker=ref_of(holder))
+        return reason
+
+    def _lost(self, job: Job) -> WaitReason | None:
+        """Return a reason if the worker that claimed a job should be reporting, but is not."""
+        servers, since = self.causes.servers, job.claimed_at or 0
+        seen = [each.seen_at for each in servers or () if each.id == job.worker_id]
+        if seen:
+            is_lost = self.now - max(seen) > SILENT_S
+        else:
+            reports = servers is not None and is_own_worker_id(job.worker_id or "")
+            is_lost = reports and self.now - since > REPORTED_S
+        text = f"its claim to expire: worker {job.worker_id!r} is not reporting and may have died"
+        until, since = job.claim_expires_at, max([since, *seen])
+        reason = WaitReason(kind="lost_worker", text=text, since=since, until=until)
+        return reason if is_lost else None
+
+    def _delayed(self, job: Job) -> WaitReason:
+        if (wait := self.waits.get(ref_of(job))) is None:
+            text, since = "the end of its delay", job.claimed_at or job.created_at
+            if is_retry := bool(job.attempts and job.last_error):
+                text = f"its retry backoff, after attempt {job.attempts} of {job.max_attempts}"
+            kind: Any = "retry" if is_retry else "delay"
+            return WaitReason(kind=kind, text=text, since=since, until=job.run_at, can_run_now=True)
+        other, kind, until, can_run_now = self._blocker(job), wait.reason, None, False
+        if kind == "lock":
+            text = self._lock(job, other)
+        elif kind == "unique_key":
+            text = "its unique key, which an open transaction has locked"
+            text += f" and {self._name(other)} holds" if other else ""
+        elif kind == "group":
+            text, until = self._group(job, other)
+        else:
+            flow = self._value(layout.wait(ref_of(job)))
+            text, until = self._checkpoints(job, wait, flow)
+            text += f", such as {self._name(other)}" if other else ""
+            can_run_now = any(each not in _CHECKPOINTS for each, _ in flow.get("for", ()))
+        return WaitReason(
+            kind=kind,
+            text=text,
+            since=wait.since,
+            until=until,
+            blocker=ref_of(other) if other else None,
+            can_run_now=can_run_now,
+        )
+
+    def _lock(self, job: Job, holder: Job | None) -> str:
+        text = f"its lock {(job.headers or {}).get(keys.LOCK_HEADER)!r}"
+        if holder is None:
+            return f"{text}, which is free and about to be passed on"
+        verb = "held" if holder.standing(self.now) == "processing" else "last held"
+        return f"{text}, {verb} by {self._name(holder)}"
+
+    def _group(self, job: Job, other: Job | None) -> tuple[str, int | None]:
+        text, until = f"its turn in group {(job.headers or {}).get(layout.GROUP_HEADER)!r}", None
+        if (most := concurrency_of(job)) > 1:
+            text += f" (concurrency limit {most})"
+        if (limits := rate_of(job)) and limits.rate:
+            start = next_start(self.records.get(limits.key), limits.rate)
+            text += f", which is at its rate limit ({limits.rate})" if start else ""
+            until = None if other else start
+        return text + (f", behind {self._name(other)}" if other else ""), until
+
+    def _checkpoints(self, job: Job, wait: Wait, flow: dict[str, Any]) -> tuple[str, int | None]:
+        signals, parts = iter(flow.get("signals", ())), []
+        for kind, name in flow.get("for", ()):
+            what = _CHECKPOINTS.get(kind, f"the next attempt of {kind}")
+            parts.append(f"{what} {next(signals, name) if kind == 'wait_for' else name!r}")
+        if wait.reason in {"signal", "children"}:
+            # `run_at` may be the end of another branch's sleep, so read the signals' own deadlines.
+            ends = [self._value(key).get("until") for key in _deadlines(ref_of(job), flow)]
+            limited = [end for end in ends if end and end - self.now < layout.FOREVER_S // 2]
+            until = min(limited, default=None)
+        else:
+            until = None if is_placeholder(wait) else job.run_at
+        return " and ".join(parts) or "an event", until
+
+    def _keys(self, job: Job) -> list[str]:
+        """Return the keys of the records that describe a job's wait."""
+        wait, headers = self.waits.get(ref_of(job)), job.headers or {}
+        if wait is None or wait.reason == "lock":
+            return [LOCKS + lock] if (lock := lock_of(job)) else []
+        if wait.reason == "group":
+            limits = rate_of(job)
+            return [f"{layout.ACTIVE}{layout.group_of(headers)}", *([limits.key] if limits else ())]
+        if wait.reason == "unique_key":
+            key = headers.get(keys.KEY_HEADER) or headers.get(keys.UNIQUE_HEADER, "")
+            return [keys.unique(self.causes.pairs.get(job.queue, (job.queue,))[0], key)]
+        return [layout.wait(ref_of(job))]
+
+    def _value(self, key: str) -> dict[str, Any]:
+        return json.loads(self.records[key].value) if key in self.records else {}
+
+    def _blocker(self, job: Job) -> Job | None:
+        """Return the first job in the way, preferring one that has not ended."""
+        found = [self.others[r] for r in self.in_way.get(ref_of(job), ()) if r in self.others]
+        return min(found, key=lambda other: layout.has_ended(other, self.now), default=None)
+
+    def _name(self, job: Job) -> str:
+        state: str = job.standing(self.now)
+        is_lost = state == "processing" and self._lost(job)
+        state = "its worker is not reporting" if is_lost else _STATES.get(state, state)
+        return f"job {job.id} of {job.queue!r} ({state})"
+
+
+def _deadlines(ref: str, flow: dict[str, Any]) -> list[str]:
+    """Return the keys of the records with the deadlines of the signals that a job waits for."""
+    waits = flow.get("for", ())
+    return [layout.step(ref, name, "until") for kind, name in waits if kind == "wait_for"]
