@@ -33,6 +33,7 @@ jobs:
         with:
           python-version: "3.11"
       - run: sudo apt-get install -y pgbouncer
+      - run: .ci/tools require
       - run: make lint
       - run: make types
       - run: make test LEGS=integration-slow,postgres-slow,celery-slow,celery-lowest,contract-suite-slow,localstores-slow,sqlite-slow,compat-slow,django6

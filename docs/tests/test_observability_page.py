@@ -7,10 +7,9 @@ from pathlib import Path
 from prometheus_client import CollectorRegistry
 
 import alkstore_core
-from alkstore_core.overview import Overview
-from alkstore_core.prometheus import WorkerMetrics
-from alkstore_core.prometheus._families import families_of
+from alkstore_core.prometheus import WorkerMetrics, metrics_text
 from alkstore_core.worker import Outcome
+from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
@@ -37,13 +36,12 @@ def test_log_events():
     assert logged == first_column("| Event, after")
 
 
-def test_metrics():
+async def test_metrics():
     """Every metric of Prometheus' has a row."""
     registry = CollectorRegistry()
     WorkerMetrics(registry=registry)
-    nothing = Overview(at=0, queues=(), streams=(), locks=(), schedules=())
-    families = [*registry.collect(), *families_of(nothing, 1)]
-    named = {f.name + ("_total" if f.type == "counter" else "") for f in families}
+    async with MemStore() as store:
+        named = set(re.findall(r"# TYPE (\w+)", await metrics_text(store, registry=registry)))
 
     assert named == first_column("| Metric | Labels")
 

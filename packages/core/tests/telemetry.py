@@ -41,7 +41,7 @@ class Telemetry:
         if data is None:
             return []
         return [
-            (dict(point.attributes), getattr(point, "value", None) or point.count)
+            (dict(point.attributes), point.value if hasattr(point, "value") else point.count)
             for resource in data.resource_metrics
             for scope in resource.scope_metrics
             for found in scope.metrics

@@ -245,6 +245,11 @@ async def test_what_became_of_the_job(engine, store, runs, clock, telemetry, tra
     assert [({**said, "messaging.operation.type": "process"}, 1)] == telemetry.points(
         "messaging.process.duration"
     )
+    failures = telemetry.points("alkstore.process.failures")
+    assert {each: int(each == outcome) for each in ("retried", "dead", "lost")} == {
+        labels["messaging.alkstore.outcome"]: count for labels, count in failures
+    }
+    assert not any("error.type" in labels for labels, _ in failures)
 
 
 async def test_the_exception_is_recorded(engine, store, runs, clock, telemetry, tracing):

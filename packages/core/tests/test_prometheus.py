@@ -1,6 +1,7 @@
 """What Prometheus is told of a store, and over which wire."""
 
 import asyncio
+import sys
 
 import pytest
 from dict_engine import DictEngine
@@ -8,6 +9,7 @@ from prometheus_client import CollectorRegistry, Counter
 from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import DatabaseError, EnqueueOpts, Store
+from alkstore_core._metrics_page import MetricsPage
 from alkstore_core.prometheus import metrics_app, metrics_text
 
 
@@ -200,13 +202,39 @@ async def test_scrapes_at_the_same_time_are_one_count(engine, store):
 
 async def test_a_silent_database_fails_the_scrape(engine, monkeypatch, store):
     """It is not waited for for ever, and scrapes that give up leave one count behind, not each."""
-    monkeypatch.setattr("alkstore_core.prometheus._endpoint.DATABASE_TIMEOUT_S", 0.01)
+    monkeypatch.setattr("alkstore_core.prometheus._scrape.DATABASE_TIMEOUT_S", 0.01)
     engine.hold("before", "names")
     app = metrics_app(store)
     for _ in range(3):
         status, _, body = await ask(app)
         assert (503, True) == (status, b"did not respond within" in body)
     assert 1 == engine.calls.count("names")
+
+
+async def test_a_shard_that_is_down_does_not_hide_the_others(store):
+    """Each metric is described once, and the shard is reported as down."""
+
+    async def opened():
+        return store
+
+    async def down():
+        raise DatabaseError("connection refused")
+
+    status, _, text = await MetricsPage({None: opened, "eu": opened, "us": down}).answer()
+    assert (200, 1) == (status, text.count("# TYPE alkstore_locks "))
+    seen, name = samples(text), "alkstore_database_up"
+    assert (1, 1, 0) == (seen[name,], seen[name, ("shard", "eu")], seen[name, ("shard", "us")])
+    status, _, text = await MetricsPage({"us": down}).answer()
+    assert (503, "shard 'us': connection refused\n") == (status, text)
+
+
+async def test_the_page_says_what_to_install(monkeypatch):
+    """The commands work without Prometheus' client."""
+    for name in [name for name in sys.modules if name.startswith("alkstore_core.prometheus")]:
+        monkeypatch.delitem(sys.modules, name)
+    monkeypatch.setitem(sys.modules, "prometheus_client", None)
+    status, _, text = await MetricsPage({}).answer()
+    assert (501, True) == (status, "pip install 'alkstore-core[prometheus]'" in text)
 
 
 async def test_a_server_may_ask_before_it_begins_and_ends(store):

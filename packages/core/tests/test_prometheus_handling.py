@@ -6,7 +6,7 @@ from outcomes import ENDINGS, Scenes
 from prometheus_client import CollectorRegistry
 
 from alkstore_core.prometheus import WorkerMetrics, metrics_text
-from alkstore_core.worker import Consumer, OutboxWorker, Retry
+from alkstore_core.worker import Consumer, OutboxWorker, Outcome, Retry
 
 
 @pytest.fixture
@@ -23,7 +23,7 @@ def metrics(registry):
 
 @pytest.mark.parametrize("scene", ENDINGS)
 async def test_jobs_by_outcome(engine, store, runs, clock, registry, metrics, scene):
-    """Each call is counted once, by what became of its job, and measured."""
+    """Each call is counted once, by what became of its job, and measured. The rest start at 0."""
     await Scenes(engine, store, runs, clock).play(scene, [metrics.jobs])
     outcome, timed_out, _ = ENDINGS[scene]
     job = {"queue": "q", "kind": "queue"}
@@ -34,10 +34,8 @@ async def test_jobs_by_outcome(engine, store, runs, clock, registry, metrics, sc
         for sample in family.samples
         if sample.name == "alkstore_jobs_handled_total"
     }
-    assert {outcome: 1} == handled
-    assert (1 if timed_out else None) == registry.get_sample_value(
-        "alkstore_jobs_timed_out_total", job
-    )
+    assert {str(each): int(each == outcome) for each in Outcome} == handled
+    assert int(timed_out) == registry.get_sample_value("alkstore_jobs_timed_out_total", job)
     assert 1 == registry.get_sample_value("alkstore_job_duration_seconds_count", job)
 
 

@@ -23,6 +23,7 @@ from typing import TYPE_CHECKING, Final
 import psutil
 
 from alkstore_core._supervisor.activity import POLL_S
+from alkstore_core._supervisor.metrics import Exporter
 from alkstore_core._supervisor.process import DUMP_STACKS, FORWARDED, ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
@@ -57,6 +58,7 @@ class Child:
         # when it logs to the terminal.
         signal.signal(signal.SIGTTOU, signal.SIG_IGN)
         threading.Thread(target=self._listen, name="alkstore-supervisor", daemon=True).start()
+        self.metrics = Exporter(*start["metrics"]) if start.get("metrics") else None
         if start["django"]:
             importlib.import_module("django").setup()
 

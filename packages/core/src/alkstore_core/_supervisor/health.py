@@ -1,4 +1,4 @@
-"""Answer container probes over HTTP."""
+"""Answer container probes and scrapes over HTTP."""
 
 from __future__ import annotations
 
@@ -12,34 +12,45 @@ from typing import TYPE_CHECKING
 
 import click
 
+from alkstore_core._metrics_page import PLAIN
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Mapping
 
 
 @contextlib.contextmanager
 def serve_probes(
-    host: str, port: int, checks: Mapping[str, Callable[[], str | None]]
+    host: str,
+    port: int,
+    checks: Mapping[str, Callable[[], str | None]],
+    scrape: Callable[[], tuple[int, str, str]],
 ) -> Generator[int]:
-    """Serve `checks` by URL path during the block, and yield the bound port.
+    """Serve `checks` by URL path and `scrape` at /metrics during the block. Yield the bound port.
 
-    A check returns a description of its problem, or `None` if all is well.
+    A check returns a description of its problem, or `None` if all is well. `scrape` returns the
+    status, content type and text. Each request has its own thread.
     """
 
     class Handler(BaseHTTPRequestHandler):
         timeout = 5
 
         def do_GET(self) -> None:
-            if (check := checks.get(self.path.partition("?")[0])) is None:
-                status, text = HTTPStatus.NOT_FOUND, f"use {' or '.join(checks)}"
+            path, content_type = self.path.partition("?")[0], PLAIN
+            if path == "/metrics":
+                status, content_type, text = scrape()
+            elif (check := checks.get(path)) is None:
+                status, text = HTTPStatus.NOT_FOUND, f"use {', '.join(checks)} or /metrics\n"
             elif problem := check():
-                status, text = HTTPStatus.SERVICE_UNAVAILABLE, problem
+                status, text = HTTPStatus.SERVICE_UNAVAILABLE, f"{problem}\n"
             else:
-                status, text = HTTPStatus.OK, "ok"
+                status, text = HTTPStatus.OK, "ok\n"
+            body = text.encode()
             self.send_response_only(status)
-            self.send_header("Content-Type", "text/plain; charset=utf-8")
+            self.send_header("Content-Type", content_type)
+            self.send_header("Content-Length", str(len(body)))
             self.end_headers()
             if self.command == "GET":
-                self.wfile.write(f"{text}\n".encode())
+                self.wfile.write(body)
 
         def do_HEAD(self) -> None:
             self.do_GET()

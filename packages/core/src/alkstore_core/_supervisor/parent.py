@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import contextlib
 import functools
 import logging
@@ -13,8 +14,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, asdict, define
 
+from alkstore_core._metrics_page import PLAIN
 from alkstore_core._supervisor.blocked import kill_if_blocked
 from alkstore_core._supervisor.health import serve_probes
+from alkstore_core._supervisor.metrics import Metrics, Source
 from alkstore_core._supervisor.process import FORWARDED, exit_cause, spawn
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core._supervisor.reloading import watch_sources
@@ -28,7 +31,7 @@ from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.jobs.suspects import CRASHED
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Sequence
+    from collections.abc import AsyncGenerator, Callable, Coroutine, Sequence
 
     from alkstore_core._app.shard_runner import ShardRunner
     from alkstore_core._supervisor.process import WorkerProcess
@@ -63,7 +66,9 @@ _log = logging.getLogger("alkstore_core.worker.supervisor")
 class Slot:
     """Holds one worker process at a time. There are `--processes` slots."""
 
+    number: int = 0
     process: WorkerProcess | None = None
+    metrics: Source | None = None
     heartbeat_at: float = Factory(time.monotonic)
     done: bool = False
 
@@ -78,10 +83,12 @@ class Supervisor:
         command: Sequence[str],
         shards: Sequence[ShardRunner] = (),
     ) -> None:
-        self.slots = [Slot() for _ in range(settings.processes or 1)]
+        self.slots = [Slot(number) for number in range(settings.processes or 1)]
         self._store = store
         self._shards = {shard.name: shard for shard in shards}
         self._databases = list(self._shards) or [None]
+        self._openers = {shard: functools.partial(self._open, shard) for shard in self._databases}
+        self._metrics = Metrics(self._openers)
         self._recovering = {shard: asyncio.Lock() for shard in self._shards}
         self._settings = settings
         self._command = command
@@ -123,7 +130,8 @@ class Supervisor:
             stack.callback(requests.wait_for_duplicate)
             if settings.health_port is not None:
                 host, checks = settings.health_host, {"/live": self.live, "/ready": self.ready}
-                port = stack.enter_context(serve_probes(host, settings.health_port, checks))
+                scrape = functools.partial(self._scrape, loop)
+                port = stack.enter_context(serve_probes(host, settings.health_port, checks, scrape))
                 _log.info("health checks on %s:%d", host, port, extra=event("health.serving"))
                 self._in_background(self._check_databases())
             if settings.reload:
@@ -155,6 +163,26 @@ class Supervisor:
             return "no worker process is running"
         return "the database is unreachable" if self._down >= {*self._databases} else self.live()
 
+    def _scrape(self, loop: asyncio.AbstractEventLoop) -> tuple[int, str, str]:
+        """Answer a request for /metrics, from the request's thread."""
+        ready = [s.metrics for s in self.slots if (child := s.process) and child.report.ready]
+        answering = self._metrics.answer([source for source in ready if source])
+        try:
+            return asyncio.run_coroutine_threadsafe(answering, loop).result()
+        except concurrent.futures.CancelledError:
+            return 503, PLAIN, "shutting down\n"
+
+    @contextlib.asynccontextmanager
+    async def _spawn(self, slot: Slot) -> AsyncGenerator[WorkerProcess]:
+        with contextlib.ExitStack() as stack:
+            shared = []
+            if self._settings.health_port is not None:
+                slot.metrics = Source(slot.number, self._metrics.totals)
+                shared.append(stack.enter_context(slot.metrics.theirs).fileno())
+                self._in_background(slot.metrics.receive())
+            async with spawn(self._command, {**self._start, "metrics": shared}, shared) as process:
+                yield process
+
     async def _keep_running(self, slot: Slot) -> None:
         delay = FIRST_DELAY_S
         while not self._stopping and not slot.done:
@@ -182,12 +210,12 @@ class Supervisor:
         def heartbeat() -> None:
             self._started, slot.heartbeat_at = True, time.monotonic()
 
-        async with spawn(self._command, self._start) as process:
+        async with self._spawn(slot) as process:
             slot.process, pid = process, process.pid
             _log.info("started worker process %d", pid, extra=event("process.started", pid=pid))
             if generation.stopped:
                 process.stop()
-            stores = [functools.partial(self._open, shard) for shard in self._databases]
+            stores = list(self._openers.values())
             watching = self._in_background(kill_if_blocked(process, SILENCE_S, stores, DATABASE_S))
             code = await process.wait(heartbeat)
             watching.cancel()

@@ -176,8 +176,10 @@ class WorkerProcess:
 
 
 @contextlib.asynccontextmanager
-async def spawn(command: Sequence[str], start: object) -> AsyncGenerator[WorkerProcess]:
-    """Start a child process and send it `start` as JSON.
+async def spawn(
+    command: Sequence[str], start: object, shared: Sequence[int] = ()
+) -> AsyncGenerator[WorkerProcess]:
+    """Start a child process with the `shared` file descriptors, and send it `start` as JSON.
 
     When the block ends, kill the child and its subprocesses.
     """
@@ -196,7 +198,7 @@ async def spawn(command: Sequence[str], start: object) -> AsyncGenerator[WorkerP
                 process = await asyncio.create_subprocess_exec(
                     *(*command, str(theirs.fileno())),
                     stdin=DEVNULL,
-                    pass_fds=(theirs.fileno(),),
+                    pass_fds=(theirs.fileno(), *shared),
                     process_group=guard.pid,
                 )
             ours.settimeout(0)

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from alkstore_core.values import StreamEvent
 
 _FAILED = frozenset({Outcome.RETRIED, Outcome.DEAD})
+_FAILURES = tuple(map(str, (Outcome.RETRIED, Outcome.DEAD, Outcome.LOST)))
 
 
 def trace_jobs(
@@ -117,6 +118,14 @@ class _Processing:
             unit="{message}",
             description="Number of messages passed to handlers.",
         )
+        # A backend may miss the first value of a series, so an alert needs one that starts at 0.
+        # Those of `_consumed` cannot, because their `error.type` is not known in advance.
+        self._failures = meter.create_counter(
+            "alkstore.process.failures",
+            unit="{message}",
+            description="Number of handler calls that failed, by outcome.",
+        )
+        self._known: set[tuple[str | int, ...]] = set()
         self._link_only = link_only
         self._guard = Guard()
 
@@ -134,6 +143,10 @@ class _Processing:
             attributes[CONSUMER] = consumer
         if (shard := active_shard.get()) is not None:
             attributes[SHARD] = shard
+        if (key := tuple(attributes.values())) not in self._known:
+            self._known.add(key)
+            for outcome in _FAILURES:
+                self._count_failures(0, {**attributes, OUTCOME: outcome})
         span: Span = trace.INVALID_SPAN
         token = None
         context = contexts.get_current()
@@ -213,6 +226,13 @@ class _Processing:
             self._duration.record(seconds, attributes)
         with self._guard.step("recording a metric"):
             self._consumed.add(1, without_type(attributes))
+        if attributes.get(OUTCOME) in _FAILURES:
+            self._count_failures(1, attributes)
+
+    def _count_failures(self, count: int, attributes: dict[str, str | int]) -> None:
+        known = {key: value for key, value in without_type(attributes).items() if key != ERROR}
+        with self._guard.step("recording a metric"):
+            self._failures.add(count, known)
 
 
 def _ended(error: BaseException | None) -> dict[str, str | int]:

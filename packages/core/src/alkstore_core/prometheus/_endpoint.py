@@ -2,31 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
-import logging
 from collections.abc import Awaitable, Callable, MutableMapping
-from typing import TYPE_CHECKING, Any, Final, TypeAlias
+from http import HTTPStatus
+from typing import TYPE_CHECKING, Any, TypeAlias
 
-from prometheus_client import CONTENT_TYPE_LATEST, REGISTRY, CollectorRegistry, generate_latest
+from prometheus_client import REGISTRY, CollectorRegistry, generate_latest
 
-from alkstore_core._runtime.singleflight import SingleFlight
-from alkstore_core.errors import AlkstoreError
-from alkstore_core.overview import overview
-from alkstore_core.prometheus._families import families_of
+from alkstore_core._records import Records
+from alkstore_core.prometheus._reading import read_families
+from alkstore_core.prometheus._scrape import LIMIT, Scraper, render, up, with_shard
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-
-    from prometheus_client.metrics_core import Metric
-
     from alkstore_core.store import Store
-
-_log = logging.getLogger(__name__)
-
-LIMIT: Final = 500
-
-DATABASE_TIMEOUT_S: Final = 20.0
-"""How long a scrape waits for the database, in seconds."""
 
 Message: TypeAlias = MutableMapping[str, Any]
 AsgiApp: TypeAlias = Callable[
@@ -58,14 +45,8 @@ async def metrics_text(
 
     """
     _check(limit)
-    families = families_of(await overview(store), limit)
-    for family in families if shard else ():
-        for sample in family.samples:
-            sample.labels["shard"] = str(shard)
-    text: bytes = generate_latest(_Families(families))
-    if registry is not None:
-        text += generate_latest(registry)
-    return text.decode()
+    families = [*await read_families(Records(store), limit), up(value=True)]
+    return render(with_shard(families, shard)) + _text_of(registry)
 
 
 def metrics_app(
@@ -87,10 +68,11 @@ def metrics_app(
 
     """
     _check(limit)
-    single_flight = SingleFlight()
 
-    async def ask() -> str:
-        return await metrics_text(store, registry=registry, limit=limit, shard=shard)
+    async def opened() -> Store:
+        return store
+
+    scraper = Scraper({shard: opened}, limit)
 
     async def app(
         scope: Message,
@@ -104,19 +86,9 @@ def metrics_app(
         elif scope["method"] not in {"GET", "HEAD"}:
             await _answer(send, scope, 405, "only GET and HEAD\n", (b"allow", b"GET, HEAD"))
         else:
-            try:
-                async with asyncio.timeout(DATABASE_TIMEOUT_S):
-                    text = await single_flight.run("text", ask)
-            except AlkstoreError as error:
-                _log.warning("metrics: %s", error)
-                await _answer(send, scope, 503, f"{error}\n")
-            except TimeoutError:
-                late = f"the database did not respond within {DATABASE_TIMEOUT_S:.0f} seconds"
-                _log.warning("metrics: %s", late)
-                await _answer(send, scope, 503, f"{late}\n")
-            else:
-                kind = (b"content-type", CONTENT_TYPE_LATEST.encode())
-                await _answer(send, scope, 200, text, kind)
+            status, content_type, text = await scraper.answer()
+            text += _text_of(registry) if status == HTTPStatus.OK else ""
+            await _answer(send, scope, status, text, (b"content-type", content_type.encode()))
 
     return app
 
@@ -126,15 +98,8 @@ def _check(limit: int) -> None:
         raise ValueError(f"limit must be at least 1, not {limit}")
 
 
-class _Families:
-    """Presents a fixed list of metrics as a registry, for `generate_latest`."""
-
-    def __init__(self, families: Iterable[Metric]) -> None:
-        self._families = families
-
-    def collect(self) -> Iterable[Metric]:
-        """Return the metrics."""
-        return self._families
+def _text_of(registry: CollectorRegistry | None) -> str:
+    return "" if registry is None else generate_latest(registry).decode()
 
 
 async def _serve_lifespan(

@@ -14,11 +14,15 @@ if TYPE_CHECKING:
 STATES: Final = ("ready", "delayed", "processing", "lapsed", "expired", "dead")
 
 
+def stored_queues(seen: Overview) -> tuple[QueueOverview, ...]:
+    """List each `TASK@QUEUE` separately, to match the labels of the workers' metrics."""
+    return tuple(part for queue in seen.queues for part in queue.parts or (queue,))
+
+
 def families_of(seen: Overview, limit: int) -> list[Metric]:
     """Return the gauges for the first `limit` queues, streams, consumers and schedules."""
     consumers = [(stream.name, found) for stream in seen.streams for found in stream.consumers]
-    # Report each `TASK@QUEUE` separately, to match the labels of the workers' metrics.
-    queues = tuple(part for queue in seen.queues for part in queue.parts or (queue,))
+    queues = stored_queues(seen)
     families = [
         *_of_queues(queues[:limit]),
         *_of_named_queues(seen.named_queues[:limit]),
@@ -31,7 +35,8 @@ def families_of(seen: Overview, limit: int) -> list[Metric]:
         "Next run time of a schedule, in Unix seconds.",
         labels=("schedule",),
     )
-    for schedule in seen.schedules[:limit]:
+    # Apply the limit to the schedules that are furthest away, so that it hides no late one.
+    for schedule in sorted(seen.schedules, key=lambda each: each.next_fire_at)[:limit]:
         next_fires.add_metric((schedule.name,), schedule.next_fire_at)
     omitted = GaugeMetricFamily(
         "alkstore_omitted",

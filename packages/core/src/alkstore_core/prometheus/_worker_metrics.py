@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import time
+import weakref
 from typing import TYPE_CHECKING, Final
 
 from prometheus_client import REGISTRY, Counter, Histogram
 
 from alkstore_core.support.names import outbox_behind
-from alkstore_core.support.outcomes import attempt_under_way, ending
+from alkstore_core.support.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
@@ -23,6 +24,9 @@ if TYPE_CHECKING:
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)
 """Histogram bucket bounds in seconds, for handlers that take from 5 ms to 15 minutes."""
+
+registries: Final[weakref.WeakSet[CollectorRegistry]] = weakref.WeakSet()
+"""The registries that have a `WorkerMetrics`. A supervised process reports all of them."""
 
 
 class _Counter(Counter):
@@ -62,6 +66,10 @@ class WorkerMetrics:
     def __init__(
         self, *, registry: CollectorRegistry = REGISTRY, buckets: Sequence[float] = BUCKETS
     ) -> None:
+        self._registry = registry
+        if registry is not None:
+            registries.add(registry)
+        self._known: set[tuple[Counter, tuple[str, ...]]] = set()
         job = ("queue", "kind", "shard")
         event = ("stream", "consumer", "shard")
         self._jobs = _Counter(
@@ -118,6 +126,13 @@ class WorkerMetrics:
         self, labels: tuple[str, str], call_next: CallNext, calls: Counter, seconds: Histogram
     ) -> object:
         where = (*labels, active_shard.get() or "")
+        if (calls, where) not in self._known:
+            # Start each series at 0, because `increase()` misses the first value of a series.
+            self._known.add((calls, where))
+            for outcome in Outcome:
+                calls.labels(*where, str(outcome))
+            if calls is self._jobs:
+                self._timed_out.labels(*where)
         began = time.perf_counter()
         try:
             result = await call_next()

@@ -180,7 +180,7 @@ async def test_traces_and_metrics(task, traced_sender):
         sample.labels["outcome"]
         for family in registry.collect()
         for sample in family.samples
-        if sample.name == "alkstore_jobs_handled_total"
+        if sample.name == "alkstore_jobs_handled_total" and sample.value
     }
     assert counted == {"acked", "released"}
     assert (sum(p.succeeded for p in history), sum(p.failed for p in history)) == (2, 0)

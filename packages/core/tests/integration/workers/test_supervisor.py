@@ -5,6 +5,7 @@ engines; ALKSTORE_TEST_FULL=1 runs each on both.
 """
 
 import asyncio
+import collections
 import contextlib
 import os
 import re
@@ -17,6 +18,7 @@ from pathlib import Path
 
 import psutil
 import pytest
+from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import QueueOpts, open_store
 from alkstore_core.fleet import Fleet
@@ -107,11 +109,27 @@ class Site:
 
     async def probe(self, path):
         """Return the status of a health check."""
+        return (await self.get(path))[0]
+
+    async def scrape(self, **wanted):
+        """Wait until the metrics have these totals, and return the samples by name."""
+        async with asyncio.timeout(60):
+            while True:
+                found = collections.defaultdict(list)
+                for family in text_string_to_metric_families((await self.get("/metrics"))[1]):
+                    for sample in family.samples:
+                        found[sample.name].append(sample)
+                if all(sum(s.value for s in found[name]) == n for name, n in wanted.items()):
+                    return found
+                await asyncio.sleep(0.05)
+
+    async def get(self, path):
+        """Return the status and text of a page on the health port."""
         port = int((await self.logged(r"health checks on 127.0.0.1:(\d+)\n"))[1])
         with contextlib.closing(HTTPConnection("127.0.0.1", port, timeout=30)) as connection:
             connection.request("GET", path)
             with connection.getresponse() as response:
-                return response.status
+                return response.status, response.read().decode()
 
 
 @pytest.fixture
@@ -164,6 +182,38 @@ async def test_a_killed_process_is_replaced_and_only_its_jobs_return(site):
     assert await site.status() == 0
     assert (site.pids("wait-done"), site.pids("closed")) == ([second] * 3, [second])
     assert await site.jobs("task") == []
+    assert "Traceback" not in site.log()
+
+
+MEASURED = """
+from prometheus_client import CollectorRegistry, Counter, Gauge
+from alkstore_core.prometheus import WorkerMetrics
+
+sold, metrics = Counter("sold", "Sales."), WorkerMetrics(registry=CollectorRegistry())
+Gauge("started", "Processes.").set(1)
+app.task(lambda what: sold.inc(2), name="sell", middlewares=[metrics.jobs])
+"""
+
+
+@on("sqlite")
+async def test_metrics_are_totals_of_all_processes(site):
+    """They include processes that were replaced between scrapes, and do not fall after a kill."""
+    site.source.write_text(site.source.read_text() + MEASURED)
+    for _ in range(3):
+        await site.task("sell").enqueue("one")
+    site.start("--health-port=0", "--processes=2", "--max-jobs=2")
+    await site.seen("closed")
+    totals = {"sold_total": 6, "alkstore_job_duration_seconds_count": 3, "started": 2}
+    before = await site.scrape(**totals)
+    assert sorted(s.labels["worker_process"] for s in before["started"]) == ["0", "1"]
+    assert (len(before["alkstore_locks"]), before["sold_created"]) == (1, [])
+
+    for pid in set(site.pids("v1")) - set(site.pids("closed")):
+        os.kill(pid, signal.SIGKILL)
+    await site.logged("restarting in")
+    after = await site.scrape()
+    for name in "sold_total", "alkstore_jobs_handled_total", "alkstore_job_duration_seconds_bucket":
+        assert after[name] == before[name] != []
     assert "Traceback" not in site.log()
 
 

@@ -107,7 +107,7 @@ def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> in
     "--health-port",
     type=Integer(0, 65_535),
     metavar="PORT",
-    help="Answer HTTP probes at /live and /ready on this port.",
+    help="Serve /live, /ready and Prometheus' /metrics on this port.",
 )
 @click.option(
     "--health-host",
@@ -177,6 +177,8 @@ def run_child() -> None:
     finally:
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         child.report(status=status)
+        if child.metrics:
+            child.metrics.send()
     sys.exit(status)
 
 

@@ -1,0 +1,78 @@
+"""Read a store's gauges: those of its overview, and those that exist for alerts."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import TYPE_CHECKING, Final
+
+from prometheus_client.core import GaugeMetricFamily
+
+from alkstore_core._state import keys
+from alkstore_core.errors import NotSupported
+from alkstore_core.overview import overview
+from alkstore_core.prometheus._families import families_of, stored_queues
+from alkstore_core.tasks._schedules.control import scan_schedules
+from alkstore_core.tasks._schedules.stored import schedule_in
+
+if TYPE_CHECKING:
+    from prometheus_client.metrics_core import Metric
+
+    from alkstore_core._records import Records
+    from alkstore_core.overview import Overview
+
+RECENT_S: Final = 900
+MOST_DEATHS: Final = 100
+
+NEXT_SCHEDULES: Final = 100
+"""How many task schedules a scrape reads: those that are due first."""
+
+
+async def read_families(records: Records, limit: int) -> list[Metric]:
+    """Return all gauges of a store, for up to `limit` names of each type."""
+    seen = await overview(records.store)
+    next_runs: dict[tuple[str, str], int] = {}
+    with contextlib.suppress(NotSupported):
+        next_runs = await _next_runs(records)
+    runs = GaugeMetricFamily(
+        "alkstore_task_next_run_timestamp_seconds",
+        "Next run time of a periodic task, or the first of a task's schedules, in Unix seconds.",
+        labels=("task", "kind"),
+    )
+    # Apply the limit to the runs that are furthest away, so that it hides no late one.
+    for labels in sorted(next_runs, key=next_runs.__getitem__)[:limit]:
+        runs.add_metric(labels, next_runs[labels])
+    return [*families_of(seen, limit), runs, await _recent_deaths(records, seen, limit)]
+
+
+async def _next_runs(records: Records) -> dict[tuple[str, str], int]:
+    """Return the next run time by task and kind of schedule, without the paused schedules."""
+    times = {
+        (schedule.task, "periodic"): schedule.state["next"]
+        async for schedule in scan_schedules(records, keys.PERIODIC)
+        if not schedule.paused
+    }
+    # The index is sorted by time, and has no entry for a paused schedule.
+    index = await records.reader().scan_records(keys.DUE, "", NEXT_SCHEDULES)
+    versions = {entry.key.rpartition("/")[2] for entry in index}
+    async for stored in records.get_many([json.loads(entry.value) for entry in index]):
+        if stored.version in versions:
+            schedule = schedule_in(stored.key, stored, paused=False)
+            labels, time = (schedule.task, "task_schedule"), schedule.state["next"]
+            times[labels] = min(time, times.get(labels, time))
+    return times
+
+
+async def _recent_deaths(records: Records, seen: Overview, limit: int) -> Metric:
+    """Count deaths in the database, because no middleware sees a crash or an expiry."""
+    deaths = GaugeMetricFamily(
+        "alkstore_queue_recent_deaths",
+        f"Number of dead jobs that died in the last {RECENT_S // 60} minutes, up to {MOST_DEATHS}.",
+        labels=("queue", "kind"),
+    )
+    for queue in [each for each in stored_queues(seen) if each.stats.dead][:limit]:
+        name = records.store.outbox(queue.name).backing.name if queue.kind == "outbox" else None
+        since = seen.at - RECENT_S
+        jobs = await records.reader().list_deaths(name or queue.name, since, MOST_DEATHS, 0)
+        deaths.add_metric((queue.name, queue.kind), len(jobs))
+    return deaths
