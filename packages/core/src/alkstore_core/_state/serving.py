@@ -68,7 +68,7 @@ async def read_servers(records: Records) -> list[Server] | None:
     """Return the loops of all live workers, or `None` if the store keeps no reports."""
     with contextlib.suppress(NotSupported):
         return [
-            Server(process=stored.key, seen_at=report["seen_at"], **_known(loop))
+            Server(process=stored.key, seen_at=report.get("seen_at", 0), **_known(loop))
             async for stored in records.scan(WORKERS)
             for report in [json.loads(stored.value)]
             for loop in report.get("loops") or _older_loops(report)

@@ -16,6 +16,7 @@ from alkstore_core import JobSource, Store, open_store
 from alkstore_core._selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._render.escaping import safe
+from alkstore_core.cli._task_names import full_name as full_name  # noqa: PLC0414 - used through this module
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Coroutine
@@ -135,8 +136,13 @@ def source_of(store: Store, name: str, *, outbox: bool) -> JobSource:
 
 
 async def selected(store: Store, name: str, *, outbox: bool) -> Selection:
-    """Return the jobs of an outbox, or of a queue, task or named queue."""
-    return await select(store, store.outbox(name).backing if outbox else name)
+    """Return the jobs of an outbox, or of a queue, task or named queue.
+
+    A task's name may be short. The selection then has the full name.
+    """
+    if outbox:
+        return await select(store, store.outbox(name).backing)
+    return await select(store, await full_name(store, name))
 
 
 def _has_tables(path: Path) -> bool:

@@ -10,11 +10,13 @@ from attrs import frozen
 
 from alkstore_core._selection import pauses_of, total
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.serving import read_servers
 from alkstore_core._state.statistics.history import Totals, read_outcomes
 from alkstore_core._state.statistics.minutes import HOUR, MINUTE
 from alkstore_core._state.statistics.run_times import RunTimes, read_run_times
 from alkstore_core._state.task_names import DAY, TaskNames
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.fleet._causes import takers_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -46,7 +48,10 @@ class TaskSummary:
     queue: str | None
     """The task's default named queue, or `None` if it has none."""
     workers: int
-    """The number of live worker processes that serve it."""
+    """The number of live worker processes that would take its jobs.
+
+    They serve its default queue or another in which it has live jobs, and are not stopping.
+    """
     paused_by: tuple[str, ...]
     """The names of the paused tasks and queues that keep this task's jobs from running.
 
@@ -79,7 +84,7 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
         raise InvalidArgument(f"period must be a multiple of 60 s up to {DAY} s; got {period}")
     store = records.store
     paused, names = await read_paused(records), await TaskNames.read(store)
-    live = await names.live_tasks()
+    live, servers = await names.live_tasks(), await read_servers(records) or ()
     defaults = {task: task for task in live} | names.defaults
     queues = sorted(names.declared.union(defaults))
     pairs = await names.pairs(queues)
@@ -103,13 +108,16 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
         if not (live[task] or stored or totals.succeeded or totals.failed):
             continue
         pauses = {p for q in (default, *stored) for p in pauses_of(q, pairs.get(q, ()), paused)}
+        stats = {queue: await store.queue(queue).stats() for queue in stored}
+        used = [q for q, s in stats.items() if s.ready or s.delayed or s.processing or s.lapsed]
+        takers = {s.process for q in (default, *used) for s in takers_of(q, servers, names)}
         summaries.append(
             TaskSummary(
                 name=task,
                 queue=None if default == task else default.rpartition("@")[2],
-                workers=live[task],
+                workers=len(takers),
                 paused_by=tuple(sorted(pauses)),
-                stats=total([await store.queue(queue).stats() for queue in stored]),
+                stats=total(stats.values()),
                 succeeded=totals.succeeded,
                 failed=totals.failed,
                 run_mean_s=times.mean(),

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 BODY_LIMIT: Final = 64 * 1024
 """How much of a payload is shown: in characters for formatted JSON, otherwise in bytes."""
 
+_UNITS: Final = (("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1))
 _RUN_UNITS: Final = ((3600, "h"), (60, "min"), (1, "s"), (0.001, "ms"))
 _PART: Final = re.compile(r'"(?:[^"\\]|\\.)*+"|[\[\]{},:]|[^\s\[\]{},:"]+')
 _OPENING: Final = frozenset("[{")
@@ -30,6 +31,24 @@ def since(job: Job, standing: str) -> int | None:
     if standing == "dead":
         return job.died_at
     return job.expires_at if standing == "expired" else job.run_at
+
+
+def age(seconds: int | None) -> str:
+    """Format a duration with its two largest units, or `-` for `None`."""
+    if seconds is None:
+        return "-"
+    parts: list[tuple[int, str]] = []
+    rest = max(seconds, 0)
+    for unit, size in _UNITS:
+        count, rest = divmod(rest, size)
+        if count or (parts and len(parts) < 2):  # noqa: PLR2004 - two units are shown.
+            parts.append((count, unit))
+    return "".join(f"{count}{unit}" for count, unit in parts[:2] if count) or "0s"
+
+
+def some(number: int, thing: str) -> str:
+    """Format a count with a singular or plural noun, such as `2 jobs`."""
+    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
 
 
 def run_time(seconds: float | None) -> str | None:

@@ -126,6 +126,7 @@ async def _redrive(
     done = 0
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
+        name = name if outbox else jobs.name
         numbers = [await job_number(store, jobs, each) for each in given]
         async for number, new in _redriven_in(jobs, numbers):
             if new is None:
@@ -194,6 +195,7 @@ async def _purge(
         if before is not None and before > now:
             raise click.UsageError(f"--before {iso_time(before)} is in the future")
         source = await _certain(await selected(store, name, outbox=outbox))
+        name = name if outbox else source.name
         dead_now = (await source.stats()).dead
         purged = 0
         if dead_now:

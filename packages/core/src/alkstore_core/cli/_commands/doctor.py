@@ -17,6 +17,7 @@ from alkstore_core.cli._params import OFFSET, Seconds, json_option, url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._target import mention_shards
+from alkstore_core.fleet._attention import MAX_AGE_S, MAX_LAG
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -28,14 +29,14 @@ _STYLES = {"ok": "green", "info": "cyan", "warning": "yellow", "error": "bold re
 @click.option(
     "--max-age",
     type=Seconds(),
-    default=300,
+    default=MAX_AGE_S,
     show_default=True,
-    help="Warn about jobs that have been ready for longer than this.",
+    help="Warn about jobs that have been ready, or behind a lock or group, for longer than this.",
 )
 @click.option(
     "--max-lag",
     type=OFFSET,
-    default=1000,
+    default=MAX_LAG,
     show_default=True,
     help="Warn about consumers with more unread events than this.",
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
+import functools
 import statistics
 import time
 import uuid
@@ -12,21 +12,15 @@ from typing import TYPE_CHECKING, Final, Literal
 from attrs import frozen
 
 from alkstore_core import DatabaseError, NotSupported
-from alkstore_core._state.task_names import TaskNames
-from alkstore_core.cli._open_store import source_of
-from alkstore_core.cli._render.numbers import age, some
-from alkstore_core.cli._target import suggested
-from alkstore_core.fleet import Fleet
+from alkstore_core.cli._render.numbers import age
+from alkstore_core.cli._target import ref_id, suggested
+from alkstore_core.fleet import _attention as attention
 from alkstore_core.overview import overview
-from alkstore_core.support.names import split_task_queue
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Container, Iterable, Iterator
+    from collections.abc import AsyncIterator, Awaitable, Callable
 
     from alkstore_core import Store
-    from alkstore_core.fleet import PeriodicTask
-    from alkstore_core.overview import Overview, QueueOverview
-    from alkstore_core.worker import TaskSchedule
 
 Severity = Literal["ok", "info", "warning", "error"]
 
@@ -37,9 +31,6 @@ SKEW_S: Final = 2
 
 SERVED_WITHIN_S: Final = 2.5
 """How long to wait for a worker to take over an expired claim. Idle workers poll every second."""
-
-LATE_S: Final = 90
-"""How overdue a schedule must be to get a warning. Replacing a killed scheduler can take 60 s."""
 
 _PROBE: Final = "alkstore-doctor:"
 
@@ -63,11 +54,12 @@ class Bounds:
 
 async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
     """Run every check in order. A database error becomes an "error" result."""
-    checks = (
+    checks: tuple[tuple[str, Callable[[Store], Awaitable[list[Result]]]], ...] = (
         ("latency", _latency),
         ("clock", _clock),
         ("notify", _notify),
         ("diagnose", _diagnose),
+        ("overview", functools.partial(_check_work, bounds=bounds)),
     )
     for code, check in checks:
         try:
@@ -75,70 +67,38 @@ async def examine(store: Store, bounds: Bounds) -> AsyncIterator[Result]:
                 yield result
         except DatabaseError as error:
             yield Result(code, "error", str(error))
-    try:
+
+
+async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
+    seen = await overview(store)
+    # Warn only about claims that are still expired after the workers have had time to notice.
+    if lapsed := {(q.kind, q.name) for q in attention.parts_of(seen) if q.stats.lapsed}:
+        await asyncio.sleep(SERVED_WITHIN_S)
         seen = await overview(store)
-        lapsed = {(q.kind, q.name) for q in _parts(seen) if q.stats.lapsed}
-        if lapsed:
-            await asyncio.sleep(SERVED_WITHIN_S)
-            seen = await overview(store)
-        unserved = await _unserved(store, seen)
-        periodic, saved = await _task_schedules(store)
-        rest = [*check_streams_and_schedules(seen, bounds, periodic, saved)]
-        rest += await _undeclared(store, saved)
-    except DatabaseError as error:
-        yield Result("overview", "error", str(error))
-        return
-    for result in (*check_queues(seen, bounds, lapsed), *unserved, *rest):
-        yield result
+    queues = await attention.check_queues(store, seen, bounds.max_age)
+    queues = [q for q in queues if q.code != "queue.lapsed" or (q.kind, q.name) in lapsed]
+    streams = attention.check_streams(seen, bounds.max_lag)
+    schedules = await attention.check_schedules(store, seen)
+    results = []
+    for code, found, all_is_well in (
+        ("queues", queues, "no job in an active queue has waited longer than --max-age"),
+        ("streams", streams, "no consumer is more than --max-lag events behind"),
+        ("schedules", schedules, f"no schedule is more than {attention.LATE_S} s late"),
+    ):
+        results += [_result(each) for each in found]
+        if all(each.severity == "info" for each in found):
+            results.append(Result(code, "ok", all_is_well))
+    return results + [_result(each) for each in await attention.check_scheduled_tasks(store)]
 
 
-async def _task_schedules(store: Store) -> tuple[list[PeriodicTask], list[TaskSchedule]]:
-    try:
-        periodic, saved = await Fleet(store).periodic(), await Fleet(store).task_schedules()
-    except NotSupported:
-        return [], []
-    return [p for p in periodic if not p.paused], [s for s in saved if not s.paused]
-
-
-async def _undeclared(store: Store, saved: list[TaskSchedule]) -> list[Result]:
-    names = {each.task: each.name for each in reversed(saved)}
-    unknown = await (await TaskNames.read(store)).undeclared(names) if names else ()
-    return [
-        Result(
-            "schedule.undeclared",
-            "warning",
-            f"no worker declares the task {task!r} of schedule {names[task]!r}; start its worker, "
-            f"or if you deleted it: {suggested('schedules remove')} {_operand(names[task])}",
-        )
-        for task in sorted(unknown)
-    ]
-
-
-async def _unserved(store: Store, seen: Overview) -> list[Result]:
-    """Report the queues that have ready jobs but no live worker.
-
-    This is only "info": an application's own claim loop may serve a queue without being listed.
-    """
-    try:
-        workers = await Fleet(store).workers()
-    except NotSupported:
-        return []
-    served = {queue.name for worker in workers for queue in worker.queues if not queue.stopping}
-    # A worker reports each task under one name: `TASK@QUEUE`, with the task's default queue. The
-    # task's jobs may be in other queues too, so compare only the task names.
-    tasks = {split_task_queue(name)[0] for name in served}
-    return [
-        Result(
-            "queue.unserved",
-            "info",
-            f"{queue.kind} {queue.name!r} has {some(queue.stats.ready, 'ready job')} and no live "
-            "worker; start one, unless a 0.1 worker or your own claim loop serves it",
-        )
-        for queue in seen.queues
-        if queue.stats.ready
-        and not (queue.parts and queue.name in tasks)
-        and source_of(store, queue.name, outbox=queue.kind == "outbox").name not in served
-    ]
+def _result(found: attention.Attention) -> Result:
+    advice = found.advice or ("run" if found.commands and found.severity == "warning" else "")
+    text = f"{found.text}; {advice}" if advice else found.text
+    if found.blocker:
+        text += f" (its ref is {ref_id(found.blocker)})"
+    if found.commands:
+        text += f": {'; '.join(map(suggested, found.commands))}"
+    return Result(found.code, found.severity, text)
 
 
 async def _latency(store: Store) -> list[Result]:
@@ -204,119 +164,6 @@ async def _diagnose(store: Store) -> list[Result]:
     # leaves them out, so add them here.
     found = [*found, *getattr(store, "advisories", list)()]
     return results + [Result(finding.code, finding.severity, finding.message) for finding in found]
-
-
-def check_queues(
-    seen: Overview, bounds: Bounds, lapsed: Container[tuple[str, str]]
-) -> Iterator[Result]:
-    """Report problems of queues and outboxes.
-
-    `lapsed` has the kind and name of each queue that had expired claims in an earlier snapshot.
-    Only those queues get a warning about expired claims.
-    """
-    found = [result for queue in _parts(seen) for result in _check_queue(queue, bounds, lapsed)]
-    yield from found
-    if all(result.severity == "info" for result in found):
-        yield Result("queues", "ok", "no job in an active queue has waited longer than --max-age")
-
-
-def _parts(seen: Overview) -> list[QueueOverview]:
-    """List the queues to check, splitting each task into one entry per named queue that it uses.
-
-    Tasks are split because each `TASK@QUEUE` can be paused separately. Named queues without tasks
-    are listed too.
-    """
-    idle = [queue for queue in seen.named_queues if not queue.parts]
-    return [part for queue in (*seen.queues, *idle) for part in queue.parts or (queue,)]
-
-
-def _check_queue(
-    queue: QueueOverview, bounds: Bounds, lapsed: Container[tuple[str, str]]
-) -> Iterator[Result]:
-    stats, who = queue.stats, f"{queue.kind} {queue.name!r}"
-    outbox, operand = queue.kind == "outbox", _operand(queue.name)
-    if queue.paused:
-        resume = suggested("resume --outbox" if outbox else "resume")
-        fix = "; ".join(f"{resume} {_operand(name)}" for name in queue.paused_by or [queue.name])
-        text = f"{who} is paused with {some(stats.ready, 'ready job')}: {fix}"
-        yield Result("queue.paused", "info", text)
-    elif stats.lapsed and (queue.kind, queue.name) in lapsed:
-        claims = some(stats.lapsed, "expired claim")
-        text = f"{who} has {claims} that no worker has taken over; check its workers"
-        yield Result("queue.lapsed", "warning", text)
-    if not queue.paused and (stats.oldest_ready_age_s or 0) > bounds.max_age:
-        waiting = age(stats.oldest_ready_age_s)
-        text = f"{who} has a job that has been ready for {waiting}; start more workers"
-        yield Result("queue.waiting", "warning", text)
-    if stats.expired:
-        what = f"--outbox {shlex.quote(queue.name)}" if outbox else operand
-        expired = some(stats.expired, "expired job")
-        text = f"{who} has {expired}; run: {suggested('sweep')} {what}"
-        yield Result("queue.expired", "warning", text)
-    if stats.dead:
-        what = f"--outbox {operand}" if outbox else operand
-        text = f"{who} has {some(stats.dead, 'dead job')}: {suggested('dead list')} {what}"
-        yield Result("queue.dead", "info", text)
-
-
-def check_streams_and_schedules(
-    seen: Overview,
-    bounds: Bounds,
-    periodic: Iterable[PeriodicTask] = (),
-    saved: Iterable[TaskSchedule] = (),
-) -> Iterator[Result]:
-    """Check for lagging consumers and late schedules."""
-    behind = [
-        Result(
-            "stream.lag",
-            "warning",
-            f"consumer {consumer.name!r} of stream {stream.name!r} is "
-            f"{some(consumer.lag, 'event')} behind; check its process",
-        )
-        for stream in seen.streams
-        for consumer in stream.consumers
-        if consumer.lag > bounds.max_lag
-    ]
-    yield from behind or [
-        Result("streams", "ok", "no consumer is more than --max-lag events behind")
-    ]
-    late = [
-        Result(
-            "schedule.late",
-            "warning",
-            f"schedule {schedule.name!r} was due {age(seen.at - schedule.next_fire_at)} ago; "
-            "start a worker that runs schedules",
-        )
-        for schedule in seen.schedules
-        if seen.at - schedule.next_fire_at > LATE_S
-    ]
-    late += [
-        Result(
-            "schedule.late",
-            "warning",
-            f"periodic task {task.name!r} was due {age(seen.at - task.next_run_at)} ago; start "
-            f"its worker, or if you deleted it: "
-            f"{suggested('schedules remove')} {_operand(task.name)}",
-        )
-        for task in periodic
-        if seen.at - task.next_run_at > LATE_S
-    ]
-    # An application may save a schedule for each of its users, so report those together.
-    if overdue := [each for each in saved if seen.at - each.next_run_at > LATE_S]:
-        first = min(overdue, key=lambda each: each.next_run_at)
-        others = f" ({len(overdue) - 1} more are late)" if overdue[1:] else ""
-        text = (
-            f"task schedule {first.name!r} was due {age(seen.at - first.next_run_at)} ago{others}"
-        )
-        late.append(
-            Result("schedule.late", "warning", f"{text}; start a worker that runs schedules")
-        )
-    yield from late or [Result("schedules", "ok", f"no schedule is more than {LATE_S} s late")]
-
-
-def _operand(name: str) -> str:
-    """Quote a name for the shell, adding `--` if it looks like an option."""
-    return f"-- {shlex.quote(name)}" if name.startswith("-") else shlex.quote(name)
 
 
 def _ms(seconds: float) -> str:

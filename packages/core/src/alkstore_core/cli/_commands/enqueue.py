@@ -16,7 +16,7 @@ from alkstore_core import (
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
-from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._open_store import full_name, opened, run
 from alkstore_core.cli._params import (
     I64,
     LIMIT,
@@ -188,7 +188,12 @@ async def _enqueue(
             put = (
                 _into_outbox(store, name, opts)
                 if outbox
-                else _into_queue(store, await destination(store, name), opts, queue_options)
+                else _into_queue(
+                    store,
+                    await destination(store, await full_name(store, name)),
+                    opts,
+                    queue_options,
+                )
             )
             rest = iter(payloads)
             while chunk := [*itertools.islice(rest, batch)]:

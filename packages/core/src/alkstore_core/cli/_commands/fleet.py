@@ -8,6 +8,7 @@ import attrs
 import click
 from rich.text import Text
 
+from alkstore_core._selection import select
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
@@ -16,8 +17,9 @@ from alkstore_core.cli._prompts import mention_absence
 from alkstore_core.cli._render.numbers import age, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import why_not_now
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
@@ -125,14 +127,22 @@ async def _set_paused(
 ) -> tuple[str, dict[str, Any]]:
     kind = "outbox" if outbox else "queue"
     async with opened(url) as store:
-        fleet, jobs = Fleet(store), await selected(store, name, outbox=outbox)
-        source = jobs.sources[0]
+        fleet = Fleet(store)
+        # A pause that was stored under a short task name can be resumed only by that name.
+        if is_exact := not (paused or outbox) and name in await fleet.paused():
+            jobs = await select(store, name)
+        else:
+            jobs = await selected(store, name, outbox=outbox)
+        source, name = jobs.sources[0], name if outbox else jobs.name
         changed = await (fleet.pause(source) if paused else fleet.resume(source))
         served = {queue.name for worker in await fleet.workers() for queue in worker.queues}
         # Warn about an unknown name, or a typo would look like a successful pause.
-        if source.name not in served and (paused or not changed):
-            await mention_absence(store, kind, name)
-        for other in () if paused else jobs.other_pauses(await fleet.paused()):
+        is_unknown = source.name not in served and (paused or not changed)
+        if is_unknown and await mention_absence(store, kind, name) and paused:
+            say("the pause stops nothing now; it applies once something has exactly this name")
+        still = await fleet.paused()
+        longer = [each for each in still if is_exact and each.endswith(f".{name}")]
+        for other in () if paused else (*jobs.other_pauses(still), *longer):
             say(f"{other!r} is still paused, so its jobs will wait until it is resumed")
     done, unchanged = ("paused", "was already paused") if paused else ("resumed", "was not paused")
     fields = {"queue": name, "kind": kind, "paused": paused, "changed": changed}
@@ -142,6 +152,7 @@ async def _set_paused(
 async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
+        name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
         if not await Fleet(store).cancel(await jobs.locate(number), number):
             await mention_absence(store, "outbox" if outbox else "queue", name)
@@ -152,13 +163,22 @@ async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool)
 async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
+        name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
         fleet, source = Fleet(store), await jobs.locate(number)
-        if waits := await why_not_now(store, await source.get_job(number)):
-            raise Refused(f"job {number} cannot run now: it is waiting for {waits}")
+        job = await source.get_job(number)
+        reason = (await explain(store, (job,)))[0] if job else None
+        if (
+            job
+            and reason
+            and not reason.can_run_now
+            and job.standing(await store.now()) == "delayed"
+        ):
+            raise Refused(f"job {number} cannot run now: it is waiting for {reason}")
         if not await fleet.run_now(source, number):
             job = await source.get_job(number)
             state = "" if job is None else f"; it is {job.standing(await store.now())}"
+            state += f", waiting for {reason}" if job and reason else ""
             raise Refused(f"{name!r} has no delayed job {number}{state}")
         for other in jobs.pauses(source.name, await fleet.paused()):
             say(
@@ -169,7 +189,7 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
 
 async def _extra_run(url: str | None, name: str) -> int:
     async with opened(url) as store:
-        fleet = Fleet(store)
+        fleet, name = Fleet(store), await full_schedule_name(store, name)
         number = (
             await fleet.run_schedule(name)
             or await fleet.run_task_schedule(name)

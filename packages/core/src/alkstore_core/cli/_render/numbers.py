@@ -6,20 +6,8 @@ from datetime import UTC, datetime
 
 from rich.text import Text
 
-_UNITS = (("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1))
-
-
-def age(seconds: int | None) -> str:
-    """Format a duration with its two largest units, or `-` for `None`."""
-    if seconds is None:
-        return "-"
-    parts: list[tuple[int, str]] = []
-    rest = max(seconds, 0)
-    for unit, size in _UNITS:
-        count, rest = divmod(rest, size)
-        if count or (parts and len(parts) < 2):  # noqa: PLR2004 - two units are shown.
-            parts.append((count, unit))
-    return "".join(f"{count}{unit}" for count, unit in parts[:2] if count) or "0s"
+from alkstore_core.support.formatting import age as age  # noqa: PLC0414 - used through this module
+from alkstore_core.support.formatting import some as some  # noqa: PLC0414 - as above
 
 
 def until(moment: int, now: int) -> str:
@@ -40,11 +28,6 @@ def iso_time(moment: int | None) -> str:
 def count(number: int, style: str = "") -> Text:
     """Format a count, dimming it if it is zero."""
     return Text(f"{number:,}", style=style if number else "dim")
-
-
-def some(number: int, thing: str) -> str:
-    """Format a count with a singular or plural noun, such as `2 jobs`."""
-    return f"{number} {thing}" if number == 1 else f"{number} {thing}s"
 
 
 def rate(per_second: float | None) -> Text:

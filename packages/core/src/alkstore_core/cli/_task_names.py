@@ -1,0 +1,72 @@
+"""Resolve a short task name, such as `send_invoice`, to the task's name, `shop.send_invoice`."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING
+
+from alkstore_core import NotSupported
+from alkstore_core._records import Records
+from alkstore_core._selection import select
+from alkstore_core._state.deaths import horizon_key
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.cli._errors import Refused, say
+from alkstore_core.fleet import Fleet
+from alkstore_core.support.names import split_task_queue, task_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from alkstore_core import Store
+
+
+async def full_name(store: Store, name: str) -> str:
+    """Return the task that `name` abbreviates, or `name` itself if it is in use or unknown.
+
+    Raises:
+        Refused: It abbreviates several tasks.
+
+    """
+    names = await TaskNames.read(store)
+    short, named = split_task_queue(name)
+    tasks = set(names.defaults)
+    for queue in names.stored:
+        # A task that no worker has declared yet is known only by its jobs.
+        if f".{short}" in queue and await names.has_task_job(queue):
+            tasks.add(split_task_queue(queue)[0])
+    if short in tasks or not _matches(short, tasks) or await _is_in_use(store, name):
+        return name
+    return task_queue(_choose(short, tasks), named)
+
+
+async def full_schedule_name(store: Store, name: str) -> str:
+    """Return the periodic task that `name` abbreviates, unless a schedule has exactly this name."""
+    with contextlib.suppress(NotSupported):
+        saved = await Fleet(store).task_schedules(prefix=name, limit=1)
+        if all(each.name != name for each in (*saved, *await store.schedules())):
+            return _choose(name, [task.name for task in await Fleet(store).periodic()])
+    return name
+
+
+def _matches(short: str, tasks: Collection[str]) -> list[str]:
+    return sorted(task for task in tasks if task.endswith(f".{short}"))
+
+
+def _choose(short: str, tasks: Collection[str]) -> str:
+    if short in tasks or not (found := _matches(short, tasks)):
+        return short
+    if found[1:]:
+        raise Refused(f"{short!r} is ambiguous; use one of: {', '.join(map(repr, found))}")
+    say(f"using task {found[0]!r}")
+    return found[0]
+
+
+async def _is_in_use(store: Store, name: str) -> bool:
+    """Return whether a queue has this name, even one that is empty now."""
+    if (await select(store, name)).exists or any(s.queue == name for s in await store.schedules()):
+        return True
+    with contextlib.suppress(NotSupported):
+        # Workers, also Celery's, leave this record for a month in each queue that they serve.
+        served = {queue.name for worker in await Fleet(store).workers() for queue in worker.queues}
+        return name in served or await Records(store).get(horizon_key(name)) is not None
+    return False

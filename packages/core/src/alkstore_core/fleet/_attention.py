@@ -1,0 +1,204 @@
+"""Find the queues, streams and schedules that need attention, for `doctor` and the status page."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+from typing import TYPE_CHECKING, Final, Literal
+
+from attrs import frozen
+
+from alkstore_core._records import Records
+from alkstore_core._state import keys
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.errors import NotSupported
+from alkstore_core.fleet._blocked import longest_blocked
+from alkstore_core.fleet._causes import Causes
+from alkstore_core.fleet._fleet import Fleet
+from alkstore_core.fleet._reasons import explain
+from alkstore_core.support.formatting import age, some
+from alkstore_core.support.names import backing_queue
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from alkstore_core.overview import Overview, QueueOverview
+    from alkstore_core.store import Store
+
+MAX_AGE_S: Final = 300
+MAX_LAG: Final = 1000
+LATE_S: Final = 90
+"""How overdue a schedule must be to get a warning. Replacing a killed scheduler can take 60 s."""
+
+_START_SCHEDULER: Final = "start a worker that runs schedules"
+
+
+@frozen
+class Attention:
+    """One thing that an operator should look at."""
+
+    kind: Literal["queue", "outbox", "schedule", "stream"]
+    name: str
+    code: str
+    """Scripts may rely on it, so it must not change between releases."""
+    severity: Literal["info", "warning"]
+    text: str
+    advice: str = ""
+    commands: tuple[str, ...] = ()
+    """The arguments of the `alkstore` commands that follow the advice."""
+    blocker: str | None = None
+    """The ref of the job in the way."""
+    is_minor: bool = False
+    """Whether it is probably harmless, or another finding says the same."""
+
+
+async def needs_attention(store: Store, seen: Overview) -> list[Attention]:
+    """Return the findings that are not minor, warnings first."""
+    found = await check_queues(store, seen, MAX_AGE_S)
+    found += [*check_streams(seen, MAX_LAG), *await check_schedules(store, seen)]
+    return sorted((each for each in found if not each.is_minor), key=lambda e: e.severity == "info")
+
+
+def parts_of(seen: Overview) -> list[QueueOverview]:
+    """List the queues to check, splitting each task into one entry per named queue that it uses.
+
+    Tasks are split because each `TASK@QUEUE` can be paused separately. Named queues without tasks
+    are listed too.
+    """
+    idle = [queue for queue in seen.named_queues if not queue.parts]
+    return [part for queue in (*seen.queues, *idle) for part in queue.parts or (queue,)]
+
+
+async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Attention]:
+    """Report the problems of queues and outboxes. Jobs may wait for `max_age` seconds."""
+    parts = [(backing_queue(q.name) if q.kind == "outbox" else q.name, q) for q in parts_of(seen)]
+    causes = await Causes.read(Records(store), [name for name, q in parts if q.stats.ready])
+    found = [each for name, queue in parts for each in _check_queue(queue, name, causes, max_age)]
+    active = {name for name, queue in parts if not queue.paused}
+    blocked = (await longest_blocked(store)).values()
+    stuck = [(job, waited) for job, waited in blocked if waited > max_age and job.queue in active]
+    reasons = await explain(store, [job for job, _ in stuck])
+    for (job, waited), reason in zip(stuck, reasons, strict=True):
+        if reason is not None:
+            text = f"queue {job.queue!r} has a job that has waited {age(waited)} for {reason}"
+            ref = reason.blocker
+            advice = "check the job in its way, and cancel it if it hangs" if ref else ""
+            found.append(
+                Attention("queue", job.queue, "queue.blocked", "warning", text, advice, blocker=ref)
+            )
+    return found
+
+
+def _check_queue(
+    queue: QueueOverview, stored: str, causes: Causes, max_age: int
+) -> Iterator[Attention]:
+    def finding(
+        code: str, text: str, advice: str = "", *commands: str, is_minor: bool = False
+    ) -> Attention:
+        severity: Literal["info", "warning"]
+        severity = "info" if code in {"paused", "unserved", "dead"} else "warning"
+        kind, name = queue.kind, queue.name
+        text = f"{kind} {name!r} {text}"
+        return Attention(
+            kind, name, f"queue.{code}", severity, text, advice, commands, None, is_minor
+        )
+
+    stats, flag = queue.stats, "--outbox " if queue.kind == "outbox" else ""
+    ready = some(stats.ready, "ready job")
+    is_late = not queue.paused and (stats.oldest_ready_age_s or 0) > max_age
+    if queue.paused:
+        resume = [f"resume {flag}{_operand(name)}" for name in queue.paused_by or [queue.name]]
+        is_empty = not (stats.ready or stats.delayed or stats.lapsed)
+        yield finding("paused", f"is paused with {ready}", "", *resume, is_minor=is_empty)
+    elif stats.lapsed:
+        text = f"has {some(stats.lapsed, 'expired claim')} that no worker has taken over"
+        yield finding("lapsed", text, "check its workers")
+    for cause in causes.of(stored) if stats.ready else ():
+        if cause.kind == "no_worker":
+            text = f"has {ready} and no live worker"
+            yield finding("unserved", text, cause.advice, is_minor=is_late)
+        elif cause.kind == "unreported" and causes.servers is not None and not stats.processing:
+            advice = "start one, unless Celery, a 0.1 worker or your own claim loop serves it"
+            yield finding("unserved", f"has {ready} and no listed worker", advice, is_minor=True)
+    if is_late and stats.ready:
+        cause = causes.of(stored)[0]
+        text = f"has a job that has been ready for {age(stats.oldest_ready_age_s)}"
+        yield finding("waiting", f"{text} and waits for {cause.text}", cause.advice)
+    if stats.expired:
+        sweep = f"sweep {flag}{shlex.quote(queue.name) if flag else _operand(queue.name)}"
+        yield finding("expired", f"has {some(stats.expired, 'expired job')}", "", sweep)
+    if stats.dead:
+        listing = f"dead list {flag}{_operand(queue.name)}"
+        yield finding("dead", f"has {some(stats.dead, 'dead job')}", "", listing)
+
+
+def check_streams(seen: Overview, max_lag: int) -> list[Attention]:
+    """Report the consumers with more than `max_lag` unread events."""
+    return [
+        Attention(
+            "stream",
+            stream.name,
+            "stream.lag",
+            "warning",
+            f"consumer {consumer.name!r} of stream {stream.name!r} is "
+            f"{some(consumer.lag, 'event')} behind",
+            "check its process",
+        )
+        for stream in seen.streams
+        for consumer in stream.consumers
+        if consumer.lag > max_lag
+    ]
+
+
+async def check_schedules(store: Store, seen: Overview) -> list[Attention]:
+    """Report the late schedules of all three kinds."""
+
+    def check(what: str, name: str, due: int, advice: str, *fix: str, more: str = "") -> None:
+        if seen.at - due > LATE_S:
+            text = f"{what} {name!r} was due {age(seen.at - due)} ago{more}"
+            late.append(Attention("schedule", name, "schedule.late", "warning", text, advice, fix))
+
+    late: list[Attention] = []
+    for schedule in seen.schedules:
+        check("schedule", schedule.name, schedule.next_fire_at, _START_SCHEDULER)
+    with contextlib.suppress(NotSupported):
+        for task in await Fleet(store).periodic():
+            if not task.paused:
+                check("periodic task", task.name, task.next_run_at, *_start_or_remove(task.name))
+        # An application may save a schedule for each of its users. Read them only if the first in
+        # their index is late, and report them together.
+        first = await Records(store).reader().scan_records(keys.DUE, "", 1)
+        is_late = first and seen.at - keys.due_time(first[0].key) > LATE_S
+        saved = await Fleet(store).task_schedules() if is_late else []
+        if overdue := [s for s in saved if not s.paused and seen.at - s.next_run_at > LATE_S]:
+            worst = min(overdue, key=lambda each: each.next_run_at)
+            more = f" ({len(overdue) - 1} more are late)" if overdue[1:] else ""
+            check("task schedule", worst.name, worst.next_run_at, _START_SCHEDULER, more=more)
+    return late
+
+
+async def check_scheduled_tasks(store: Store) -> list[Attention]:
+    """Report the tasks that have a saved schedule but no worker. This reads every schedule."""
+    names: dict[str, str] = {}
+    with contextlib.suppress(NotSupported):
+        names = {
+            s.task: s.name for s in reversed(await Fleet(store).task_schedules()) if not s.paused
+        }
+    found = []
+    for task in sorted(await (await TaskNames.read(store)).undeclared(names)) if names else ():
+        name = names[task]
+        text = f"no worker declares the task {task!r} of schedule {name!r}"
+        advice, fix = _start_or_remove(name)
+        found.append(
+            Attention("schedule", name, "schedule.undeclared", "warning", text, advice, (fix,))
+        )
+    return found
+
+
+def _start_or_remove(name: str) -> tuple[str, str]:
+    return "start its worker, or remove it if you deleted it", f"schedules remove {_operand(name)}"
+
+
+def _operand(name: str) -> str:
+    """Quote a name for the shell, adding `--` if it looks like an option."""
+    return f"-- {shlex.quote(name)}" if name.startswith("-") else shlex.quote(name)
