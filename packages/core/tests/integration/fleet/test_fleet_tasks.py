@@ -68,19 +68,22 @@ async def nothing() -> None:
 
 @pytest.mark.parametrize("queues", [None, ["urgent"]])
 async def test_idle_tasks_are_listed_while_a_worker_lives(store, queues):
-    """This includes a task that the worker serves only outside its default queue."""
+    """A worker that serves a task only outside its default queue counts once it has jobs there."""
     app, fleet = App(store, queues=["urgent"]), Fleet(store)
     app.task(nothing, name="a@b")
-    app.task(nothing, name="send", queue="mail")
+    send = app.task(nothing, name="send", queue="mail")
     async with running(app, queues=queues):
         found = await until(fleet.tasks)
         assert [(t.name, t.queue, t.workers, t.backlog) for t in found] == [
-            ("a@b", None, 1, 0),
-            ("send", "mail", 1, 0),
+            ("a@b", None, int(queues is None), 0),
+            ("send", "mail", int(queues is None), 0),
         ]
         assert {(t.failure_rate, t.run_mean_s, t.run_p95_s) for t in found} == {(None,) * 3}
         assert [q.name for q in (await overview(store, idle_tasks=True)).queues] == ["a@b", "send"]
         assert (await overview(store)).queues == ()
+        ref = await send.using(queue="urgent", delay=60).enqueue()
+        assert (await fleet.tasks())[1].workers == 1
+        await store.queue("send@urgent").cancel((await fleet.task_job(ref.id)).job.id)
     assert await fleet.tasks() == []
     assert (await overview(store, idle_tasks=True)).queues == ()
 
