@@ -55,7 +55,8 @@ def finished_job(
         retention: The seconds for which to keep it.
         started_at: When its last attempt began, if that attempt ended it.
         finished_at: When it ended.
-        call: The task name and arguments to show instead, as from `Hooks.call_of`.
+        call: The task name and arguments to show instead, as from `Hooks.call_of`. The stored
+            queue, which such tasks share, then counts as the named queue.
         timeline: JSON data to store as `details["timeline"]`.
 
     """
@@ -74,8 +75,10 @@ def finished_job(
     details = _details(job.queue, *options, job.dead_letter_retention_s)
     if more:
         details = f"{details[:-1]},{_harmless(json.dumps(more).encode()).decode()[1:]}"
+    if call is not None:
+        task, queue = _text(call[0]), job.queue
     row = (
-        *(headers[REF_HEADER], job.id, task if call is None else _text(call[0]), queue, state),
+        *(headers[REF_HEADER], job.id, task, queue, state),
         *(arguments.decode(), shown, job.priority, job.attempts, job.worker_id, job.last_error),
         job.created_at,
         None if started_at is None else round(started_at * 1000) / 1000,

@@ -18,6 +18,7 @@ from alkstore_core.spi import RecordWrite, Topic
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
 
+    from alkstore_core._keeping import Cancellation
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 
@@ -110,9 +111,9 @@ async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
     await announce(session, parents + [subject for job in jobs for subject in subjects_of(job)])
 
 
-async def delete(session: Session, job: Job) -> bool:
+async def delete(session: Session, job: Job, cancellation: Cancellation) -> bool:
     """Delete a task's live job in a transaction, and let the jobs that depend on it continue."""
-    if deleted := await session.delete_job(job.queue, job.id):
+    if deleted := await cancellation.delete(session, job, running=True):
         with contextlib.suppress(NotSupported):
             await announce_deleted(session, (job,))
     return deleted

@@ -6,9 +6,10 @@ from typing import TYPE_CHECKING, final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
+from alkstore_core._runtime.transaction import atomically
 from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.spi import Topic
+from alkstore_core.spi import Settlement, Topic
 from alkstore_core.support.claims import claim_of
 from alkstore_core.support.durations import (
     whole_seconds,
@@ -36,7 +37,7 @@ class JobHandle:
     settles the handle even if it fails.
     """
 
-    __slots__ = ("_claim", "_extended", "_job", "_runtime", "_settled", "_settled_as")
+    __slots__ = ("_claim", "_extended", "_job", "_keeping", "_runtime", "_settled", "_settled_as")
 
     def __init__(self, runtime: Runtime, job: Job) -> None:
         self._runtime = runtime
@@ -46,6 +47,8 @@ class JobHandle:
         # The outcome that the worker records in its history if the handler settles the job itself.
         self._settled_as = "acked"
         self._extended: Callable[[JobHandle, float, int], None] | None = None
+        # Set while a task that keeps finished jobs runs. It returns the claim to acknowledge.
+        self._keeping: Callable[[], Claim] | None = None
 
     @property
     def job(self) -> Job:
@@ -74,7 +77,11 @@ class JobHandle:
             return False
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("ack")
-        acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
+        if self._keeping is None:
+            acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
+        else:
+            acks = (Settlement(self._job.queue, self._keeping(), "ack"),)
+            acked = await atomically(self._runtime, lambda session: session.settle(acks))
         self._settled = True
         return acked > 0
 

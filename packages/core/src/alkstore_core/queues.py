@@ -6,6 +6,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
 from alkstore_core._ids import ref_of
+from alkstore_core._keeping import Cancellation
 from alkstore_core._runtime.claim import claim
 from alkstore_core._runtime.transaction import atomically
 from alkstore_core._watches import delete, group_of, redrive
@@ -112,6 +113,9 @@ class JobSource:
                 handles[item] = None
         self._runtime.session()
         acked = 0
+        for kept in [handle for handle in handles if handle._keeping]:  # noqa: SLF001
+            acked += await kept.ack()
+            del handles[kept]
         for chunk in _chunks(handles):
             if self._runtime.slot.taken:
                 await self._runtime.wait_to_write("ack_batch")
@@ -188,7 +192,8 @@ class JobSource:
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("cancel")
         if job is not None and ref_of(job):
-            return await atomically(self._runtime, lambda session: delete(session, job))
+            cancellation = await Cancellation.prepare(self._runtime, (job,))
+            return await atomically(self._runtime, lambda tx: delete(tx, job, cancellation))
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:

@@ -75,6 +75,14 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
             "PRIMARY KEY (ref))"
         ),
         "CREATE INDEX __alkstore_finished_jobs_expiry ON __alkstore_finished_jobs (keep_until)",
+        *(
+            f"CREATE INDEX __alkstore_finished_jobs_{name} ON __alkstore_finished_jobs {definition}"
+            for name, definition in (
+                ("time", "(enqueued_at, job_id)"),
+                ("task", "(task, enqueued_at, job_id)"),
+                ("late", "(enqueued_at, job_id) WHERE finished_at - enqueued_at > 3600"),
+            )
+        ),
     ),
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 from alkstore_core._app.app_store import AsyncAppStore
 from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
 from alkstore_core._app.selection import choose, name_list
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.support.durations import optional_seconds, to_seconds
 from alkstore_core.support.logs import event
@@ -18,6 +19,7 @@ from alkstore_core.support.shards import check_caller_keeps_context, in_shard
 from alkstore_core.support.shutdown import Shutdown, cancelled_at
 from alkstore_core.support.validation import check_options, checked_middlewares, checked_queues
 from alkstore_core.tasks._api.registry import TaskRegistry
+from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
 from alkstore_core.tasks._stores.directory import checked_shards
 from alkstore_core.tasks._stores.stores import RendersURL, StoreSource, WrapsStore, call, is_local
@@ -72,6 +74,8 @@ class App(TaskRegistry):
         on_enqueue: Functions that are called with the task's name and the job's mutable headers,
             in the context of the code that enqueues.
         on_dead: The task to enqueue with a `DeadJob` when a job dies.
+        keep_finished: How long to keep jobs that have succeeded or were cancelled, with their
+            arguments. Each costs one more row to write. Default: they are not kept.
 
     Raises:
         TypeError: An option has the wrong type.
@@ -93,6 +97,7 @@ class App(TaskRegistry):
         around: Iterable[Around] = (),
         on_enqueue: Iterable[OnEnqueue] = (),
         on_dead: OnDead | None = None,
+        keep_finished: float | timedelta | str | None = None,
     ) -> None:
         if lifespan is not None and not callable(lifespan):
             raise TypeError(f"lifespan must be a function that takes the store, not {lifespan!r}")
@@ -104,6 +109,10 @@ class App(TaskRegistry):
         self._makers: dict[tuple[str, ...], Callable[[Store, int], Runner]] = {}
         hooks = Hooks(around, on_enqueue, on_dead)
         super().__init__(StoreSource(store), checked_queues(queues), hooks)
+        try:
+            self._keep_finished = retention_of(keep_finished)
+        except InvalidArgument as error:
+            raise ValueError(str(error)) from None
         checked_shards(self._source, shards)
 
     @property

@@ -8,6 +8,7 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
+from alkstore_core._keeping import Cancellation
 from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
@@ -17,9 +18,11 @@ from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator, Collection
+    from collections.abc import AsyncIterator, Collection, Sequence
 
+    from alkstore_core._keeping import Keep
     from alkstore_core._records import Records
+    from alkstore_core.spi import FinishedJob
     from alkstore_core.values import Job
 
 State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
@@ -80,14 +83,16 @@ async def read_status(
     job = await records.locate_job(ref)
     parts = await _read_parts(records, ref, with_result=with_result and task is None)
     outcome = parts.get("outcome", {})
-    if task is not None and not is_queue_of(task, job.queue if job else outcome.get("task", "")):
+    kept = None if job else next(iter(await _kept(records, (ref,))), None)
+    summary = outcome or (_summary(kept) if kept else {})
+    if task is not None and not is_queue_of(task, job.queue if job else summary.get("task", "")):
         return TaskStatus(state="unknown"), {}
     errors = sorted(
         (AttemptError(**value) for part, value in parts.items() if part.startswith("error/")),
         key=lambda error: error.at,
     )
-    state: State = outcome.get("state", "unknown")
-    last_error = errors[-1].error if errors else None
+    state: State = summary.get("state", "unknown")
+    last_error = errors[-1].error if errors else kept.error if kept else None
     if job is not None:
         standing = job.standing(await records.store.now())
         last_error = "expired" if standing == "expired" else job.last_error
@@ -98,7 +103,7 @@ async def read_status(
     progress, message = parts.get("progress", (None, None))
     status = TaskStatus(
         state=state,
-        attempts=job.attempts if job else outcome.get("attempts", 0),
+        attempts=job.attempts if job else summary.get("attempts", 0),
         progress=progress,
         message=message,
         errors=tuple(errors),
@@ -107,17 +112,28 @@ async def read_status(
     return status, outcome
 
 
+async def _kept(records: Records, refs: Sequence[str]) -> list[FinishedJob]:
+    if not (refs and records.runtime.engine.keeps_finished):
+        return []
+    return await records.reader().get_finished(refs, brief=True)
+
+
+def _summary(kept: FinishedJob) -> dict[str, Any]:
+    """Return what the outcome record of a kept job would say. It has no result."""
+    return {"task": kept.task, "state": kept.state, "attempts": kept.attempts}
+
+
 async def read_queue(records: Records, ref: str) -> str | None:
     """Return a job's stored queue name (`TASK` or `TASK@QUEUE`).
 
-    If the job is gone, return the task name in its stored outcome, or `None` if there is no outcome
-    either.
+    If the job is gone, return the task name in its stored outcome or its kept row, or `None` if
+    there is neither.
     """
     if job := await records.locate_job(ref):
         return job.queue
     parts = await _read_parts(records, ref, with_result=False)
     queue: str | None = parts.get("outcome", {}).get("task")
-    return queue
+    return queue or next((kept.task for kept in await _kept(records, (ref,))), None)
 
 
 async def _read_parts(records: Records, ref: str, *, with_result: bool) -> dict[str, Any]:
@@ -185,6 +201,10 @@ async def iter_outcomes(
         if is_queue_of(task, outcome.get("task", "")):
             del outcomes[wanted[stored.key]]
             yield wanted[stored.key], outcome
+    # A cancelled job can be kept for longer than its outcome record.
+    for kept in await _kept(records, [ref for ref in outcomes if not outcomes[ref]]):
+        if kept.state == "cancelled" and kept.task == task:
+            outcomes[kept.ref] = _summary(kept)
     for item in outcomes.items():
         yield item
 
@@ -199,27 +219,30 @@ async def cancelled_refs(records: Records) -> frozenset[str]:
     return frozenset([flag.owner or "" async for flag in records.scan(keys.CANCELS)])
 
 
-async def cancel(records: Records, job: Job, ttl: int = keys.STATUS_TTL) -> bool:
+async def cancel(
+    records: Records, job: Job, ttl: int = keys.STATUS_TTL, keep: Keep | None = None
+) -> bool:
     """Cancel a job, and return false if it had already finished.
 
     A waiting job is deleted and its descendants are cancelled. For a running job, ask its worker to
-    stop it.
+    stop it. `keep` describes the job's task, if this process has it.
     """
-    deleted = await _cancel(records, job, ttl)
+    deleted = await _cancel(records, job, ttl, keep)
     parents = [ref_of(job)] if deleted else []
     while parents:
         parents = await cancel_children(records, parents)
     return deleted is not None
 
 
-async def _cancel(records: Records, job: Job, ttl: int) -> bool | None:
+async def _cancel(records: Records, job: Job, ttl: int, keep: Keep | None) -> bool | None:
     """Cancel one job. Return true if it was deleted, or false if it was asked to stop.
 
     Return `None` if it had already finished.
     """
     ref = ref_of(job)
+    cancellation = await Cancellation.prepare(records.runtime, (job,), keep)
     async with records.transaction() as session:
-        if await session.delete_unclaimed(job.queue, job.id):
+        if await cancellation.delete(session, job):
             await announce_deleted(session, (job,))
             # If an outcome already exists, the job had finished and its worker crashed before
             # acknowledging it, so return `None`.

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._copy_marker import MARK, read_mark
 from alkstore_core._runtime.transaction import begin
+from alkstore_core.copying._finished_jobs import has_finished
 from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.errors import CopyRefused, DatabaseError
 from alkstore_core.support.names import SCHEDULER_LOCK
@@ -122,4 +123,4 @@ async def is_empty(session: Session) -> bool:
     for kind in KINDS:
         if await session.dump(kind, None, 1):
             return False
-    return not await has_records(session)
+    return not (await has_records(session) or await has_finished(session))

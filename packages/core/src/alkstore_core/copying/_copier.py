@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Final, NoReturn
 from alkstore_core._copy_marker import MARK, Mark, Marked, read_mark
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
 from alkstore_core.copying._deaths import copy_reports
+from alkstore_core.copying._finished_jobs import FinishedCopier
 from alkstore_core.copying._keyed_records import RecordCopier
 from alkstore_core.copying._reader import NUMBERED, Rows, number_of, read_named, take_census
 from alkstore_core.copying._report import CopyProgress, CopyReport
@@ -37,8 +38,8 @@ async def copy_store(
 ) -> CopyReport:
     """Copy everything in `source` to `target`, and verify it by reading both.
 
-    Jobs, dead jobs, outbox messages, events, consumer positions, schedules and task state are
-    copied. Ids and offsets are new and keep their order; task refs stay valid. Locks and
+    Live, dead and finished jobs, outbox messages, events, consumer positions, schedules and task
+    state are copied. Ids and offsets are new and keep their order; task refs stay valid. Locks and
     monitoring data are not copied.
 
     Stop all processes that use either store first. After an interruption, call this again to
@@ -77,6 +78,7 @@ class _Copier:
         self._on_progress = on_progress
         self._verifier = Verifier(source, target, batch, on_progress, map_to)
         self._records = RecordCopier(source, target, batch, on_progress)
+        self._finished = FinishedCopier(source, target, batch, on_progress)
 
     async def run(self) -> CopyReport:
         self._source.session()
@@ -84,11 +86,11 @@ class _Copier:
         await check_idle(self._source)
         await check_no_scheduler(self._target)
         await self._records.check_supported()
+        await self._finished.check_supported()
         census = await take_census(self._source, self._batch, self._on_progress)
         mark = await read_mark(self._target.session())
         if mark is None and not await is_empty(self._target.session()):
-            records = await self._verify_finished_copy(census)
-            return _report(census, records, resumed=True)
+            return _report(census, *await self._verify_finished_copy(census), resumed=True)
         if mark is not None and mark.source != census.digest_of_all:
             raise CopyRefused(
                 "the target holds an unfinished copy of something else, or the source has "
@@ -101,16 +103,17 @@ class _Copier:
             await self._copy(kind, census, marked)
         await self._put(marked, "schedules", census.schedules)
         await self._records.copy(marked)
+        await self._finished.copy(marked)
         try:
             consumers = await self._verifier.walk(census)
             await self._put(marked, "consumers", consumers)
             await self._check_named(census, consumers)
-            records = await self._records.verify()
+            counts = await self._records.verify(), await self._finished.verify()
         except Different as difference:
             await self._refuse(difference, census)
         await self._check_source_unchanged(census)
         await marked.end()
-        return _report(census, records, resumed=mark is not None)
+        return _report(census, *counts, resumed=mark is not None)
 
     async def _copy(self, kind: Numbered, census: Census, marked: Marked) -> None:
         done = marked.mark.counts.get(kind, 0)
@@ -157,22 +160,22 @@ class _Copier:
             "consumers", consumers, await read_named(self._target, "consumers", self._batch)
         )
 
-    async def _verify_finished_copy(self, census: Census) -> int:
+    async def _verify_finished_copy(self, census: Census) -> tuple[int, int]:
         """Verify that the target is a complete copy, given that it has data but no progress marker.
 
         An earlier run may have been killed just after it finished and deleted the marker. Return
-        the number of key-value records, such as task results.
+        the numbers of key-value records, such as task results, and of finished jobs.
         """
         try:
             await self._check_named(census, await self._verifier.walk(census))
-            records = await self._records.verify()
+            counts = await self._records.verify(), await self._finished.verify()
         except Different as difference:
             raise CopyRefused(
                 "the target is in use: it is neither empty, nor an unfinished copy, "
                 f"nor a copy of the source ({difference}); name an empty one"
             ) from None
         await self._check_source_unchanged(census)
-        return records
+        return counts
 
     async def _check_source_unchanged(self, census: Census) -> None:
         """Check that the source has not changed during the copy."""
@@ -211,7 +214,7 @@ def _check_numbers(kind: RecordKind, page: list[Record], numbers: list[int]) -> 
         )
 
 
-def _report(census: Census, records: int, *, resumed: bool) -> CopyReport:
+def _report(census: Census, records: int, finished_jobs: int, *, resumed: bool) -> CopyReport:
     return CopyReport(
         jobs=census.counts["jobs"],
         dead_jobs=census.counts["dead_jobs"],
@@ -219,6 +222,7 @@ def _report(census: Census, records: int, *, resumed: bool) -> CopyReport:
         consumers=census.counts["consumers"],
         schedules=census.counts["schedules"],
         records=records,
+        finished_jobs=finished_jobs,
         digests=census.digests,
         resumed=resumed,
     )

@@ -41,7 +41,7 @@ class CopyProgress:
     """The progress of one step for one kind of row."""
 
     step: Literal["reading", "copying", "verifying"]
-    kind: RecordKind | Literal["records"]
+    kind: RecordKind | Literal["records", "finished_jobs"]
     done: int
     total: int | None
     """`None` while the total is unknown."""
@@ -55,8 +55,8 @@ class CopyReport:
     """The row counts of a complete, verified copy.
 
     `jobs` counts live jobs and outbox messages. `digests` holds a SHA-256 for each kind except
-    records. Digests omit ids and offsets, so they are equal for the source and the target. The
-    exception is the digest of `consumers`, which includes their offsets in the source.
+    records and finished jobs. Digests omit ids and offsets, so they are equal for the source and
+    the target. The exception is the digest of `consumers`, which has their offsets in the source.
     """
 
     jobs: int
@@ -70,3 +70,6 @@ class CopyReport:
 
     records: int = 0
     """The number of task results, once markers, unique keys, cron positions and pause flags."""
+
+    finished_jobs: int = 0
+    """The number of jobs that `keep_finished` has kept."""

@@ -63,6 +63,7 @@ class DjangoApp(App):
             timeout=setting("TIMEOUT"),
             grace=setting("GRACE"),
             middlewares=(job_middleware, *deferred),
+            keep_finished=setting("KEEP_FINISHED"),
         )
         self._crons_without_zone: dict[str, str] = {}
         """The cron expression of each task that was declared without a time zone."""

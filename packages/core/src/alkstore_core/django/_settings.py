@@ -15,7 +15,9 @@ from django.db import connections
 from django.utils.module_loading import import_string
 
 from alkstore_core._state.timetable import Timetable
+from alkstore_core.errors import AlkstoreError
 from alkstore_core.support.shards import check_shard_name
+from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import checked_functions, checked_on_dead
 
 IN_MEMORY: Final = "sqlite:///:memory:"
@@ -35,6 +37,7 @@ _DEFAULTS: Final[dict[str, Any]] = {
     "AROUND": (),
     "ON_ENQUEUE": (),
     "ON_DEAD": None,
+    "KEEP_FINISHED": None,
 }
 # These keys of a database's `OPTIONS` configure Django or psycopg. They are not connection
 # parameters, so they are left out of the URL.
@@ -67,6 +70,11 @@ def setting(name: str) -> Any:
             Timetable(1, str(value), 1)
         except ValueError as error:
             raise ImproperlyConfigured(f"ALKSTORE['TIME_ZONE']: {error}") from None
+    if name == "KEEP_FINISHED":
+        try:
+            retention_of(value)
+        except (AlkstoreError, TypeError, ValueError) as error:
+            raise ImproperlyConfigured(f"ALKSTORE['KEEP_FINISHED']: {error}") from None
     return value
 
 

@@ -206,6 +206,15 @@ finished_jobs: Table = Table(
 )
 """Jobs that succeeded or were cancelled. The columns are the fields of `FinishedJob`."""
 Index(PREFIX + "finished_jobs_expiry", finished_jobs.c.keep_until)
+_search_order = (finished_jobs.c.enqueued_at, finished_jobs.c.job_id)
+Index(PREFIX + "finished_jobs_time", *_search_order)
+Index(PREFIX + "finished_jobs_task", finished_jobs.c.task, *_search_order)
+# A search by the time of finishing reads these jobs apart from those enqueued in the hour before.
+_partial_index(
+    "finished_jobs_late",
+    literal_column("finished_at - enqueued_at > 3600", Boolean),
+    *_search_order,
+)
 
 records: Table = Table(
     PREFIX + "records",

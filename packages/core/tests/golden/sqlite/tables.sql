@@ -70,6 +70,9 @@ CREATE TABLE __alkstore_finished_jobs (
 	PRIMARY KEY (ref)
 );
 CREATE INDEX __alkstore_finished_jobs_expiry ON __alkstore_finished_jobs (keep_until);
+CREATE INDEX __alkstore_finished_jobs_late ON __alkstore_finished_jobs (enqueued_at, job_id) WHERE finished_at - enqueued_at > 3600;
+CREATE INDEX __alkstore_finished_jobs_task ON __alkstore_finished_jobs (task, enqueued_at, job_id);
+CREATE INDEX __alkstore_finished_jobs_time ON __alkstore_finished_jobs (enqueued_at, job_id);
 
 CREATE TABLE __alkstore_jobs (
 	id INTEGER NOT NULL PRIMARY KEY AUTOINCREMENT,

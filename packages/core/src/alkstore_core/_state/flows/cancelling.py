@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._keeping import Cancellation
 from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -48,11 +49,12 @@ async def cancel_children(
         return list(refs[PAGE:])
     jobs = await records.reader().locate_jobs(children) if children else []
     live = sorted((job for job in jobs if job.state is not JobState.DEAD), key=lambda job: job.id)
+    cancellation = await Cancellation.prepare(records.runtime, live)
     async with records.transaction() as session:
         if busy is not None and (blocked := await _blocked(session, list(counts), live)):
             busy |= blocked
             return [ref for ref in (*left, *refs[PAGE:]) if ref not in blocked]
-        deleted = await _cancel(session, live)
+        deleted = await _cancel(session, live, cancellation)
         for fan_out, rest in counts.items():
             if rest:
                 lowered = layout.fan_out(fan_out.key.split("/")[3], fan_out.version, rest)
@@ -77,9 +79,9 @@ async def _blocked(
     }
 
 
-async def _cancel(session: Session, jobs: Sequence[Job]) -> list[Job]:
+async def _cancel(session: Session, jobs: Sequence[Job], cancellation: Cancellation) -> list[Job]:
     """Delete and return the unclaimed jobs. For each running job, ask its worker to stop it."""
-    deleted = [job for job in jobs if await session.delete_unclaimed(job.queue, job.id)]
+    deleted = [job for job in jobs if await cancellation.delete(session, job)]
     if deleted:
         await announce_deleted(session, deleted)
         await record_cancelled(session, deleted, keys.STATUS_TTL)

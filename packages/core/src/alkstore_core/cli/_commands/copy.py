@@ -145,6 +145,8 @@ def _show(report: CopyReport) -> None:
         for kind in KINDS
     ]
     rows.append(("records", count(report.records), "-"))
+    if report.finished_jobs:
+        rows.append(("finished jobs", count(report.finished_jobs), "-"))
     show(Sheet("", columns, rows))
     how = " (begun by an earlier run)" if report.resumed else ""
     show(Text(f"The copy is complete and verified.{how}"))

@@ -56,7 +56,9 @@ class TaskRegistry(Catalog):
         """
         if function is None:
             return lambda function: self.task(function, **options)
-        task = Definition(function, self._in_default_zone(options), self._hooks)
+        task = Definition(
+            function, self._in_default_zone(options), self._hooks, self._keep_finished
+        )
         if task.name in self._tasks or self._has_handler(task.name):
             raise ValueError(f"task name {task.name!r} is already in use; pass another name=")
         if task.queue is not None:

@@ -22,6 +22,7 @@ class Catalog:
         self._queues = queues
         self._hooks = hooks
         self._tasks: dict[str, Definition] = {}
+        self._keep_finished: int | None = None
         CATALOGS.add(self)
 
     def _default_timezone(self) -> str | None:

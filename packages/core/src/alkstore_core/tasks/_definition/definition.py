@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is i
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Final, TypedDict
 
+from alkstore_core._keeping import Keep
 from alkstore_core._policy.backoff import MAX_BACKOFF_S
 from alkstore_core._policy.options import OptionResolver
 from alkstore_core._state import keys
@@ -79,6 +80,11 @@ class TaskOptions(TypedDict, total=False):
     """How long to keep the return value. Default: it is not stored."""
     keep_dead: float | timedelta | str | None
     """How long to keep a dead job; `None` keeps it forever. Default: 30 days."""
+    keep_finished: float | timedelta | str | None
+    """How long to keep a job that has succeeded or was cancelled, with its arguments.
+
+    `None` keeps none, even if other processes still run older code. Default: the App's.
+    """
     concurrency: int | None
     """The most jobs of this task that may run at once in one process. Default: the App's limit."""
     global_concurrency: int | None
@@ -120,7 +126,11 @@ class Definition:
     """
 
     def __init__(
-        self, function: Callable[..., Any], options: TaskOptions, hooks: Hooks | None = None
+        self,
+        function: Callable[..., Any],
+        options: TaskOptions,
+        hooks: Hooks | None = None,
+        keep_finished: int | None = None,
     ) -> None:
         callables.check_callable(function)
         self.function: Callable[..., Any] = function
@@ -135,6 +145,8 @@ class Definition:
         """The queue names that the App declares. The App adds more as tasks are defined."""
         self.siblings: Mapping[str, Definition] = {}
         """The App's tasks by name, in which a worker looks up an `on_dead` name."""
+        self.keep_finished: int | None = keep_finished
+        """The seconds for which finished jobs are kept. 0 if the task itself forbids it."""
         try:
             self._read(options)
         except (ValueError, InvalidArgument, InvalidName, ReservedName) as error:
@@ -143,6 +155,11 @@ class Definition:
         """The codec for arguments and results."""
         if self.timetable is not None:
             self.signature.check_periodic()
+
+    @property
+    def keep(self) -> Keep:
+        """How a cancelled job of this task is kept."""
+        return Keep(self.name, self.queue, self.keep_finished, self.hooks.call_of)
 
     def engine_queue(self, queue: str | None = None) -> str:
         """Return the stored queue name for this task's jobs in `queue`, usually `TASK@QUEUE`.
@@ -170,6 +187,8 @@ class Definition:
         check_options(timeout=self.timeout)
         self.keep_result: int | None = _duration(options, "keep_result")
         self.status_ttl: int = self.keep_result or keys.STATUS_TTL
+        if "keep_finished" in options:
+            self.keep_finished = retention_of(options["keep_finished"]) or 0
         self.concurrency: int | None = _count(options, "concurrency")
         self.global_concurrency: int | None = _count(options, "global_concurrency")
         self.rate: Rate | None = parse_rate(options.get("rate_limit"))
@@ -210,6 +229,11 @@ def check_flag(name: str, value: object) -> bool:
     if not isinstance(value, bool):
         raise TypeError(f"{name} must be True or False, not {quoted(value)}")
     return value
+
+
+def retention_of(keep_finished: float | timedelta | str | None) -> int | None:
+    """Validate a `keep_finished` option, and return it in seconds."""
+    return _duration({"keep_finished": keep_finished}, "keep_finished")
 
 
 def _duration(options: TaskOptions, name: str, default: object = None) -> int | None:

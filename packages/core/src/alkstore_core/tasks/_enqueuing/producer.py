@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final, Literal, TypedDict
 
 from attrs import evolve
 
+from alkstore_core._finished import KEEP_HEADER
 from alkstore_core._records import new_id
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -39,7 +40,12 @@ if TYPE_CHECKING:
 _WITHOUT_SPEC: Final = frozenset({"tx", "shard", "queue"})
 """The options that only choose where a job is written, and do not affect its `JobSpec`."""
 
-_NOT_COPIED: Final = layout.HEADERS | {keys.KEY_HEADER, keys.UNIQUE_HEADER, keys.TIMEOUT_HEADER}
+_NOT_COPIED: Final = layout.HEADERS | {
+    keys.KEY_HEADER,
+    keys.UNIQUE_HEADER,
+    keys.TIMEOUT_HEADER,
+    KEEP_HEADER,
+}
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
 
 _IN_GROUP: Final = WaitDelay(PLACEHOLDERS["group"], "group")
@@ -133,7 +139,10 @@ class NewJob:
         self._unique: str | None = None
         self._until_started = False
         if parent is None and _WITHOUT_SPEC.issuperset(options):
-            self._spec = task.resolver.resolve_ready(task.priority, encode_ref(self.ref))
+            text = encode_ref(self.ref)
+            if task.keep_finished is not None:
+                text = f'{text[:-1]},"{KEEP_HEADER}":"{task.keep_finished}"}}'
+            self._spec = task.resolver.resolve_ready(task.priority, text)
         else:
             self._spec = self._resolve(task, options, clock, parent)
 
@@ -149,6 +158,8 @@ class NewJob:
             del headers[name]
         headers.update(group_headers(options))
         self._group = layout.group_of(headers)
+        if task.keep_finished is not None:
+            headers[KEEP_HEADER] = str(task.keep_finished)
         if parent is not None:
             headers[layout.PARENT_HEADER] = parent
         if (timeout := options.get("timeout")) is not None:

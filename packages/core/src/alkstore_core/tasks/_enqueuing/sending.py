@@ -66,7 +66,9 @@ def _options_of(task: Definition) -> dict[str, Any]:
         "backoff": job.backoff_base_s,
         "keep_dead": job.dead_letter_retention_s,
     }
-    return {"queue": task.queue, "queues": sorted(task.named_queues), "options": options}
+    # Not among the `options`, because senders of release 0.3 reject one that they do not know.
+    keep = {} if task.keep_finished is None else {"keep": task.keep_finished}
+    return {"queue": task.queue, "queues": sorted(task.named_queues), "options": options, **keep}
 
 
 class RemoteTask(NamedTuple):
@@ -97,7 +99,8 @@ class RemoteTask(NamedTuple):
         that the first worker to claim the job applies them.
         """
         known: Any = {"name": self.name, "queue": self.declared.get("queue")}
-        task = Definition(_elsewhere, known | self.declared.get("options", {}), hooks)
+        known |= self.declared.get("options", {})
+        task = Definition(_elsewhere, known, hooks, self.declared.get("keep"))
         task.named_queues = self.declared.get("queues", ())
         if not self.declared and (queue := options.get("queue")) is not None:
             task.named_queues = (check_named_queue(queue),)

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 from attrs import field, frozen
 
 from alkstore_core._joined_store import JoinedStore
-from alkstore_core._state import keys
 from alkstore_core._state.status import (
     TaskStatus,
     cancel,
@@ -173,7 +172,9 @@ class TaskRef(Generic[R_co]):
                 f"job {self.id!r} belongs to task {name!r}, not {self._task.name!r}; cancel it "
                 "through that task's ref, or through app.ref(id)"
             )
-        return await cancel(records, job, task.status_ttl if task else keys.STATUS_TTL)
+        if task is None:
+            return await cancel(records, job)
+        return await cancel(records, job, task.status_ttl, task.keep)
 
     async def _task_name(self, records: Records) -> str:
         queue = await read_queue(records, self._ref) if is_ref(self._ref) else None

@@ -21,6 +21,7 @@ from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
+from alkstore_core.worker._tasks.execution.keeper import check_can_keep
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 
 if TYPE_CHECKING:
@@ -31,6 +32,10 @@ if TYPE_CHECKING:
 
 CHECK_S: Final = 5
 CLEAN_S: Final = 60
+RARE_S: Final = 3600
+"""The seconds between checks for old finished jobs, if the worker keeps none and none is stored."""
+BATCH_S: Final = 0.1
+"""A batch of finished jobs that takes longer to delete is followed by a smaller one."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -54,8 +59,11 @@ class Coordinator(Runner):
         self._enqueuing = 0
 
     async def _work(self) -> None:
+        for task in self._worker.definitions():
+            check_can_keep(self._store, task)
         for chore in (self._deliver_cancellations, self._recover_locks, self._clean, self._declare):
             self._start_helper(self._repeat(chore))
+        self._start_helper(self._repeat(self._prune_finished))
         tasks = self._worker.definitions()
         self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
         if self._scheduled is not None:
@@ -108,7 +116,7 @@ class Coordinator(Runner):
                 # Delete the cancellation request, or it would cancel the job after a redrive.
                 await (await records.writer()).delete_record(keys.CANCELS + ref_of(job), None)
             elif job.queue in tasks and job.standing(now) != "processing":
-                await cancel(records, job, tasks[job.queue].status_ttl)
+                await cancel(records, job, tasks[job.queue].status_ttl, tasks[job.queue].keep)
 
     async def _recover_locks(self) -> None:
         """Wake the jobs that are waiting for a lock which a killed worker never released."""
@@ -124,6 +132,21 @@ class Coordinator(Runner):
         named = {name for task in tasks for name in task.named_queues}
         await declare_tasks(self._records, {task.name: task.queue for task in tasks}, named)
         await self._store.sleep_until(mark + DAY)
+
+    async def _prune_finished(self) -> None:
+        """Delete the finished jobs that are past their time.
+
+        Every worker takes part, so that more workers also delete faster.
+        """
+        store, records, limit = self._store, self._records, 16
+        began = mark = store.mark()
+        while await (await records.writer()).prune_finished(limit) == limit:
+            # Large arguments take long to delete, and other writers may be waiting.
+            limit = min(limit * 2, CHUNK) if store.mark() - mark < BATCH_S else max(limit // 2, 16)
+            mark = store.mark()
+        is_used = any(task.keep_finished for task in self._worker.definitions())
+        is_used = is_used or bool(await records.reader().scan_finished("", 1, 1))
+        await store.sleep_until(began + (CLEAN_S if is_used else RARE_S))
 
     async def _clean(self) -> None:
         """Expire overdue jobs, report dead jobs not yet reported, and delete old data."""

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+import contextlib
+import math
+import time
+from typing import TYPE_CHECKING, Final
 
+from alkstore_core._keeping import precise_now
 from alkstore_core.clock import SystemClock
+from alkstore_core.errors import DatabaseError
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
@@ -13,6 +18,9 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._loop.threads import Threads
+
+CLOCK_S: Final = 60
+"""The seconds after which a busy worker compares its clock with the engine's again."""
 
 
 class Host:
@@ -37,9 +45,29 @@ class Host:
         self.store = store
         self.threads = threads
         self.shard: str | None = active_shard.get()
-        clock = store._runtime.engine.clock  # noqa: SLF001 - internal to core.
+        self._runtime = store._runtime  # noqa: SLF001 - internal to core.
+        self._clock = clock = self._runtime.engine.clock
+        self._ahead = 0.0
+        self.clock_due: float = -math.inf
+        """The `Store.mark` from which `now` needs another `read_clock`."""
         self.has_real_clock: bool = clock is None or isinstance(clock, SystemClock)
         self.progressed = progressed
         self.waits = waits
         self.cancelled: frozenset[str] = frozenset()
         """The refs of the jobs that were cancelled while they were claimed."""
+
+    def now(self) -> float:
+        """Return the engine's time with its fraction of a second, without a query."""
+        return time.time() + self._ahead if self._clock is None else self._clock.now()
+
+    def time_at(self, mark: float) -> float:
+        """Return the engine's time at an earlier `Store.mark`."""
+        return self.now() - (self.store.mark() - mark)
+
+    async def read_clock(self) -> None:
+        """Measure how far the engine's clock is ahead of this host's."""
+        with contextlib.suppress(DatabaseError):
+            before, now, after = time.time(), await precise_now(self._runtime), time.time()
+            # The engine read its clock at some point during the call. Correct only what is certain.
+            self._ahead = min(max(self._ahead, now - after), now - before)
+        self.clock_due = self.store.mark() + CLOCK_S

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sqlalchemy import JSON, BigInteger, Column, Double, Text
+from sqlalchemy import JSON, BigInteger, Column, Double, Text, text
 
 from alkstore_postgres.migrations._grants import grant_like, table_literal
 
@@ -124,4 +124,10 @@ def _create_finished_jobs(operations: Operations, schema: str) -> None:
         schema=schema,
     )
     operations.create_index(f"{_FINISHED}_expiry", _FINISHED, ["keep_until"], schema=schema)
+    order, late = ["enqueued_at", "job_id"], text("finished_at - enqueued_at > 3600")
+    operations.create_index(f"{_FINISHED}_time", _FINISHED, order, schema=schema)
+    operations.create_index(f"{_FINISHED}_task", _FINISHED, ["task", *order], schema=schema)
+    operations.create_index(
+        f"{_FINISHED}_late", _FINISHED, order, schema=schema, postgresql_where=late
+    )
     grant_like(operations, schema, _FINISHED, "__alkstore_jobs")

@@ -59,7 +59,7 @@ async def commit(records: Records, batch: Batch) -> int:
             wake.add(Topic("queue", each.queue))
         elif (topic := run.route.executor.wake) is not None:
             wake.add(topic)
-        if each.records or each.deletions or each.jobs:
+        if has_writes(each):
             needs_transaction = True
             wake.update(Topic("queue", job.queue) for job in each.jobs)
     settlements, topics = list(batch.values()), sorted(wake)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.queues import CHUNK
-from alkstore_core.spi import Settlement
+from alkstore_core.spi import KeepingClaim, Settlement
 from alkstore_core.support.outcomes import Outcome
 from alkstore_core.worker._loop.jobs.suspects import cleared_error, was_interrupted
 
@@ -59,6 +59,8 @@ def in_batches(waiting: Batch) -> Iterator[Batch]:
     for run in list(waiting):
         each = waiting[run]
         length = _size(each) if each.records or each.jobs else 0
+        if type(each.claim) is KeepingClaim:
+            length += len(each.claim.finished.arguments) + len(each.claim.finished.details or "")
         if batch and (size + length > BATCH_BYTES or len(batch) == CHUNK or each.claim.id in ids):
             yield batch
             batch, size, ids = {}, 0, set()

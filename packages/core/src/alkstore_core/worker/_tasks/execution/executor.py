@@ -30,6 +30,7 @@ from alkstore_core.worker._loop.state import Executor
 from alkstore_core.worker._tasks.execution.attempt import TaskAttempt, attempt_of
 from alkstore_core.worker._tasks.execution.awaiting import call_and_await
 from alkstore_core.worker._tasks.execution.interruption import Interrupter
+from alkstore_core.worker._tasks.execution.keeper import Keeper
 from alkstore_core.worker._tasks.workflows.branches import track
 from alkstore_core.worker._tasks.workflows.endings import child_result, with_flow_writes
 
@@ -74,6 +75,9 @@ class TaskExecutor(Executor):
             concurrency=task.concurrency or concurrency,
             has_middlewares=bool(self._middlewares),
         )
+        self._keeper = Keeper(task, host, task.keep_finished) if task.keep_finished else None
+        if self._keeper is not None:
+            self.call = partial(self._keeper.call, self.call)
         self.task = task
         self.wake: Topic | None = (
             None if task.keep_result is None else keys.result_channel(task.name)
@@ -144,6 +148,7 @@ class TaskExecutor(Executor):
         """Return whether a successful job can be acknowledged without any other write.
 
         That is true if the job has no lock, parent, group or checkpoints, and no outcome to store.
+        If the task keeps finished jobs, the job's claim then carries the row to store.
         """
         headers, context = run.job.headers or (), attempt_of(run)
         return (
@@ -151,6 +156,7 @@ class TaskExecutor(Executor):
             and layout.PARENT_HEADER not in headers
             and layout.GROUP_HEADER not in headers
             and (context is None or not (context.workflow or self._has_outcome(context)))
+            and (self._keeper is None or self._keeper.attach(run))
         )
 
     def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
@@ -163,6 +169,8 @@ class TaskExecutor(Executor):
         result = context.result if context else "null"
         records = [*self.interim_records(run)] if context and context.progress else []
         if decision.outcome is Outcome.ACKED:
+            if self._keeper is not None:
+                settlement = settlement._replace(claim=self._keeper.claim(run))
             if context and self._has_outcome(context):
                 records.append(self._outcome(run, context))
         elif decision.failure is not None:

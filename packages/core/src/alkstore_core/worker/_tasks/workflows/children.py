@@ -196,6 +196,7 @@ async def _restart(
         ):
             await session.delete_record(keys.job(ref, "outcome"), None)
             await session.delete_record(keys.CANCELS + ref, None)
+            await session.forget_finished((ref,))
             await write_many(session, (jobs[index],))
             await _restart_descendants(session, ref)
 

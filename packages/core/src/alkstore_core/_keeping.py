@@ -1,0 +1,122 @@
+"""Keep the jobs that are cancelled while they wait, even in a process that has no App.
+
+A task's `keep_finished` reaches such a process in two ways: the producer copies it into the job's
+`KEEP_HEADER`, and workers publish it with the task's options. During a deploy these can differ from
+each other and from the cancelling App. A job is not kept if any of the three says never.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import logging
+import time
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
+from urllib.parse import quote
+
+from attrs import frozen
+
+from alkstore_core._finished import KEEP_HEADER, finished_job
+from alkstore_core._ids import ref_of
+from alkstore_core.errors import CodecError, NotSupported
+from alkstore_core.payload import decode_payload
+from alkstore_core.support.logs import event
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core.spi import Session
+    from alkstore_core.values import Job
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class Keep(NamedTuple):
+    """How a task's job is kept."""
+
+    task: str
+    queue: str | None
+    seconds: int | None
+    """The retention. 0 means never, and `None` that the task does not say."""
+    call_of: Callable[[Job], tuple[str, dict[str, Any]] | None] | None = None
+
+
+@frozen
+class Cancellation:
+    """Deletes cancelled jobs, and keeps those whose tasks ask for it."""
+
+    _wanted: dict[int, Keep]
+    _now: float = 0
+
+    @classmethod
+    async def prepare(cls, runtime: Runtime, jobs: Sequence[Job], own: Keep | None = None) -> Self:
+        """Decide which jobs to keep. Call this before the transaction that deletes them begins.
+
+        `own` describes the jobs' task, if this process has it.
+        """
+        published: dict[str, dict[str, Any]] = {}
+        if jobs and runtime.engine.keeps_finished:
+            names = {name for job in jobs for name in (job.queue, split_task_queue(job.queue)[0])}
+            keys = {f"options/{quote(name, safe='')}": name for name in sorted(names)}
+            with contextlib.suppress(NotSupported):
+                found = await runtime.session().get_records(list(keys))
+                published = {keys[each.key]: json.loads(each.value) for each in found}
+        wanted = {job.id: keep for job in jobs if (keep := _keep(job, published, own)).seconds}
+        if wanted and not runtime.engine.keeps_finished:
+            text = "cancelled jobs are not kept: this store has no table of finished jobs"
+            _log.warning(text, extra=event("tasks.refused"))
+            return cls({})
+        return cls(wanted, await precise_now(runtime) if wanted else 0)
+
+    async def delete(self, session: Session, job: Job, *, running: bool = False) -> bool:
+        """Delete a job in a transaction, and return whether it was deleted.
+
+        A job that a worker is running is deleted only if `running` is true.
+        """
+        delete: Callable[[str, int], Awaitable[bool]]
+        delete = session.delete_job if running else session.delete_unclaimed
+        keep = self._wanted.get(job.id)
+        whole = await session.get_job(job.queue, job.id) if keep else None
+        if not await delete(job.queue, job.id):
+            return False
+        if keep and keep.seconds and whole:
+            started_at = whole.claimed_at if whole.state is JobState.PROCESSING else None
+            call = keep.call_of(whole) if keep.call_of else _django_call(whole)
+            row = finished_job(
+                whole, "cancelled", keep.task, keep.queue, keep.seconds, started_at, self._now, call
+            )
+            await session.keep_finished((row,))
+        return True
+
+
+async def precise_now(runtime: Runtime) -> float:
+    """Return the engine's time. In the application's transaction, return this host's instead."""
+    if not getattr(runtime, "is_joined", False):
+        return await runtime.engine.precise_now()
+    return time.time() if runtime.engine.clock is None else runtime.engine.clock.now()
+
+
+def _keep(job: Job, published: dict[str, dict[str, Any]], own: Keep | None) -> Keep:
+    task, queue = (job.queue, None) if job.queue in published else split_task_queue(job.queue)
+    declared = published.get(task, {})
+    if own is None:
+        own = Keep(task, queue or declared.get("queue"), None)
+    elif job.queue != own.task and queue:
+        own = own._replace(queue=queue)
+    header = (job.headers or {}).get(KEEP_HEADER, "")
+    stamped = int(header) if header.isdecimal() and header.isascii() else None
+    said = [each for each in (own.seconds, declared.get("keep"), stamped) if each is not None]
+    return own._replace(seconds=said[0] if said and all(said) and ref_of(job) else None)
+
+
+def _django_call(job: Job) -> tuple[str, dict[str, Any]] | None:
+    """Return the function that a job of `django.tasks` calls. Its parameter names are unknown."""
+    if job.payload.startswith(b'{"call":{"task":'):
+        with contextlib.suppress(CodecError):
+            match decode_payload(job.payload)["call"]:
+                case {"task": str(path), "args": list(args), "kwargs": dict(named), "backend": _}:
+                    return path, {"args": args, **named} if args else named
+    return None

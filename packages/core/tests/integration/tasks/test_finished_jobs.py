@@ -1,0 +1,314 @@
+"""A job that succeeds or is cancelled is kept once, in the commit that removes it."""
+
+import asyncio
+import json
+import time
+
+import attrs
+import pytest
+from task_rig import running
+from waiting import until
+
+from alkstore_core import App, CopyRefused, Fail, NotSupported, copy_store, current_job, open_store
+from alkstore_core._finished import as_job, finished_job
+from alkstore_core._records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import ResultUnavailable, TaskCancelled
+from alkstore_core.worker._tasks.coordinator import CLEAN_S
+from alkstore_mem.testing import drain
+
+DAY = 86_400
+
+
+@pytest.fixture
+def app(store):
+    """An App that keeps finished jobs for a day."""
+    return App(store, keep_finished=DAY)
+
+
+async def kept(store):
+    """Return the kept jobs by ref."""
+    return {job.ref: job for job in await Records(store).reader().scan_finished("", 5000, 2**40)}
+
+
+async def states(store):
+    """Return the state of each kept job by ref."""
+    return {ref: job.state for ref, job in (await kept(store)).items()}
+
+
+async def until_kept(store, count):
+    """Wait until this many jobs are kept."""
+
+    async def is_done():
+        return len(await kept(store)) == count
+
+    await until(is_done)
+
+
+async def job_of(store, ref):
+    """Return a live or dead job."""
+    return await Records(store).find_job(ref.id)
+
+
+class TestWorkers:
+    """Jobs that run."""
+
+    async def test_columns(self, app, store, clock):
+        """The row describes the call and its last attempt, and is returned only for its time."""
+
+        @app.task(name="invoice", queue="mail", backoff=0, priority=4)
+        async def invoice(order: int) -> str:
+            if current_job().job.attempts == 1:
+                raise ValueError("first")
+            await clock.advance(2)
+            return "not stored"
+
+        ref = await invoice.using(headers={"tenant": "acme"}, lock="a", timeout=9).enqueue(4711)
+        before, start = await job_of(store, ref), clock.now()
+        async with running(app):
+            await until_kept(store, 1)
+        row = (await kept(store))[ref.id]
+        assert row[1:9] == (
+            *(before.id, "invoice", "mail", "succeeded"),
+            *('{"order":4711}', '{"tenant":"acme"}', 4, 2),
+        )
+        assert row[10:15] == ("ValueError: first", start, start, start + 2, start + 2 + DAY)
+        assert row.worker
+        assert "not stored" not in repr(row)
+        again = as_job(row)
+        del before.headers["alkstore-keep"]
+        assert (again.queue, again.headers) == ("invoice@mail", before.headers)
+
+        await clock.advance(DAY - 1)
+        await Records(store).prune()
+        status = await ref.status()
+        assert (status.state, status.attempts, status.last_error) == ("succeeded", 2, row.error)
+        with pytest.raises(ResultUnavailable, match="keeps no result"):
+            await app.ref(ref.id).result(timeout=5)
+        await clock.advance(1)
+        assert (await ref.status()).state == "unknown"
+
+    async def test_every_way_to_succeed(self, app, store):
+        """Middlewares that acknowledge, jobs sent by name and redriven jobs are kept once."""
+        fail = [True]
+
+        async def acks(handle, call_next):
+            await call_next()
+            await handle.ack()
+
+        async def acks_in_batch(handle, _):
+            await store.queue("batch").ack_batch([handle], "any")
+
+        async def flaky() -> None:
+            if fail and fail.pop():
+                raise Fail("once")
+
+        async def nothing() -> None: ...
+
+        refs = [
+            await App(store).send("sent"),
+            await app.task(nothing, name="acks", middlewares=[acks]).enqueue(),
+            await app.task(nothing, name="batch", middlewares=[acks_in_batch]).enqueue(),
+            await app.task(nothing, name="result", keep_result=60).enqueue(),
+        ]
+        app.task(nothing, name="sent")
+        dead = await app.task(flaky, name="flaky").enqueue()
+        await drain(app)
+        assert await states(store) == {ref.id: "succeeded" for ref in refs}
+        await store.queue("flaky").redrive((await job_of(store, dead)).id)
+        await drain(app)
+        assert await states(store) == {ref.id: "succeeded" for ref in (*refs, dead)}
+
+    async def test_lost_claim(self, app, store, clock):
+        """An acknowledgement that comes too late keeps nothing."""
+
+        @app.task(name="slow")
+        async def slow() -> None:
+            if current_job().job.attempts == 1:
+                await clock.advance(100)
+            else:
+                assert not await kept(store)
+
+        await slow.enqueue()
+        await drain(app)
+        assert [job.attempts for job in (await kept(store)).values()] == [2]
+
+    async def test_real_clock(self, url):
+        """Run times have milliseconds."""
+        async with open_store(url) as store:
+            app = App(store, keep_finished="1d")
+
+            @app.task(name="nap")
+            async def nap() -> None:
+                await asyncio.sleep(0.01)
+
+            await nap.enqueue()
+            start = time.time()
+            await drain(app)
+            (row,) = (await kept(store)).values()
+            assert start - 0.001 <= row.started_at < row.finished_at <= time.time() + 0.001
+
+    async def test_pruning(self, app, store, clock):
+        """A worker deletes old jobs in batches, even after `keep_finished` was turned off."""
+
+        async def nothing() -> None: ...
+
+        task = app.task(nothing, name="nothing", keep_finished=10)
+        await app.enqueue_many([task.bind() for _ in range(40)])
+        await drain(app)
+        (later := App(store)).task(nothing, name="nothing")
+        session, pruned = Records(store).reader(), []
+        prune = session.prune_finished
+
+        async def counting(limit):
+            pruned.append(await prune(limit))
+            return pruned[-1]
+
+        session.prune_finished = counting
+        async with running(later):
+            await until(lambda: pruned)
+
+            async def is_pruned():
+                await clock.advance(CLEAN_S)
+                return sum(pruned) == 40
+
+            await until(is_pruned)
+        assert max(pruned) < 40
+
+    async def test_store_without_the_table(self, app, store):
+        """A worker does not start if it could keep nothing."""
+
+        @app.task(name="nothing")
+        async def nothing() -> None: ...
+
+        store._runtime.engine.keeps_finished = False
+        with pytest.raises(NotSupported, match="'nothing' has keep_finished"):
+            await app.run(store, signals=False)
+
+
+class TestCancelling:
+    """Jobs that are cancelled."""
+
+    async def test_every_way(self, app, store, clock):
+        """They are kept before any worker has run, and by callers that have no App."""
+
+        @app.task(name="wait", queue="slow", keep_result=60)
+        async def wait(n: int) -> None: ...
+
+        refs = [await wait.enqueue(n) for n in range(3)]
+        jobs = [await job_of(store, ref) for ref in refs]
+        assert await refs[0].cancel()
+        assert await Fleet(store).cancel(store.queue("wait@slow"), jobs[1].id)
+        assert await store.queue("wait@slow").cancel(jobs[2].id)
+        assert not await refs[0].cancel()
+        rows = await kept(store)
+        assert [rows[ref.id][2:6] for ref in refs] == [
+            ("wait", "slow", "cancelled", f'{{"n":{n}}}') for n in range(3)
+        ]
+        assert {(row.started_at, row.finished_at) for row in rows.values()} == {(None, clock.now())}
+        with pytest.raises(TaskCancelled):
+            await refs[2].result(timeout=5)
+
+    async def test_running_job_and_children(self, app, store):
+        """A cancelled workflow is kept with its waiting and its running children."""
+        started = asyncio.Event()
+
+        @app.task(name="child")
+        async def child() -> None:
+            started.set()
+            await asyncio.Event().wait()
+
+        @app.task(name="parent")
+        async def parent() -> None:
+            await current_job().gather("both", [child.bind(), child.using(delay=999).bind()])
+
+        ref = await parent.enqueue()
+        async with running(app):
+            await started.wait()
+            await ref.cancel()
+            await until_kept(store, 3)
+        assert set((await states(store)).values()) == {"cancelled"}
+
+    @pytest.mark.parametrize("secret_in", ["producer", "worker"])
+    async def test_secret_wins(self, store, secret_in):
+        """`keep_finished=None` holds while either the producer or the worker has older code."""
+
+        async def reset(token: str) -> None: ...
+
+        apps = {name: App(store, keep_finished=DAY) for name in ("producer", "worker")}
+        task, _ = (
+            app.task(reset, name="reset", **({"keep_finished": None} if name == secret_in else {}))
+            for name, app in apps.items()
+        )
+        ran, waits = await task.enqueue("a"), await task.using(delay=999).enqueue("b")
+
+        async def is_done():
+            return not await job_of(store, ran) and await Records(store).get("options/reset")
+
+        async with running(apps["worker"]):
+            await until(is_done)
+        assert await Fleet(store).cancel(store.queue("reset"), (await job_of(store, waits)).id)
+        assert not await kept(store)
+
+
+ODD_PAYLOADS = [
+    b'{"b":1e22,"a":{"z":-0.0,"y":1.0},"n":' + b"9" * 400 + b"}",
+    b'{"a\\u0000":"\\u0000","b":"\\\\u0000"}',
+    b'{"a":"\\ud800"}',
+    b'{"a":NaN}',
+    b'{"a":1e999999,"b":1e-999999}',
+    b'{ "a" : 1 }',
+    b"[" * 3000 + b"]" * 3000,
+    b"not \x00 \xff JSON",
+    b'{"a":"' + b"x" * 100_000 + b'"}',
+]
+
+
+async def test_any_payload(app, store):
+    """Any payload and header is stored so that SQL can read it, and comes back unchanged."""
+
+    @app.task(name="any")
+    async def anything() -> None: ...
+
+    job = await job_of(store, await anything.using(headers={"a\0": "\0"}, lock="\0").enqueue())
+    jobs = [
+        attrs.evolve(job, payload=payload, headers=job.headers | {"alkstore-ref": f"{n:032x}"})
+        for n, payload in enumerate(ODD_PAYLOADS)
+    ]
+    rows = [finished_job(job, "succeeded", "any", None, DAY, None, job.run_at) for job in jobs]
+    await Records(store).reader().keep_finished(rows)
+    assert list((await kept(store)).values()) == rows
+    for job, row in zip(jobs, rows, strict=True):
+        del job.headers["alkstore-keep"]
+        assert (as_job(row).payload, as_job(row).headers) == (job.payload, job.headers)
+        for text in (row.arguments, row.headers, row.details):
+            json.dumps(json.loads(text), allow_nan=False, ensure_ascii=False).encode()
+            assert "\\u0000" not in text.replace("\\\\", "")
+
+
+async def test_copying(app, store, clock):
+    """A copy has every kept job, resumes after an interruption, and works in both directions."""
+
+    async def nothing(n: int) -> None: ...
+
+    task = app.task(nothing, name="nothing")
+    await app.enqueue_many([task.bind(n) for n in range(5)])
+    await drain(app)
+    rows = await kept(store)
+
+    def interrupt(progress):
+        if progress.kind == "finished_jobs":
+            raise InterruptedError
+
+    async with open_store("mem:", clock=clock) as other:
+        with pytest.raises(InterruptedError):
+            await copy_store(store, other, batch=2, progress=interrupt)
+        report = await copy_store(store, other, batch=2)
+        assert (report.finished_jobs, report.resumed, await kept(other)) == (5, True, rows)
+
+        await Records(store).reader().forget_finished([min(rows)])
+        with pytest.raises(CopyRefused, match="is missing from the source"):
+            await copy_store(store, other)
+        await Records(store).reader().forget_finished(list(rows))
+        await copy_store(other, store)
+    assert await kept(store) == rows
