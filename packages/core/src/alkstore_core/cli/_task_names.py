@@ -36,7 +36,7 @@ async def full_name(store: Store, name: str) -> str:
             tasks.add(split_task_queue(queue)[0])
     if short in tasks or not _matches(short, tasks) or await _is_in_use(store, name):
         return name
-    return task_queue(_choose(short, tasks), named)
+    return task_queue(choose_task(short, tasks), named)
 
 
 async def full_schedule_name(store: Store, name: str) -> str:
@@ -44,7 +44,7 @@ async def full_schedule_name(store: Store, name: str) -> str:
     with contextlib.suppress(NotSupported):
         saved = await Fleet(store).task_schedules(prefix=name, limit=1)
         if all(each.name != name for each in (*saved, *await store.schedules())):
-            return _choose(name, [task.name for task in await Fleet(store).periodic()])
+            return choose_task(name, [task.name for task in await Fleet(store).periodic()])
     return name
 
 
@@ -52,7 +52,8 @@ def _matches(short: str, tasks: Collection[str]) -> list[str]:
     return sorted(task for task in tasks if task.endswith(f".{short}"))
 
 
-def _choose(short: str, tasks: Collection[str]) -> str:
+def choose_task(short: str, tasks: Collection[str]) -> str:
+    """Return the one of `tasks` that `short` abbreviates, as `full_name` does."""
     if short in tasks or not (found := _matches(short, tasks)):
         return short
     if found[1:]:

@@ -1,0 +1,162 @@
+"""Every job that is not running says why, and `doctor` gives advice that fits the cause."""
+
+import asyncio
+
+import pytest
+from task_rig import counts, running
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core._records import Records, record
+from alkstore_core._state.task_names import declare_tasks
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._blocked import blocked_ages
+from alkstore_core.fleet._reasons import due_time, explain
+from alkstore_core.overview import overview
+from alkstore_core.worker._loop.reporting import reporter
+from alkstore_mem.testing import drain
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+@pytest.fixture(autouse=True)
+def quick_reports(monkeypatch):
+    """Make workers report without delay."""
+    monkeypatch.setattr(reporter, "REPORT_S", 0.02)
+
+
+async def hang() -> None:
+    """Run until cancelled."""
+    await asyncio.Event().wait()
+
+
+async def reasons(store, *refs):
+    """Explain the jobs with these refs."""
+    return await explain(store, [await Records(store).find_job(ref.id) for ref in refs])
+
+
+async def settled(store, refs, kinds):
+    """Wait until the jobs wait for these kinds of causes, and return their reasons."""
+
+    async def check():
+        found = await reasons(store, *refs)
+        return [each and each.kind for each in found] == kinds and found
+
+    return await until(check)
+
+
+async def attention(store):
+    """Return the overview's findings by queue and code."""
+    found = await needs_attention(store, await overview(store))
+    return {(each.name, each.code): each for each in found}
+
+
+async def test_ready_jobs(store, clock):
+    """Each pause and limit is named, and more workers are suggested only where they would help."""
+    app = App(store, grace=0, queues={"video": None, "mail": 1}, concurrency=5)
+    options = {
+        "rate": {"rate_limit": "1/h"},
+        "global": {"global_concurrency": 1},
+        "own": {"concurrency": 1},
+        "named": {"queue": "mail"},
+        "paused": {},
+        "unserved": {"queue": "video"},
+    }
+    tasks = [app.task(hang, name=n, visibility_timeout=900, **o) for n, o in options.items()]
+    free = app.task(hang, name="free")
+    await Fleet(store).pause("paused")
+    first = [await task.enqueue() for task in tasks]
+    refs = [await task.enqueue() for task in tasks]
+    refs.append(await tasks[-1].using(delay=5000).enqueue())
+    kinds = ["rate_limit", "global_concurrency", "concurrency", "concurrency", "paused"]
+    async with running(app, exclude_queues=["video"]):
+        await settled(store, refs, [*kinds, "no_worker", "delay"])
+        await clock.advance(301)
+        await until(Fleet(store).workers)
+        rate, limited, own, named, *_, delayed = await reasons(store, *refs)
+        assert ("(1/h)" in rate.text, limited.blocker) == (True, first[1].id)
+        assert ("task 'own'" in own.text, "queue 'mail'" in named.text) == (True, True)
+        assert "no live worker serves task 'unserved' in queue 'video'" in delayed.text
+        found = await attention(store)
+        for name in ("rate", "global"):
+            assert "more workers cannot help" in found[name, "queue.waiting"].advice
+        assert ("paused", "queue.paused") in found
+        assert [t.name for t in await Fleet(store).tasks() if not t.workers] == ["unserved"]
+        await settled(store, [await free.enqueue(), await free.enqueue()], [None, "workers_busy"])
+
+
+async def test_jobs_behind_a_lock_or_group(store, clock):
+    """The job in the way is named, also from another task and behind a cancelled job."""
+    app = App(store, grace=0)
+    holder, waiter = (app.task(hang, name=name, visibility_timeout=900) for name in "hw")
+    gates = [{"lock": "acme"}, {"group": "acme"}]
+    first = [await holder.using(**gate).enqueue() for gate in gates]
+    async with running(app):
+        await counts(store.queue("h"), processing=2)
+        pairs = [await waiter.using(**gate).enqueue() for gate in gates * 2]
+        await settled(store, pairs, ["lock", "group"] * 2)
+        await min(pairs[0], pairs[2], key=lambda ref: ref.id).cancel()
+        await clock.advance(301)
+        assert await blocked_ages(store) == {("w", "lock"): 301, ("w", "group"): 301}
+        found = await needs_attention(store, await overview(store))
+        assert [(each.code, each.blocker) for each in found if each.blocker] == [
+            ("queue.blocked", ref.id) for ref in first
+        ]
+
+
+@in_memory
+async def test_workflows(store, clock):
+    """A timeout is no due time, a parent names its child, and long waits need no attention."""
+    app = App(store)
+
+    @app.task(name="flow")
+    async def flow(what: str) -> None:
+        job = current_job()
+        if what == "signal":
+            await asyncio.gather(job.wait_for("paid", int, timeout=9000), job.sleep("nap", 5000))
+        elif what == "parent":
+            await job.gather("all", [flow.bind("quick"), flow.bind("sleep"), flow.bind("quick")])
+        elif what == "sleep":
+            await job.sleep("nap", 5000)
+        elif what == "fail":
+            raise ValueError
+
+    refs = [await flow.enqueue(what) for what in ("signal", "parent", "sleep", "fail")]
+    await drain(app, collect_errors=True)
+    now, (signal, parent, sleep, retry) = await store.now(), await reasons(store, *refs)
+    assert (signal.until, signal.until_label) == (now + 9000, "times out")
+    assert due_time(await Records(store).find_job(refs[0].id), signal, now) is None
+    assert parent.blocker == (await Fleet(store).workflow(refs[1].id)).children[1].ref
+    assert (sleep.kind, sleep.until, sleep.can_run_now) == ("sleep", now + 5000, False)
+    assert (retry.kind, retry.can_run_now) == ("retry", True)
+    await refs[3].cancel()
+    await clock.advance(4000)
+    assert await attention(store) == {}
+
+
+@in_memory
+async def test_silent_workers(store, clock):
+    """A missing report counts against alkstore's workers, not against Celery or a claim loop."""
+    queue = store.queue("q")
+    await queue.enqueue_many([1, 2, 3])
+    for worker in ("host:12:0123abcd", "celery@host:12"):
+        await queue.claim_one(worker)
+    await clock.advance(30)
+    lost, celery, ready = await explain(store, await queue.jobs())
+    assert (lost.kind, lost.until - await store.now()) == ("lost_worker", 270)
+    assert (celery, ready.kind, await attention(store)) == (None, "unreported", {})
+
+
+@in_memory
+async def test_worker_of_release_0_3(store):
+    """It reports only default queues, so it may serve any other. A stopping one serves none."""
+    app = App(store, queues=["mail", "video"])
+    a, b, c = (app.task(hang, name=name, queue="mail") for name in "abc")
+    await declare_tasks(Records(store), dict.fromkeys("abc", "mail"), ["mail", "video"])
+    rows = [["a@mail", "one", 10, 0, False], ["c@mail", "two", 10, 0, True]]
+    report = record("worker/old", {"queues": rows, "tasks": ["b"]}, 45)
+    await (await Records(store).writer()).put_records([report])
+    refs = [await t.using(queue=q).enqueue() for t in (a, b, c) for q in ("mail", "video")]
+    served = [each.kind != "no_worker" for each in await reasons(store, *refs)]
+    assert served == [True, True, False, True, False, False]
