@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import contextlib
 import json
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from prometheus_client.core import GaugeMetricFamily
 
 from alkstore_core._state import keys
 from alkstore_core.errors import NotSupported
+from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of, stored_queues
 from alkstore_core.tasks._schedules.control import scan_schedules
@@ -42,7 +44,14 @@ async def read_families(records: Records, limit: int) -> list[Metric]:
     # Apply the limit to the runs that are furthest away, so that it hides no late one.
     for labels in sorted(next_runs, key=next_runs.__getitem__)[:limit]:
         runs.add_metric(labels, next_runs[labels])
-    return [*families_of(seen, limit), runs, await _recent_deaths(records, seen, limit)]
+    blocked = GaugeMetricFamily(
+        "alkstore_queue_oldest_blocked_age_seconds",
+        "Seconds of the longest wait for a lock or a group; absent if no job waits for one.",
+        labels=("queue", "behind"),
+    )
+    for labels, age in Counter(await blocked_ages(records.store)).most_common(limit):
+        blocked.add_metric(labels, age)
+    return [*families_of(seen, limit), runs, blocked, await _recent_deaths(records, seen, limit)]
 
 
 async def _next_runs(records: Records) -> dict[tuple[str, str], int]:

@@ -1,0 +1,142 @@
+"""The observability guide's alert rules, run by promtool on the series of a real scrape."""
+
+import asyncio
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+from prometheus_client import CollectorRegistry
+
+from alkstore_core import StopToken
+from alkstore_core.prometheus import WorkerMetrics, metrics_text
+from alkstore_core.support.shards import in_shard
+from alkstore_core.worker import App
+from alkstore_mem import MemStore
+from wheelhouse import ROOT
+
+GIVEN = "ALKSTORE_TEST_PROMTOOL"
+PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
+RULES = re.search(r"```yaml\n(groups:.*?)```", PAGE, re.DOTALL)[1]
+
+JOB = {"shard": "eu", "queue": "charge"}
+QUEUE = {**JOB, "kind": "queue"}
+BLOCKED = {**JOB, "behind": "group"}
+PERIODIC = {"shard": "eu", "task": "nightly", "kind": "periodic"}
+SCHEDULED = {"shard": "eu", "task": "charge", "kind": "task_schedule"}
+SCHEDULE = {"shard": "eu", "schedule": "hourly"}
+CONSUMER = {"shard": "eu", "stream": "orders", "consumer": "billing"}
+DEAD, LOST = ({**QUEUE, "outcome": outcome} for outcome in ("dead", "lost"))
+HANDLED, NEXT_RUN = "alkstore_jobs_handled_total", "alkstore_task_next_run_timestamp_seconds"
+ON_TIME = "60+60x30"
+
+# The alert and its labels, a series, and its values for 30 minutes if it fires and if it does not.
+# fmt: off
+CASES = [
+    ("AlkstoreDown", {"job": "alkstore"}, "up", {"job": "alkstore"}, "1x25 0x4", "1x29 0"),
+    ("AlkstoreDown", {"shard": "eu"}, "alkstore_database_up", {"shard": "eu"}, "0x30", "1x30"),
+    ("JobsWaiting", JOB, "alkstore_queue_oldest_ready_age_seconds", QUEUE, "0+60x30", "20x30"),
+    ("JobsBlocked", BLOCKED, "alkstore_queue_oldest_blocked_age_seconds", BLOCKED,
+     "0+60x30", "0+60x25 stale"),
+    ("JobDied", JOB, "alkstore_queue_recent_deaths", QUEUE, "_x30 1", "1x14 0x15"),
+    ("JobDied", JOB, HANDLED, DEAD, "0x25 1x4", "0x5 1x24"),
+    ("ClaimLost", JOB, HANDLED, LOST, "0x25 1x4", "0x5 1x24"),
+    # A new series fires, but an old one after failed scrapes does not.
+    ("ClaimLost", JOB, HANDLED, LOST, "_x28 1x2", "1x5 stale _x12 1x11"),
+    ("TaskScheduleLate", PERIODIC, NEXT_RUN, PERIODIC, "600x30", ON_TIME),
+    ("TaskScheduleLate", SCHEDULED, NEXT_RUN, SCHEDULED, "600x30", "600x25 stale"),
+    ("QueueScheduleLate", SCHEDULE, "alkstore_schedule_next_fire_timestamp_seconds", SCHEDULE,
+     "600x30", ON_TIME),
+    ("ConsumerBehind", CONSUMER, "alkstore_consumer_lag_events", CONSUMER, "0+500x30", "50x30"),
+]
+# fmt: on
+
+
+def series(name, labels):
+    """Write a series as the text format does."""
+    return name + "{" + ",".join(f'{key}="{labels[key]}"' for key in sorted(labels)) + "}"
+
+
+@pytest.fixture
+def promtool():
+    """A function that runs promtool, and fails if it does."""
+    given = os.environ.get(GIVEN)
+    if given == "off":
+        pytest.skip(f"promtool: to include it, run .ci/tools require and leave {GIVEN} unset")
+    path = os.pathsep.join([os.environ["PATH"], str(ROOT / ".tox/.tools/usr/bin")])
+    program = given or shutil.which("promtool", path=path)
+    assert program, f"run .ci/tools require, name promtool in {GIVEN}, or set {GIVEN}=off"
+
+    def run(*arguments, text=""):
+        command = [program, *arguments]
+        done = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+    return run
+
+
+@pytest.fixture
+async def scrape():
+    """The metrics of a shard that has one of everything."""
+    registry, stop = CollectorRegistry(), StopToken()
+    async with MemStore() as store:
+        metrics = WorkerMetrics(registry=registry)
+
+        async def in_eu(handle, call_next):
+            with in_shard("eu"):
+                return await metrics.jobs(handle, call_next)
+
+        app = App(store, middlewares=[in_eu])
+        app.task(lambda: None, name="nightly", cron="0 3 1 1 *")
+
+        @app.task(name="charge")
+        async def charge() -> None:
+            await stop.wait()
+
+        await charge.bind().schedule("yearly", cron="0 3 1 1 *")
+        await charge.enqueue()
+        await (await store.queue("charge").claim_one("another worker")).fail()
+        await app.enqueue_many([charge.using(group="acme").bind() for _ in range(2)])
+        await store.schedule("hourly", "@every 1h", "plain", None)
+        await store.stream("orders").save_offset("billing", 1)
+        worker = asyncio.create_task(app.run(store, stop=stop, signals=False))
+        async with asyncio.timeout(60):
+            while True:
+                text = await metrics_text(store, registry=registry, shard="eu")
+                if all(word in text for word in ('"nightly"', 'behind="group"', "outcome=")):
+                    break
+                await asyncio.sleep(0.01)
+        stop.stop()
+        await worker
+    return text
+
+
+def test_each_rule_fires_and_stays_quiet(promtool, tmp_path):
+    """Every rule has a case of each kind."""
+    assert {case[0] for case in CASES} == set(re.findall(r"alert: (\w+)", RULES))
+    tests = [
+        {
+            "interval": "1m",
+            "input_series": [{"series": series(name, labels), "values": values}],
+            "alert_rule_test": [{"eval_time": "30m", "alertname": alert, "exp_alerts": expected}],
+        }
+        for alert, grouped, name, labels, firing, quiet in CASES
+        for values, expected in ((firing, [{"exp_labels": grouped}]), (quiet, []))
+    ]
+    (tmp_path / "rules.yml").write_text(RULES)
+    (tmp_path / "tests.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": tests}))
+    promtool("test", "rules", tmp_path / "tests.yml")
+
+
+def test_the_cases_use_real_series(scrape):
+    """A scrape has each series with exactly those labels, and the rules use no other metric."""
+    used = {series(name, labels) for _, _, name, labels, *_ in CASES if name != "up"}
+    assert used <= {line.rpartition(" ")[0] for line in scrape.splitlines()}
+    assert set(re.findall(r"alkstore_\w+", RULES)) == {each.partition("{")[0] for each in used}
+
+
+def test_a_scrape_follows_the_conventions(promtool, scrape):
+    """`promtool check metrics` finds nothing."""
+    promtool("check", "metrics", text=scrape)

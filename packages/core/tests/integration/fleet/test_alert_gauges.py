@@ -1,0 +1,52 @@
+"""The gauges that exist for alerts, on every engine."""
+
+import re
+
+from alkstore_core import EnqueueOpts
+from alkstore_core.fleet import Fleet
+from alkstore_core.prometheus import _reading, metrics_text
+from alkstore_core.worker import App
+from alkstore_mem.testing import drain
+
+
+async def gauge(store, name):
+    """Return the value of each series of a metric, by the values of its labels."""
+    found = re.findall(rf"^{name}{{(.*)}} (.*)", await metrics_text(store), re.MULTILINE)
+    return {tuple(re.findall('"(.*?)"', labels)): float(value) for labels, value in found}
+
+
+async def test_deaths_without_a_handler_are_recent_for_a_while(store, clock):
+    """An expiry counts like any other death."""
+    await store.queue("mail").enqueue(1, EnqueueOpts(expires=5))
+    await store.outbox("hooks").enqueue(1)
+    await (await store.outbox("hooks").backing.claim_one("w")).fail()
+    await clock.advance(600)
+    await store.queue("mail").sweep_expired()
+    name = "alkstore_queue_recent_deaths"
+    assert await gauge(store, name) == {("queue", "mail"): 1, ("outbox", "hooks"): 1}
+    await clock.advance(600)
+    assert await gauge(store, name) == {("queue", "mail"): 1, ("outbox", "hooks"): 0}
+
+
+async def test_a_paused_periodic_task_is_not_late(store, clock):
+    """Without a worker, the next run stays in the past until the task is paused."""
+    app, name = App(store), "alkstore_task_next_run_timestamp_seconds"
+    app.task(lambda: None, name="tick", every=60)
+    await drain(app)
+    await clock.advance(3600)
+    assert (await gauge(store, name))["periodic", "tick"] < clock.now() - 3000
+    await Fleet(store).pause_schedule("tick")
+    assert await gauge(store, name) == {}
+
+
+async def test_a_task_has_the_time_of_its_first_schedule(store, monkeypatch):
+    """Only the schedules that are due first are read, and a paused one does not count."""
+    monkeypatch.setattr(_reading, "NEXT_SCHEDULES", 2)
+    app, fleet = App(store), Fleet(store)
+    report, bill = (app.task(lambda: None, name=name) for name in ("report", "bill"))
+    for n, (name, task) in enumerate(zip("dcba", (report, report, report, bill), strict=True), 1):
+        await task.bind().schedule(name, cron=f"0 0 1 {n + 1} *")
+    await fleet.pause_schedule("d")
+    times = {each.name: each.next_run_at for each in await fleet.task_schedules()}
+    found = await gauge(store, "alkstore_task_next_run_timestamp_seconds")
+    assert found == {("task_schedule", "report"): times["c"]}
