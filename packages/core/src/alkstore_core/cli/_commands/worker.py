@@ -26,6 +26,7 @@ from alkstore_core.cli._errors import NotInstalled, Refused, status_of
 from alkstore_core.cli._open_store import checked_url, exists, file_of, opened
 from alkstore_core.cli._params import Integer, typed_options, worker_url_option
 from alkstore_core.cli._render.escaping import safe
+from alkstore_core.cli._task_names import choose_task
 from alkstore_core.cli._worker_logging import configure_logging
 from alkstore_core.support.os_signals import ENDS
 from alkstore_core.support.shutdown import Shutdown, cancelled_at
@@ -197,6 +198,9 @@ async def _work(app: App, settings: Settings, child: Child | None) -> int:
     names |= {
         key: value for key in ("exclude_queues", "in_order") if (value := getattr(settings, key))
     }
+    exact = {*app._queues, *(name for _, name in app.handled)}  # noqa: SLF001 - internal to core.
+    for key in {"queues", "exclude_queues"}.intersection(names):
+        names[key] = [n if n in exact else choose_task(n, app._tasks) for n in names[key]]  # noqa: SLF001
     shutdown = Shutdown(child.stop, child.abort, supervised=True) if child else Shutdown()
     async with AsyncExitStack() as stack:
         stack.enter_context(shutdown.listening(asyncio.get_running_loop(), signals=True))
