@@ -45,7 +45,7 @@ PLANS = {
         {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")},
     ),
     "locate waits": (waits.LOCATE_WAITS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
-    "first delayed": (waits.FIRST_DELAYED, {BY_ID, f"{DELAYED} (queue=? AND run_at>?)"}),
+    "locate delayed": (waits.LOCATE_DELAYED, {BY_ID, f"{DELAYED} (queue=? AND run_at>?)"}),
     "end waits": (waits.END_WAITS, {BY_ID}),
     "settle: WAIT": (settling.WAIT, {BY_ID}),
     "promote to": (job_control.PROMOTE_TO, {BY_ID}),

@@ -90,7 +90,7 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         inspection.search_dead,
         inspection.search_retries,
         _end_waits,
-        waits.first_delayed,
+        waits.locate_delayed,
         waits.locate_waits,
         _promote,
         _promote_many,

@@ -7,7 +7,7 @@ FROM alkstore.__alkstore_dead_jobs
 WHERE (substr(alkstore.__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_dead_jobs.headers, 18, 32) = ANY (ARRAY(SELECT (refs.value #>> '{}') AS value_2
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS refs)));
 
--- FIRST_DELAYED
+-- LOCATE_DELAYED
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, (''::bytea) AS payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (SELECT alkstore.__alkstore_jobs.id

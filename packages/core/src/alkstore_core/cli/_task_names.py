@@ -43,7 +43,7 @@ async def full_schedule_name(store: Store, name: str) -> str:
     """Return the periodic task that `name` abbreviates, unless a schedule has exactly this name."""
     with contextlib.suppress(NotSupported):
         saved = await Fleet(store).task_schedules(prefix=name, limit=1)
-        if all(each.name != name for each in (*saved, *await store.schedules())):
+        if name not in [each.name for each in saved] + [s.name for s in await store.schedules()]:
             return choose_task(name, [task.name for task in await Fleet(store).periodic()])
     return name
 

@@ -27,7 +27,7 @@ async def longest_blocked(store: Store) -> dict[Blocked, tuple[Job, int]]:
         for job, wait in sorted(await first_waits(records), key=lambda each: -each[1].since):
             found[job.queue, "lock"] = job, max(now - wait.since, 0)
         after = now + PLACEHOLDERS["group"] // 2
-        for job in await records.reader().first_delayed(await store.queues(), after):
+        for job in await records.reader().locate_delayed(await store.queues(), after):
             if layout.group_of(job.headers):
                 found[job.queue, "group"] = job, max(now - job.created_at, 0)
     return found

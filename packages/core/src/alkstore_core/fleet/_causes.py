@@ -114,7 +114,8 @@ class Causes:
 
     def _limits(self, task: str, takers: list[Server]) -> list[tuple[Cause, bool]]:
         stored, found = self.usage.get(task_key(task)), []
-        rate, most = next((each.limits[task] for each in takers if task in each.limits), (0, 0))
+        declared = [each.limits[task] for each in takers if task in each.limits]
+        rate, most = declared[0] if declared else (None, None)
         value = json.loads(stored.value) if stored else {}
         advice = "more workers cannot help, so raise the limit or enqueue less"
         if rate:

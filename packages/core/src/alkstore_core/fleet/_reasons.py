@@ -151,7 +151,7 @@ class _Facts:
             return self._lost(job)
         if standing == "delayed":
             own, causes = self._delayed(job), self.causes.stops(job.queue, is_task=is_task)
-            return evolve(own, text=", and ".join(each.text for each in (own, *causes)))
+            return evolve(own, text=", and ".join([own.text, *(each.text for each in causes)]))
         since = job.claim_expires_at if standing == "lapsed" else max(job.run_at, job.created_at)
         is_late = self.now - (since or 0) > REPORTED_S
         causes = self.causes.of(job.queue, is_task=is_task, is_late=is_late)

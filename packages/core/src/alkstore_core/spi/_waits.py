@@ -66,15 +66,16 @@ class WaitSession(JobControlSession):
         """Like `locate_jobs`, but pair each job with its last stored wait, if it has had one."""
         return [(job, None) for job in await self.locate_jobs(refs)]
 
-    async def first_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
-        """Return each queue's unexpired job with the earliest `run_at` above the future `after`.
+    async def locate_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
+        """Return each queue's job with the earliest `run_at` above the future `after`.
 
-        The payloads may be empty. The default looks only at each queue's first 500 live jobs.
+        Expired jobs may be skipped, and the payloads may be empty. The default looks only at each
+        queue's first 500 live jobs.
         """
         found = []
         for queue in queues:
-            jobs = await self.list_jobs(queue, None, 500, 0)
-            found += sorted((j for j in jobs if j.run_at > after), key=lambda j: j.run_at)[:1]
+            jobs = [job for job in await self.list_jobs(queue, None, 500, 0) if job.run_at > after]
+            found += sorted(jobs, key=lambda job: job.run_at)[:1]
         return found
 
     async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:

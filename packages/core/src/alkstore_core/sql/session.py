@@ -201,8 +201,8 @@ class SqlSession(SqlFinishedSession, Session):
             return await super().locate_waits(refs)
         return await self._reads.run(Mode.READ, waits.locate_waits, refs)
 
-    async def first_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
-        return await self._reads.run(Mode.READ, waits.first_delayed, queues, after)
+    async def locate_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
+        return await self._reads.run(Mode.READ, waits.locate_delayed, queues, after)
 
     async def end_waits(self, ends: Sequence[WaitEnd], *, wake: Sequence[Topic] = ()) -> int:
         return await self._change(wake, waits.end_waits, ends, self._is_upgraded)

@@ -7,7 +7,7 @@ FROM __alkstore_dead_jobs
 WHERE (__alkstore_dead_jobs.id IN (SELECT __alkstore_dead_jobs.id
 FROM json_each(:refs) AS refs LEFT OUTER JOIN __alkstore_dead_jobs ON (+__alkstore_dead_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_dead_jobs.headers < '{"alkstore-ref":#' AND __alkstore_dead_jobs.headers > ('{"alkstore-ref":"' || refs.value || '"') AND __alkstore_dead_jobs.headers < ('{"alkstore-ref":"' || refs.value || '#'))));
 
--- FIRST_DELAYED
+-- LOCATE_DELAYED
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, (x'') AS payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.id IN (SELECT (SELECT __alkstore_jobs.id

@@ -83,7 +83,7 @@ _first = (
     .correlate(_queues.table)
     .scalar_subquery()
 )
-FIRST_DELAYED = without_payload(jobs).where(
+LOCATE_DELAYED = without_payload(jobs).where(
     in_rows(jobs.c.id, select(_first).select_from(_queues.table))
 )
 
@@ -128,9 +128,9 @@ def locate_waits(refs: Sequence[str]) -> Op[list[tuple[Job, Wait | None]]]:
     return [(job_from_row(row[:-3]), None if row[-3] is None else Wait(*row[-3:])) for row in rows]
 
 
-def first_delayed(queues: Sequence[str], after: int) -> Op[list[Job]]:
+def locate_delayed(queues: Sequence[str], after: int) -> Op[list[Job]]:
     """Read each queue's first job that is delayed beyond `after`, without the payloads."""
-    rows = (yield FIRST_DELAYED, {"queues": as_json(queues), "after": after}).rows
+    rows = (yield LOCATE_DELAYED, {"queues": as_json(queues), "after": after}).rows
     return [job_from_row(row) for row in rows]
 
 
