@@ -1,10 +1,13 @@
-"""The engine queries that the status page uses to group and search jobs by their errors."""
+"""The engine queries that search jobs, and that group dead jobs by their errors."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
+    from collections.abc import Collection, Sequence
+
+    from alkstore_core.spi._finished import FinishedJob
     from alkstore_core.values import Job, JobState
 
 ERROR_PREFIX: Final = 160
@@ -13,11 +16,48 @@ ERROR_PREFIX: Final = 160
 _BATCH: Final = 500
 
 
+class Position(NamedTuple):
+    """A place in the order of a search: a job's enqueue time in seconds, and its id."""
+
+    time: int
+    id: int
+
+
+class Scan(NamedTuple):
+    """What one step of a search looks for.
+
+    Core checks each job that it gets. An engine may therefore ignore any field and return more
+    jobs, but must not omit one that fits.
+    """
+
+    states: Collection[str]
+    """Values of `TaskStatus.state`."""
+    task: str | None
+    queue: str | None
+    """A named queue, or a stored queue name."""
+    since: int
+    """The job is running, or was enqueued, claimed, dead-lettered or finished no earlier."""
+    until: int
+    """The job was enqueued earlier."""
+    needles: Sequence[str]
+    """Lower-case ASCII texts, each of which occurs in the job's payload, headers or error.
+
+    Compare them with the stored text in lower case, without its spaces and double quotes.
+    """
+    span: int
+    """About how many rows to examine."""
+    limit: int
+    """About how many jobs to return."""
+    job_id: int | None = None
+    """The id that a finished job must have."""
+
+
 class SearchSession:
     """Optional `Session` reads. The defaults page through whole jobs; override them for speed.
 
-    Results are ordered by id and start above `after_id`. `limit` is positive. `text` is matched
-    literally anywhere in `last_error`, ignoring at least the case of ASCII letters.
+    Where there is an `after_id`, results are ordered by id and start above it. `limit` is positive.
+    `text` is matched literally anywhere in `last_error`, ignoring at least the case of ASCII
+    letters.
     """
 
     if TYPE_CHECKING:
@@ -27,6 +67,43 @@ class SearchSession:
         async def list_jobs(
             self, queue: str, state: JobState | None, limit: int, after_id: int
         ) -> list[Job]: ...
+
+    async def search_jobs(
+        self, scan: Scan, queues: Sequence[str], before_id: int
+    ) -> tuple[list[Job], Position | None]:
+        """Return the live and dead jobs of `queues` with the next lower ids, highest first.
+
+        Also return the position of the lowest job examined, or `None` if no job is left below it. A
+        job that dies meanwhile must be returned once. The default reads all jobs in one step.
+        """
+        found: dict[int, Job] = {}
+        for queue in queues:
+            after = 0
+            while page := await self.list_jobs(queue, None, _BATCH, after):
+                found |= {job.id: job for job in page}
+                after = page[-1].id
+            after = 0
+            while "failed" in scan.states and (page := await self.list_dead(queue, _BATCH, after)):
+                found |= {job.id: job for job in page}
+                after = page[-1].id
+        return [found[id_] for id_ in sorted(found, reverse=True) if id_ < before_id], None
+
+    async def search_finished(
+        self,
+        scan: Scan,  # noqa: ARG002
+        before: Position,  # noqa: ARG002
+        floor: Position,
+    ) -> tuple[list[FinishedJob], Position]:
+        """Return the next finished jobs below `before` and not below `floor`, highest first.
+
+        Also return the lowest position examined, which is `floor` if no job is left. Omit jobs that
+        are past their time. An engine that keeps finished jobs must override this.
+        """
+        return [], floor
+
+    async def finished_tasks(self) -> list[str]:
+        """Return the names of the tasks that have finished jobs, in any order."""
+        return []
 
     async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
         """Return the ids of dead jobs, each with the first 160 characters of its error.

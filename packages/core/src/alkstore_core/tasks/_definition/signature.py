@@ -36,6 +36,10 @@ class Signature:
         self._codecs = {p.name: _stored_codec(p, codecs[p.name]) for p in parameters}
         self.names: set[str] = set(self._codecs)
         """The keys that a payload may have."""
+        self.var_keyword: str | None = next(
+            (p.name for p in parameters if p.kind is p.VAR_KEYWORD), None
+        )
+        """The name of the `**` parameter, under which a payload has the other keywords."""
         self._result = return_codec(function)
         self._by_keyword = all(p.kind in _NAMED for p in parameters)
         self._positional = [p.name for p in parameters if p.kind is p.POSITIONAL_OR_KEYWORD]

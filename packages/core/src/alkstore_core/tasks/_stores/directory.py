@@ -10,6 +10,7 @@ import logging
 import os
 import re
 import threading
+import weakref
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
@@ -33,6 +34,15 @@ OPEN_WAIT_S: Final = 5.0
 
 _log = logging.getLogger("alkstore_core.worker._service")
 
+_directories: Final[weakref.WeakSet[Shards]] = weakref.WeakSet()
+
+
+def shard_of(store: Store) -> str | None:
+    """Return the shard name that this process's Apps give a store, if they agree on one."""
+    found = (_source_of(each.sources.values(), store._runtime) for each in list(_directories))
+    names = {source.name for source in found if source is not None}
+    return names.pop() if len(names) == 1 else None
+
 
 class Shards:
     """The main store and the shards of one App. Each is a `StoreSource`, opened on first use."""
@@ -44,6 +54,7 @@ class Shards:
         self._opening: dict[tuple[int, str | None], Future[Store]] = {}
         for name, source in self.sources.items():
             source.name, source.shards = name, self
+        _directories.add(self)
 
     def named(self, name: object) -> StoreSource:
         """Return a shard's `StoreSource`, or the main store's for `None` and `"main"`.
@@ -241,7 +252,10 @@ async def _identify(records: Records) -> None:
 
 
 def _source_of_handle(sources: Iterable[StoreSource], handle: Any) -> StoreSource | None:
-    runtime = (handle if isinstance(handle, TxOps) else handle._tx)._runtime
+    return _source_of(sources, (handle if isinstance(handle, TxOps) else handle._tx)._runtime)
+
+
+def _source_of(sources: Iterable[StoreSource], runtime: object) -> StoreSource | None:
     url = next((url for store, url in list(URLS.items()) if store._runtime is runtime), None)
     for source in sources:
         with contextlib.suppress(InvalidArgument):

@@ -1,0 +1,218 @@
+"""The `search` and `rerun` commands."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Final
+
+import attrs
+import click
+
+from alkstore_core import InvalidArgument
+from alkstore_core._records import Records
+from alkstore_core.cli._errors import Refused, say
+from alkstore_core.cli._job_ids import job_id
+from alkstore_core.cli._open_store import opened, run
+from alkstore_core.cli._params import LIMIT, json_option, url_option, yes_option
+from alkstore_core.cli._prompts import ask
+from alkstore_core.cli._render.numbers import iso_time, some
+from alkstore_core.cli._render.output import emit, show
+from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.cli._target import mention_shards, ref_id
+from alkstore_core.cli._task_names import full_name
+from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.fleet import JobSummary
+    from alkstore_core.fleet._search_api import Action
+
+_PAGE: Final = 50
+_ACTIONS: Final[dict[Action, tuple[str, str]]] = {
+    "cancel": ("Cancel {}?", "cancelled"),
+    "redrive": ("Redrive {}?", "redriven"),
+    "rerun": ("Run {} again?", "enqueued again"),
+    "delete": ("Permanently delete {}?", "deleted"),
+}
+"""The question and the report of each action."""
+
+_COLUMNS: Final = (
+    *(Column("job"), Column("task", long=True, wrap=True), Column("queue"), Column("state")),
+    *(Column("enqueued"), Column("finished")),
+    *(Column("arguments", long=True), Column("waiting for, or error", long=True)),
+)
+
+
+def _ref(text: str) -> str:
+    if not isinstance(ref := job_id(text), str):
+        raise click.BadParameter(f"{text} is a job's number; pass its ref, which `search` shows")
+    return ref
+
+
+@click.command(short_help="Find jobs, and act on all that match.")
+@click.option("--task", metavar="NAME", help="Jobs of this task.")
+@click.option("--queue", metavar="NAME", help="Jobs in this named queue, queue or outbox.")
+@click.option(
+    "--state",
+    multiple=True,
+    metavar="STATE",
+    help="pending, running, succeeded, failed or cancelled. Can be repeated.",
+)
+@click.option(
+    "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
+)
+@click.option(
+    "headers", "--header", multiple=True, metavar="NAME=VALUE", help="A header. Can be repeated."
+)
+@click.option("--text", help="Text in the arguments or the last error, in any case.")
+@click.option("--since", metavar="TIME", help="Enqueued, run or finished since: 1d, 2026-01-31.")
+@click.option("--until", metavar="TIME", help="Enqueued before this time.")
+@click.option("--ref", type=_ref, metavar="REF", help="The job with this ref.id.")
+@click.option("--limit", type=LIMIT, help=f"Maximum number of jobs to list.  [default: {_PAGE}]")
+@click.option("--after", metavar="CURSOR", help="Continue after the previous page.")
+@click.option("--count", is_flag=True, help="Print the number of matches.")
+@click.option("--cancel", is_flag=True, help="Cancel the matches that are waiting or running.")
+@click.option("--redrive", is_flag=True, help="Redrive the matches that are dead.")
+@click.option("--rerun", is_flag=True, help="Run the finished and dead matches again, as new jobs.")
+@click.option("--delete", is_flag=True, help="Delete the matches that are kept finished jobs.")
+@click.option("every", "--all", is_flag=True, help="Allow an action without any filter.")
+@yes_option
+@json_option
+@url_option
+def search(
+    url: str | None,
+    limit: int | None,
+    after: str | None,
+    *,
+    count: bool,
+    every: bool,
+    yes: bool,
+    as_json: bool,
+    **options: Any,
+) -> None:
+    """List the waiting, running, dead and finished jobs that match all filters, newest first.
+
+    Finished jobs are found only if their App or task sets keep_finished.
+
+    An action applies to all matches, not to one page. It shows their number and asks first.
+    """
+    actions = [action for action in _ACTIONS if options.pop(action)]
+    # An unset shell variable must not widen an action to more jobs.
+    if any(value == "" or (isinstance(value, tuple) and "" in value) for value in options.values()):
+        raise click.UsageError("a filter is empty; give it a value or leave it out")
+    if len(actions) + count + (limit is not None or after is not None) > 1:
+        raise click.UsageError(
+            "pass only one of --count, --cancel, --redrive, --rerun and --delete; they cover all "
+            "matches, so they take no --limit or --after"
+        )
+
+    async def work(where: JobFilter) -> None:
+        async with opened(url) as store:
+            if where.task is not None:
+                kept = await Records(store).reader().finished_tasks()
+                where = attrs.evolve(where, task=await full_name(store, where.task, kept))
+            mention_shards()
+            fleet = Fleet(store)
+            if actions:
+                where = where.pinned(await store.now())
+                await _act(fleet, where, actions[0], yes=yes, as_json=as_json)
+            elif count:
+                number = await fleet.count_matching(where)
+                click.echo(json.dumps({"count": number} if as_json else number))
+            else:
+                await _list(fleet, where, limit or _PAGE, after, as_json=as_json)
+
+    try:
+        where = JobFilter.parse(**options)
+        if actions and where.is_empty and not every:
+            raise click.UsageError(f"pass a filter, or --all to {actions[0]} every job")
+        run(work(where))
+    except InvalidArgument as error:
+        raise click.UsageError(str(error)) from None
+
+
+@click.command(short_help="Run a finished or dead job again.")
+@click.argument("ref", type=_ref)
+@json_option
+@url_option
+def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
+    """Enqueue a new job with the same call as a finished or dead one, and print its ref.
+
+    REF is a task's ref.id. If a job with the same unique key is waiting or running, nothing is
+    enqueued and that job's ref is printed.
+    """
+
+    async def work() -> str:
+        async with opened(url) as store:
+            return ref_id(await Fleet(store).rerun(ref))
+
+    try:
+        new = run(work())
+    except InvalidArgument as error:
+        raise Refused(str(error)) from None
+    if as_json:
+        emit({"ref": ref_id(ref), "new_ref": new})
+    else:
+        click.echo(new)
+
+
+async def _list(
+    fleet: Fleet, where: JobFilter, limit: int, after: str | None, *, as_json: bool
+) -> None:
+    try:
+        jobs = await fleet.search(where, limit=limit, after=after)
+    except SearchTimeout as error:
+        _print(error.found, as_json=as_json)
+        raise Refused(f"{error}, or go on with --after {error.cursor}") from None
+    _print(jobs, as_json=as_json)
+    if len(jobs) == limit:
+        say(f"there may be more; go on with --after {jobs[-1].cursor}")
+    elif not jobs:
+        say("no job matches; finished jobs are found only while keep_finished keeps them")
+
+
+def _print(jobs: Sequence[JobSummary], *, as_json: bool) -> None:
+    if as_json:
+        for job in jobs:
+            emit(_fields(job))
+    elif jobs:
+        show(Sheet("", _COLUMNS, map(_row, jobs)))
+
+
+def _fields(job: JobSummary) -> dict[str, Any]:
+    fields = attrs.asdict(job, recurse=False) | {"ref": job.ref and ref_id(job.ref)}
+    if (reason := job.waiting_for) is not None:
+        blocker = reason.blocker and ref_id(reason.blocker)
+        fields["waiting_for"] = attrs.asdict(reason) | {"blocker": blocker}
+    return fields
+
+
+def _row(job: JobSummary) -> list[str]:
+    return [
+        ref_id(job.ref) if job.ref else str(job.id),
+        *(job.task or "-", job.queue or "-", job.state, iso_time(int(job.enqueued_at))),
+        iso_time(None if job.finished_at is None else int(job.finished_at)),
+        json.dumps(job.arguments, ensure_ascii=False)[:1000],
+        str(job.waiting_for or job.error or "-")[:1000],
+    ]
+
+
+async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_json: bool) -> None:
+    question, verb = _ACTIONS[action]
+    if number := await fleet.count_matching(where, action=action):
+        ask(question.format(some(number, "job")), yes=yes)
+        calls = {
+            "cancel": fleet.cancel_matching,
+            "redrive": fleet.redrive_matching,
+            "rerun": fleet.rerun_matching,
+            "delete": fleet.delete_finished,
+        }
+        result = await calls[action](where)
+    else:
+        result = BulkResult(0, await fleet.count_matching(where))
+    if as_json:
+        emit({"action": action, **attrs.asdict(result)})
+    else:
+        skipped = f", {result.skipped} skipped" if result.skipped else ""
+        click.echo(f"{some(result.done, 'job')} {verb}{skipped}")

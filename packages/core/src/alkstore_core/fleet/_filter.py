@@ -1,0 +1,236 @@
+"""The filters of a job search, and how they are read from text."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import re
+from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Any, Final, Self, TypeAlias, TypedDict
+
+from attrs import evolve, field, frozen
+
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.headers import is_ref
+from alkstore_core.payload import decode_payload, encode_stored, to_json
+from alkstore_core.support.durations import to_seconds, unix_time
+from alkstore_core.support.names import check_label
+from alkstore_core.support.quoting import quoted
+from alkstore_core.support.shards import split_id
+from alkstore_core.tasks._api.task import Task
+
+if TYPE_CHECKING:
+    from attrs import Attribute
+
+Moment: TypeAlias = float | datetime | timedelta
+
+STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
+_SYNONYMS: Final = {
+    "waiting": "pending",
+    "processing": "running",
+    "completed": "succeeded",
+    "dead": "failed",
+    "canceled": "cancelled",
+}
+_LAST_TIME: Final = 2.0**53
+
+
+class Filters(TypedDict, total=False):
+    """The keyword arguments of `Fleet.search`, which are the fields of `JobFilter`."""
+
+    task: str | Task[..., Any, Any] | None
+    queue: str | None
+    state: str | Iterable[str] | None
+    arguments: Mapping[str, object] | None
+    headers: Mapping[str, str] | None
+    text: str | None
+    since: Moment | None
+    until: Moment | None
+    ref: str | None
+
+
+@frozen
+class Typed:
+    """An argument's value as a person typed it, which matches that string or the JSON in it."""
+
+    text: str
+
+
+def readings(value: object) -> list[Any]:
+    """Return the JSON values that one of a filter's `arguments` stands for."""
+    if not isinstance(value, Typed):
+        return [value]
+    with contextlib.suppress(CodecError):
+        return [value.text, decode_payload(value.text.encode(errors="replace"))]
+    return [value.text]
+
+
+def _name(value: str | Task[..., Any, Any] | None) -> str | None:
+    name = value.name if isinstance(value, Task) else value
+    if name is not None and not (isinstance(name, str) and name):
+        raise InvalidArgument(f"task and queue must be names, not {quoted(value)}")
+    return name and check_label("key", name)
+
+
+def _states(value: str | Iterable[str] | None) -> tuple[str, ...]:
+    given = [*value] if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    states = {_SYNONYMS.get(name, name) for each in given if (name := str(each).lower())}
+    if value is not None and (len(states) < min(len(given), 1) or states.difference(STATES)):
+        raise InvalidArgument(f"state must be among {', '.join(STATES)}, not {quoted(value)}")
+    return tuple(state for state in STATES if state in states)
+
+
+def _stored(value: Any) -> Any:
+    if type(value) in {list, tuple}:
+        return [_stored(item) for item in value]
+    if type(value) is dict:
+        return {str(_stored(key)): _stored(item) for key, item in value.items()}
+    if value is None or isinstance(value, Typed):
+        return value
+    return decode_payload(encode_stored(to_json(value, type(value))))
+
+
+def _arguments(given: Mapping[str, object] | None) -> dict[str, Any]:
+    if not isinstance(given, Mapping | None):
+        raise InvalidArgument(f"arguments must be a dict of values by name, not {quoted(given)}")
+    try:
+        return dict(_stored(dict(given or {})))
+    except (CodecError, TypeError) as error:
+        raise InvalidArgument(f"cannot search for these arguments: {error}") from None
+
+
+def _headers(given: Mapping[str, str] | None) -> dict[str, str]:
+    if given is None:
+        return {}
+    if isinstance(given, Mapping) and all(isinstance(x, str) for x in (*given, *given.values())):
+        return dict(given)
+    raise InvalidArgument(f"headers must be a dict of strings, not {quoted(given)}")
+
+
+def _check_text(_: object, attribute: Attribute[Any], value: object) -> None:
+    if value is not None and not (isinstance(value, str) and value):
+        raise InvalidArgument(f"{attribute.name} must be a non-empty string, not {quoted(value)}")
+    if attribute.name == "ref" and value is not None and not is_ref(split_id(str(value))[1]):
+        raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(value)}")
+
+
+def _check_moment(_: object, attribute: Attribute[Any], value: object) -> None:
+    if isinstance(value, datetime):
+        unix_time(attribute.name, value, round_up=False)
+    elif isinstance(value, timedelta) and value >= timedelta(0):
+        return
+    elif value is not None and not (type(value) in {int, float} and abs(value) < _LAST_TIME):  # type: ignore[arg-type]
+        raise InvalidArgument(
+            f"{attribute.name} must be an aware datetime, Unix seconds or a positive timedelta "
+            f"before now, not {quoted(value)}"
+        )
+
+
+@frozen(kw_only=True)
+class JobFilter:
+    """Describes the jobs to find. A job must match every field that is set.
+
+    Raises:
+        InvalidArgument: A value has the wrong type, or names no state.
+
+    """
+
+    task: str | None = field(default=None, converter=_name)
+    """A task, or its full name."""
+    queue: str | None = field(default=None, converter=_name)
+    """A named queue, `TASK@QUEUE`, a plain queue or an outbox."""
+    state: tuple[str, ...] = field(default=None, converter=_states)
+    """One or more of `pending`, `running`, `succeeded`, `failed` (or `dead`) and `cancelled`."""
+    arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
+    """Values by parameter name. They are compared in their stored form, as JSON."""
+    headers: dict[str, str] = field(default=None, converter=_headers, hash=False)
+    text: str | None = field(default=None, validator=_check_text)
+    """Text that occurs in the arguments or the last error, ignoring case."""
+    since: Moment | None = field(default=None, validator=_check_moment)
+    """Jobs that were enqueued, ran or finished at this time or later. A `timedelta` means ago."""
+    until: Moment | None = field(default=None, validator=_check_moment)
+    """Jobs that were enqueued before this time."""
+    ref: str | None = field(default=None, validator=_check_text)
+    """A `TaskRef.id`."""
+
+    @classmethod
+    def parse(
+        cls,
+        *,
+        task: str | None = None,
+        queue: str | None = None,
+        state: Iterable[str] = (),
+        arguments: Iterable[str] = (),
+        headers: Iterable[str] = (),
+        text: str | None = None,
+        since: str | None = None,
+        until: str | None = None,
+        ref: str | None = None,
+    ) -> Self:
+        """Read filters from the text of a command line or a form. Empty text sets no filter.
+
+        Arguments and headers are `NAME=VALUE`; `order=4711` matches the number and the string. A
+        time is a duration before now such as `1d`, Unix seconds, or ISO 8601 (UTC by default).
+        """
+        return cls(
+            task=task or None,
+            queue=queue or None,
+            state=[name.strip() for each in state for name in each.split(",") if name.strip()],
+            arguments={name: Typed(value) for name, value in _pairs("argument", arguments).items()},
+            headers=_pairs("header", headers),
+            text=text or None,
+            since=_parse_moment("since", since),
+            until=_parse_moment("until", until),
+            ref=(ref or "").strip() or None,
+        )
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether no filter is set, so that every job matches."""
+        return self == JobFilter()
+
+    def period(self, now: float) -> tuple[float, float]:
+        """Return `since` and `until` as Unix seconds. A missing one is far away."""
+        return _seconds(self.since, now, -_LAST_TIME), _seconds(self.until, now, _LAST_TIME)
+
+    def pinned(self, now: float) -> Self:
+        """Return a copy with absolute times, which omits jobs enqueued after the second `now`."""
+        since, until = self.period(now)
+        until = min(until, math.floor(now) + 1)
+        return evolve(self, since=None if self.since is None else since, until=until)
+
+
+def _seconds(moment: Moment | None, now: float, default: float) -> float:
+    if isinstance(moment, timedelta):
+        return now - moment.total_seconds()
+    if isinstance(moment, datetime):
+        return moment.timestamp()
+    return default if moment is None else moment
+
+
+def _pairs(kind: str, texts: Iterable[str]) -> dict[str, str]:
+    pairs: dict[str, str] = {}
+    for name, equals, value in (text.partition("=") for text in texts if text):
+        if not (name and equals):
+            raise InvalidArgument(f"{kind} {quoted(name + equals + value)} must be NAME=VALUE")
+        if pairs.setdefault(name, value) != value:
+            raise InvalidArgument(f"{kind} {quoted(name)} is given twice, but has only one value")
+    return pairs
+
+
+def _parse_moment(name: str, given: str | None) -> Moment | None:
+    if not (text := (given or "").strip()):
+        return None
+    # A shorter number is more likely a duration without its unit than a time in 1970.
+    if re.fullmatch(r"[0-9]{9,12}(\.[0-9]+)?", text):
+        return float(text)
+    with contextlib.suppress(TypeError, OverflowError):
+        return timedelta(seconds=to_seconds(text))
+    with contextlib.suppress(ValueError):
+        moment = datetime.fromisoformat(text)
+        return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+    raise InvalidArgument(
+        f"{name} must be a duration such as 90m or 1d, a time such as 2026-01-31T12:00Z, or Unix "
+        f"seconds, not {quoted(text)}"
+    )

@@ -1,0 +1,131 @@
+"""Enqueue a new job with the call of a finished or dead one."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from typing import TYPE_CHECKING, Any, Final, cast
+
+from alkstore_core._finished import KEEP_HEADER, as_job
+from alkstore_core._records import ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.status import is_sent
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.payload import decode_payload, encode_stored
+from alkstore_core.support.names import split_task_queue
+from alkstore_core.tasks._api.alerts import ALERT_HEADER
+from alkstore_core.tasks._enqueuing.producer import KeyDigest, NewJob, write_many
+from alkstore_core.tasks._enqueuing.sending import RemoteTask
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.tasks._enqueuing.producer import CallOptions
+    from alkstore_core.values import Job
+
+_TRACE: Final = re.compile(
+    r"traceparent|tracestate|baggage|b3|x-b3-.*|uber-trace-id|x-amzn-trace-id|sentry-trace",
+    re.IGNORECASE,
+)
+_OPTIONS: Final = {
+    keys.LOCK_HEADER: ("lock", str),
+    keys.TIMEOUT_HEADER: ("timeout", float),
+    keys.KEY_HEADER: ("unique_key", KeyDigest),
+    keys.UNIQUE_HEADER: ("unique_key", KeyDigest),
+    layout.GROUP_HEADER: ("group", str),
+    layout.CONCURRENCY_HEADER: ("group_concurrency", int),
+    layout.RATE_HEADER: ("group_rate_limit", str),
+}
+"""The call option that each header stores, and its type."""
+
+
+class Reruns:
+    """Runs jobs again, reading what workers have published about each task once."""
+
+    def __init__(self, records: Records, names: TaskNames, now: int) -> None:
+        self._records, self._names, self._now = records, names, now
+        self._tasks: dict[str, RemoteTask] = {}
+
+    @classmethod
+    async def read(cls, records: Records) -> Reruns:
+        """Prepare to run the jobs of a store again."""
+        return cls(records, await TaskNames.read(records.store), await records.store.now())
+
+    async def one(self, ref: str) -> str:
+        """Run a job again, and return the new job's ref or that of its unique key's holder."""
+        if (job := await self._records.find_job(ref)) and not layout.has_ended(job, self._now):
+            raise InvalidArgument(f"job {ref} has not finished; wait for it, or cancel it first")
+        if not (jobs := await self._ended([ref])):
+            raise InvalidArgument(
+                f"there is no job {ref}; a finished job can run again only while keep_finished "
+                "keeps it"
+            )
+        return await (await self._new_job(jobs[0])).commit(self._records)
+
+    async def many(self, refs: Sequence[str]) -> int:
+        """Run jobs again in one transaction, and return how many new jobs there are."""
+        new = []
+        for job in await self._ended(refs):
+            with contextlib.suppress(CodecError, InvalidArgument):
+                new.append(await self._new_job(job))
+        async with self._records.transaction() as session:
+            holders = await write_many(session, new)
+        return sum(job.ref == holder for job, holder in zip(new, holders, strict=True))
+
+    async def _ended(self, refs: Sequence[str]) -> list[Job]:
+        reader = self._records.reader()
+        stored = await reader.find_jobs(refs)
+        found = {ref_of(job): job for job in stored if layout.has_ended(job, self._now)}
+        found |= {job.ref: as_job(job) for job in await reader.get_finished(refs)}
+        return [found[ref] for ref in refs if ref in found]
+
+    async def _new_job(self, job: Job) -> NewJob:
+        if not job.payload:
+            raise InvalidArgument(f"the arguments of job {ref_of(job)} were too large to keep")
+        is_task = job.queue in self._names.defaults
+        name, queue = (job.queue, None) if is_task else split_task_queue(job.queue)
+        if name not in self._tasks:
+            self._tasks[name] = await RemoteTask.read(self._records, name)
+        task, options = self._tasks[name].stand_in(_options_of(job, queue))
+        if queue is not None:
+            task.named_queues = (queue,)
+        # This process has no App, so the worker that claims the job calls the `on_enqueue` hooks.
+        given = keys.NEEDS_HOOKS + (",priority" if _has_priority(job) else "")
+        options["headers"] = {**(options["headers"] or {}), keys.SENT_HEADER: given}
+        clock = self._records.runtime.engine.clock
+        return NewJob(task, _payload_of(job, self._now), options, clock, hooks="skip")
+
+
+def _has_priority(job: Job) -> bool:
+    """Return false if a job was sent by name and ended before it got its task's priority."""
+    return not is_sent(job) or "priority" in (job.headers or {})[keys.SENT_HEADER]
+
+
+def _options_of(job: Job, queue: str | None) -> CallOptions:
+    headers = job.headers or {}
+    options: dict[str, Any] = {
+        option: kind(headers[name]) for name, (option, kind) in _OPTIONS.items() if name in headers
+    }
+    options["headers"] = {
+        name: value
+        for name, value in headers.items()
+        if name in {ALERT_HEADER, KEEP_HEADER}
+        or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
+    }
+    if keys.UNIQUE_HEADER in headers:
+        options["unique_until"] = "started"
+    if _has_priority(job):
+        options["priority"] = job.priority
+    return cast("CallOptions", options | {"queue": queue})
+
+
+def _payload_of(job: Job, now: int) -> bytes:
+    """Return the job's payload. That of a `django.tasks` job has times, which are renewed."""
+    if job.payload.startswith(b'{"call":{"task":'):
+        match decode_payload(job.payload):
+            case {"call": {"backend": _, "run_after": _, "enqueued_at": _} as call}:
+                return encode_stored({"call": {**call, "run_after": None, "enqueued_at": now}})
+    return job.payload

@@ -1,0 +1,225 @@
+"""Walk through live, dead and finished jobs, newest first, in short steps.
+
+Live and dead jobs are read in the order of their ids, and finished jobs by enqueue time and id. A
+job keeps both when it finishes. Each stretch of the order is read first among the live and dead
+jobs and then among the finished ones, so a job that finishes meanwhile is not missed.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import math
+import re
+import time
+from typing import TYPE_CHECKING, Final, NamedTuple
+from urllib.parse import unquote
+
+from alkstore_core._state import keys
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
+from alkstore_core.fleet._access import stored_ref
+from alkstore_core.fleet._filter import STATES, JobFilter
+from alkstore_core.fleet._summaries import (
+    JobSummary,
+    Matcher,
+    summarize,
+    summarize_finished,
+    words_of,
+)
+from alkstore_core.spi._search import Position, Scan
+from alkstore_core.support.names import backing_queue, outbox_behind
+from alkstore_core.support.quoting import quoted
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.spi import FinishedJob
+    from alkstore_core.values import Job
+
+TIMEOUT_S: Final = 2.0
+FIRST_SPAN: Final = 2000
+MAX_SPAN: Final = 128_000
+MAX_LIMIT: Final = 1000
+STEP_S: Final = 0.05
+"""A step examines more rows than the one before if that took less than this, or else fewer."""
+
+_FAR: Final = 2**63 - 1
+_END: Final = Position(-_FAR, 0)
+
+
+class SearchTimeout(AlkstoreError):  # noqa: N818 - like the other errors.
+    """A search has stopped because it took too long. The message says how to narrow it."""
+
+    found: Sequence[JobSummary] = ()
+    """The jobs that `Fleet.search` had found."""
+    cursor: str = ""
+    """Where the search stopped. Pass it as `after` to go on."""
+
+
+class Cursor(NamedTuple):
+    """How far a search has come: the lowest live or dead id, and the lowest finished position."""
+
+    id: int = _FAR
+    position: Position = Position(_FAR, 0)
+
+    def __str__(self) -> str:
+        return f"{self.id}_{self.position.time}_{self.position.id}"
+
+    @classmethod
+    def parse(cls, after: JobSummary | str | None) -> Cursor:
+        """Read the `after` argument of a search."""
+        if after is None:
+            return cls()
+        text = after.cursor if isinstance(after, JobSummary) else str(after)
+        if re.fullmatch(r"[0-9]{1,19}_-?[0-9]{1,19}_-?[0-9]{1,19}", text):
+            id_, *position = numbers = [int(part) for part in text.split("_")]
+            if max(map(abs, numbers)) <= _FAR:
+                return cls(id_, Position(*position))
+        raise InvalidArgument(f"after must be a result or its cursor, not {quoted(after)}")
+
+
+class Found(NamedTuple):
+    """A matching job, its place in the order, and the row that it was read from."""
+
+    cursor: Cursor
+    summary: JobSummary
+    row: Job | FinishedJob
+
+
+class Search:
+    """One pass over the jobs that match a filter. It holds no snapshot between its steps."""
+
+    def __init__(
+        self, records: Records, wanted: JobFilter, timeout: float | None, job_id: int | None = None
+    ) -> None:
+        if timeout is not None and not (isinstance(timeout, int | float) and timeout >= 0):
+            raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
+        self._records, self._wanted, self._timeout = records, wanted, timeout
+        self._job_id = job_id
+        self._stepped_at = self._began_at = time.monotonic()
+
+    async def run(self, at: Cursor, batch: int = MAX_LIMIT) -> AsyncGenerator[Found]:
+        """Yield the matches after a cursor. `batch` is how many the caller expects to need.
+
+        Raises:
+            SearchTimeout: The time is up, and there is more to examine.
+
+        """
+        await self._prepare(min(batch, MAX_LIMIT))
+        if self._wanted.ref is not None:
+            for found in await self._by_ref(stored_ref(self._wanted.ref)) if at.id else ():
+                yield found
+            return
+        at = Cursor(at.id, min(at.position, Position(self._scan.until, 0)))
+        while at.id or at.position > _END:
+            waiting, end = await self._unfinished(at)
+            refs = {found.summary.ref for found in waiting}
+            while True:
+                batch_, floor = await self._finished(at, end.position, refs)
+                while waiting and waiting[-1].cursor.position >= floor:
+                    batch_.append(waiting.pop())
+                for found in sorted(batch_, key=lambda each: each.cursor.position, reverse=True):
+                    at = Cursor(min(at.id, found.cursor.id), found.cursor.position)
+                    yield found._replace(cursor=at)
+                at = end if floor <= end.position else Cursor(at.id, floor)
+                self._end_step(at)
+                if at is end:
+                    break
+
+    async def _prepare(self, limit: int) -> None:
+        store, wanted = self._records.store, self._wanted
+        self._now, var_keywords = await store.now(), {}
+        if wanted.arguments:
+            with contextlib.suppress(NotSupported):
+                async for stored in self._records.scan(keys.OPTIONS):
+                    task = unquote(stored.key.removeprefix(keys.OPTIONS))
+                    var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
+        self._matches = matcher = Matcher(wanted, self._now, var_keywords)
+        self._scan = Scan(
+            *(wanted.state or STATES, wanted.task, wanted.queue),
+            *(math.floor(matcher.since), math.ceil(matcher.until)),
+            *(matcher.needles(), FIRST_SPAN, limit, self._job_id),
+        )
+        names = await TaskNames.read(store)
+        self._homes: dict[str, tuple[str | None, str | None]] = {
+            **{task: (task, None) for task in names.defaults},
+            **await names.pairs(names.stored),
+        }
+        self._queues = [*names.stored, *map(backing_queue, await store.outboxes())]
+        if wanted.queue is not None:
+            self._queues = [q for q in self._queues if wanted.queue in {q, self._home(q)[1]}]
+        # Any other name may be that of a `django.tasks` or Celery task, which only payloads have.
+        if wanted.task in {*names.stored, *(task for task, _ in self._homes.values() if task)}:
+            self._queues = [q for q in self._queues if wanted.task in {q, self._home(q)[0]}]
+        self._is_inner_task = wanted.task is not None and not any(
+            wanted.task in {queue, self._home(queue)[0]} for queue in self._queues
+        )
+
+    def _home(self, queue: str) -> tuple[str | None, str | None]:
+        return self._homes.get(queue) or (None, outbox_behind(queue))
+
+    async def _by_ref(self, ref: str) -> list[Found]:
+        row: Job | FinishedJob
+        if job := await self._records.find_job(ref):
+            row, summary = job, summarize(job, *self._home(job.queue), self._now)
+        elif kept := await self._records.reader().get_finished((ref,)):
+            row, summary = kept[0], summarize_finished(kept[0])
+        else:
+            return []
+        return [Found(Cursor(0, _END), summary, row)] if self._matches(summary) else []
+
+    async def _unfinished(self, at: Cursor) -> tuple[list[Found], Cursor]:
+        """Return the next live and dead matches, newest last, and the end of their stretch."""
+        scan = self._scan
+        if not (at.id and self._queues and {"pending", "running", "failed"} & {*scan.states}):
+            return [], Cursor(0, _END)
+        if self._is_inner_task:
+            scan = scan._replace(needles=[*words_of(scan.task), *scan.needles])
+        jobs, floor = await self._records.reader().search_jobs(scan, self._queues, at.id)
+        found, position = [], at.position
+        for job in jobs:
+            if self._matches(summary := summarize(job, *self._home(job.queue), self._now)):
+                # Times can disagree with ids, as after a clock change. Positions must never rise.
+                position = min(position, Position(job.created_at, job.id))
+                found.append(Found(Cursor(job.id, position), summary, job))
+        return found[::-1], Cursor(floor.id, min(position, floor)) if floor else Cursor(0, _END)
+
+    async def _finished(
+        self, at: Cursor, floor: Position, seen: set[str | None]
+    ) -> tuple[list[Found], Position]:
+        """Return the next finished matches down to `floor`, and the lowest position examined."""
+        if at.position <= floor or {"succeeded", "cancelled"}.isdisjoint(self._scan.states):
+            return [], floor
+        jobs, floor = await self._records.reader().search_finished(self._scan, at.position, floor)
+        return [
+            Found(Cursor(at.id, Position(job.enqueued_at, job.job_id)), summary, job)
+            for job in jobs
+            if job.ref not in seen and self._matches(summary := summarize_finished(job))
+        ], floor
+
+    def _end_step(self, at: Cursor) -> None:
+        scan, now = self._scan, time.monotonic()
+        factor = 2 if now - self._stepped_at < STEP_S else 0.75
+        span = min(max(int(scan.span * factor), FIRST_SPAN), MAX_SPAN)
+        self._scan = scan._replace(span=span, limit=min(2 * scan.limit, MAX_LIMIT))
+        self._stepped_at = now
+        is_late = self._timeout is not None and now - self._began_at >= self._timeout
+        if is_late and (at.id or at.position > _END):
+            error = SearchTimeout(
+                f"the search stopped after {self._timeout:g} s; narrow it with a task, a state, or "
+                "a shorter period between since and until"
+            )
+            error.cursor = str(at)
+            raise error
+
+
+async def find_kept(records: Records, job_id: int, task: str | None) -> JobSummary | None:
+    """Return the finished job with this id, or raise `SearchTimeout`. No index has the ids."""
+    wanted = JobFilter(task=task, state=("succeeded", "cancelled"))
+    async with contextlib.aclosing(Search(records, wanted, TIMEOUT_S, job_id).run(Cursor())) as run:
+        async for found in run:
+            if found.summary.id == job_id:
+                return found.summary
+    return None

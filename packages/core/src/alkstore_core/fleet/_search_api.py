@@ -1,0 +1,277 @@
+"""The part of `Fleet` that searches jobs, runs them again, and acts on all matches."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Unpack
+
+from attrs import evolve, fields_dict, frozen
+
+from alkstore_core._finished import as_job
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._filter import STATES, JobFilter
+from alkstore_core.fleet._reasons import explain
+from alkstore_core.fleet._rerun import Reruns
+from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, SearchTimeout
+from alkstore_core.headers import is_ref
+from alkstore_core.integers import check_i64
+from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.quoting import quoted
+from alkstore_core.support.shards import public_id, split_id
+from alkstore_core.tasks._stores.directory import shard_of
+from alkstore_core.values import Job
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Sequence
+
+    from alkstore_core.fleet._filter import Filters
+    from alkstore_core.fleet._summaries import JobSummary
+    from alkstore_core.queues import JobSource
+
+Action = Literal["cancel", "redrive", "rerun", "delete"]
+
+MAX_RESULTS: Final = 10_000
+BATCH: Final = 200
+
+_STATES: Final = {
+    "cancel": ("pending", "running"),
+    "redrive": ("failed",),
+    "rerun": ("succeeded", "failed", "cancelled"),
+    "delete": ("succeeded", "cancelled"),
+}
+
+
+@frozen
+class BulkResult:
+    """What an action on all matching jobs has done."""
+
+    done: int
+    skipped: int
+    """The matches that the action does not apply to, or that had changed by their turn."""
+
+
+class _Target(NamedTuple):
+    queue: str
+    id: int
+    ref: str
+
+
+class FleetSearch(FleetAccess):
+    """The methods of `Fleet` that take filters: a `JobFilter`, its fields as keywords, or both."""
+
+    if TYPE_CHECKING:
+
+        async def cancel(self, queue: str | JobSource, job_id: int) -> bool: ...
+
+    async def search(
+        self,
+        where: JobFilter | None = None,
+        /,
+        *,
+        limit: int = 50,
+        after: JobSummary | str | None = None,
+        timeout: float | None = TIMEOUT_S,  # noqa: ASYNC109 - it ends the search between steps.
+        **filters: Unpack[Filters],
+    ) -> list[JobSummary]:
+        """Find waiting, running, dead and finished jobs, the most recently enqueued first.
+
+        Args:
+            where: The filters as one value.
+            limit: The most jobs to return, up to 10,000. A shorter page is the last.
+            after: The last result of the previous page, or its `cursor`.
+            timeout: The seconds after which to give up, or `None` for no limit.
+            filters: The fields of `JobFilter`, such as `task`, `state` and `arguments`.
+
+        Raises:
+            InvalidArgument: A filter, `limit` or `after` is invalid.
+            SearchTimeout: The time ran out before the page was full.
+
+        """
+        if not 1 <= check_i64("limit", limit) <= MAX_RESULTS:
+            raise InvalidArgument(f"limit must be from 1 to {MAX_RESULTS}, not {limit}")
+        search, page = Search(self._records, _combined(where, filters), timeout), []
+        try:
+            async with contextlib.aclosing(search.run(Cursor.parse(after), limit)) as matches:
+                async for found in matches:
+                    page.append(found)
+                    if len(page) == limit:
+                        break
+        except SearchTimeout as error:
+            error.found = await self._completed(page)
+            raise
+        return await self._completed(page)
+
+    async def rerun(self, ref: str) -> str:
+        """Enqueue a new job with the call of a finished or dead job, and return its `TaskRef.id`.
+
+        The new job has the same arguments, headers, queue, priority, timeout, lock, group and
+        unique key. If another job holds that key, nothing is enqueued and that job's id is
+        returned. The old job stays as it is.
+
+        Raises:
+            InvalidArgument: The job is unknown, is no longer kept, or has not finished.
+
+        """
+        if not is_ref(stored := stored_ref(ref)):
+            raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(ref)}")
+        new = await (await Reruns.read(self._records)).one(stored)
+        return public_id(split_id(str(ref))[0] or shard_of(self._store), new)
+
+    async def count_matching(
+        self,
+        where: JobFilter | None = None,
+        /,
+        *,
+        action: Action | None = None,
+        limit: int | None = None,
+        timeout: float | None = None,  # noqa: ASYNC109
+        **filters: Unpack[Filters],
+    ) -> int:
+        """Count the matching jobs.
+
+        Args:
+            where: The filters as one value.
+            action: Count only the jobs that this action applies to.
+            limit: Stop counting at this number.
+            timeout: The seconds after which to raise `SearchTimeout`.
+            filters: The fields of `JobFilter`.
+
+        """
+        wanted, count = _combined(where, filters), 0
+        if action is not None:
+            if action not in _STATES:
+                raise InvalidArgument(f"action must be one of {[*_STATES]}, not {quoted(action)}")
+            if not (states := set(wanted.state or STATES).intersection(_STATES[action])):
+                return 0
+            wanted = evolve(wanted, state=states)
+        if limit is not None and check_i64("limit", limit) < 1:
+            raise InvalidArgument(f"limit must be at least 1, not {limit}")
+        async with contextlib.aclosing(Search(self._records, wanted, timeout).run(Cursor())) as run:
+            async for found in run:
+                count += action is None or _applies(action, found)
+                if count == limit:
+                    break
+        return count
+
+    async def cancel_matching(
+        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Cancel each matching job that is waiting or running, as `cancel` does."""
+
+        async def cancel(targets: Sequence[_Target]) -> int:
+            (target,) = targets
+            # A job's id changes if a worker applies its task's options, but its ref does not.
+            job = await self._records.locate_job(target.ref) if target.ref else None
+            return await self.cancel(self._queue(target.queue), (job or target).id)
+
+        return await self._act("cancel", _combined(where, filters), cancel, 1)
+
+    async def redrive_matching(
+        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Redrive each matching dead job, oldest first."""
+
+        async def redrive(targets: Sequence[_Target]) -> int:
+            return await self._queue(targets[0].queue).redrive(targets[0].id) is not None
+
+        return await self._act("redrive", _combined(where, filters), redrive, 1)
+
+    async def rerun_matching(
+        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Call `rerun` for each matching finished or dead job of a task, oldest first.
+
+        A job whose unique key is held counts as skipped.
+        """
+        reruns = await Reruns.read(self._records)
+
+        async def rerun(targets: Sequence[_Target]) -> int:
+            return await reruns.many([target.ref for target in targets])
+
+        return await self._act("rerun", _combined(where, filters), rerun, BATCH)
+
+    async def delete_finished(
+        self,
+        where: JobFilter | None = None,
+        /,
+        *,
+        all: bool = False,  # noqa: A002 - like the command's flag.
+        **filters: Unpack[Filters],
+    ) -> BulkResult:
+        """Delete the matching entries of succeeded and cancelled jobs. Dead jobs stay.
+
+        Raises:
+            InvalidArgument: There is no filter, and `all` is not true.
+
+        """
+        if (wanted := _combined(where, filters)).is_empty and not all:
+            raise InvalidArgument("pass a filter, or all=True to delete every finished job")
+
+        async def delete(targets: Sequence[_Target]) -> int:
+            session = await self._records.writer()
+            return await session.forget_finished([target.ref for target in targets])
+
+        return await self._act("delete", wanted, delete, BATCH)
+
+    async def _act(
+        self,
+        action: Action,
+        wanted: JobFilter,
+        apply: Callable[[Sequence[_Target]], Awaitable[int]],
+        batch: int,
+    ) -> BulkResult:
+        # List the jobs before changing any, so that the action cannot reach the jobs it creates.
+        targets, matched, done = [], 0, 0
+        async for found in Search(self._records, wanted, None).run(Cursor()):
+            matched += 1
+            if _applies(action, found):
+                job = found.summary
+                targets.append(_Target(sys.intern(job.engine_queue), job.id, job.ref or ""))
+        # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
+        # because cancelling the first job of a group lets the next one start.
+        if action != "cancel":
+            targets.reverse()
+        try:
+            for start in range(0, len(targets), batch):
+                done += await apply(targets[start : start + batch])
+        except BaseException as error:
+            error.add_note(f"The {action} had been done for {done} of {len(targets)} jobs.")
+            raise
+        return BulkResult(done, matched - done)
+
+    def _queue(self, name: str) -> JobSource:
+        outbox = outbox_behind(name)
+        return self._store.queue(name) if outbox is None else self._store.outbox(outbox).backing
+
+    async def _completed(self, page: Sequence[Found]) -> list[JobSummary]:
+        """Add the fields that cost too much to compute for every candidate."""
+        jobs = [row if isinstance(row, Job) else as_job(row) for _, _, row in page]
+        pending = [j for j, f in zip(jobs, page, strict=True) if f.summary.state == "pending"]
+        reasons = iter(await explain(self._store, pending) if pending else ())
+        shard = shard_of(self._store)
+        return [
+            evolve(
+                summary,
+                ref=summary.ref and public_id(shard, summary.ref),
+                engine_queue=job.queue,
+                waiting_for=next(reasons) if summary.state == "pending" else None,
+                cursor=str(cursor),
+            )
+            for (cursor, summary, _), job in zip(page, jobs, strict=True)
+        ]
+
+
+def _combined(where: JobFilter | None, filters: Filters) -> JobFilter:
+    if not isinstance(where, JobFilter | None):
+        raise InvalidArgument(f"pass a JobFilter or keywords such as task=, not {quoted(where)}")
+    if unknown := filters.keys() - (known := fields_dict(JobFilter)):
+        raise TypeError(f"there is no filter {min(unknown)!r}; use {', '.join(known)}")
+    return evolve(where or JobFilter(), **filters)
+
+
+def _applies(action: Action, found: Found) -> bool:
+    if action == "redrive":  # An expired job has failed, but is not dead until it is swept.
+        return isinstance(found.row, Job) and found.row.died_at is not None
+    return found.summary.state in _STATES[action] and bool(action != "rerun" or found.summary.ref)

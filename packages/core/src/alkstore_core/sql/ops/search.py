@@ -1,0 +1,231 @@
+"""Read the candidates of a search, newest first, examining a bounded number of rows per step."""
+
+from __future__ import annotations
+
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, Final
+
+from sqlalchemy import (
+    BigInteger,
+    Text,
+    and_,
+    bindparam,
+    cast,
+    func,
+    literal_column,
+    null,
+    or_,
+    select,
+    tuple_,
+    union_all,
+)
+
+from alkstore_core.spi import FinishedJob
+from alkstore_core.spi._search import Position
+from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
+from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
+from alkstore_core.sql.ops import finished
+from alkstore_core.sql.ops.inspection import distinct
+from alkstore_core.sql.rows import job_from_row
+from alkstore_core.sql.tables import (
+    DELAYED,
+    EXPIRED,
+    PREFIX,
+    PROCESSING,
+    READY,
+    dead_jobs,
+    finished_jobs,
+    jobs,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from sqlalchemy import CompoundSelect, Select, Table
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.spi._search import Scan
+    from alkstore_core.sql.op import Op
+    from alkstore_core.values import Job
+
+FEW: Final = 20_000
+"""Up to this many jobs are found through their queues' indexes, which are not in id order."""
+
+LONG_S: Final = 3600
+"""A finished job is in the partial index of long-lived jobs if it existed for longer than this."""
+
+_NEEDLES: Final = ("needle_1", "needle_2", "needle_3")
+
+
+def _literal(text: str) -> ColumnElement[str]:
+    return literal_column(f"'{text}'", Text)
+
+
+def _text(name: str) -> ColumnElement[str]:
+    return bindparam(name, type_=Text)
+
+
+def _has_needles(first: ColumnElement[Any], *others: ColumnElement[Any]) -> ColumnElement[bool]:
+    for other in others:
+        first = first.op("||")(func.coalesce(other, _literal("")))
+    # The C collation is several times faster, and lowers "I" to "i" whatever the locale.
+    text = func.lower(by_dialect(first.op("COLLATE")(literal_column('"C"')), sqlite=first))
+    bare = text
+    for unwanted in ' "':
+        bare = func.replace(bare, _literal(unwanted), _literal(""))
+    # Few rows have the word, and only those pay for the replacements.
+    tests = {"word": text} | dict.fromkeys(_NEEDLES, bare)
+    return and_(*(_text(name).is_(None) | on.like(_text(name)) for name, on in tests.items()))
+
+
+def _patterns(needles: Sequence[str]) -> dict[str, str | None]:
+    # "_" needs no escape, because a pattern may match too much.
+    word = max((each.rpartition(":")[2] for each in needles), key=len, default="")
+    texts = zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)
+    return {name: f"%{text}%" if text else None for name, text in texts}
+
+
+def _wants(state: str) -> ColumnElement[bool]:
+    return argument(state) == ONE
+
+
+def _parameters(scan: Scan) -> dict[str, Any]:
+    states = ("pending", "running", "succeeded", "failed", "cancelled")
+    return scan._asdict() | _patterns(scan.needles) | {s: int(s in scan.states) for s in states}
+
+
+_queues = select(Elements("queues").text)
+_since, _before_id = argument("since"), argument("before_id")
+
+
+def _ids(table: Table, *conditions: ColumnElement[bool]) -> Select[int]:
+    return select(table.c.id).where(in_rows(table.c.queue, _queues), *conditions).correlate(None)
+
+
+_live_ids = (
+    _ids(jobs, _wants("pending"), jobs.c.state == READY),
+    _ids(jobs, _wants("pending"), jobs.c.state == DELAYED),
+    _ids(jobs, jobs.c.state == PROCESSING),
+    _ids(jobs, _wants("failed"), jobs.c.state.in_([DELAYED, EXPIRED, READY]), expired),
+)
+_dead_ids = _ids(dead_jobs, _wants("failed"))
+_all_ids = union_all(*_live_ids, _dead_ids).subquery("ids")
+COUNT = select(func.count()).select_from(up_to("few", select(_all_ids.c.id)).subquery("few"))
+
+
+def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Select[Any]:
+    c = table.c
+    if table is jobs:
+        claimed, is_expired = unindexed(c.state) == PROCESSING, c.expires_at + ZERO <= NOW
+        died_at: ColumnElement[int] = cast(null(), BigInteger).label("died_at")
+        latest = or_(claimed, c.created_at >= _since, is_expired)
+        wanted = or_(_wants("pending"), claimed, is_expired)
+    else:
+        died_at = c.died_at
+        latest, wanted = c.died_at + ZERO >= _since, _wants("failed")
+    # Unlike `convert_from`, `encode` cannot fail, and it leaves ASCII letters as they are.
+    payload = by_dialect(func.encode(c.payload, _literal("escape")), sqlite=cast(c.payload, Text))
+    key = c.id if by_id else c.id + ZERO
+    found = select(*(c[column.name] for column in jobs.c), died_at).where(
+        *(*conditions, key < _before_id, wanted, latest, c.created_at < argument("until")),
+        _has_needles(payload, c.headers, c.last_error),
+    )
+    return select(
+        up_to("limit", found.order_by(key.desc())).subquery(
+            f"newest_{table.name.removeprefix(PREFIX)}"
+        )
+    )
+
+
+def _in_window(table: Table) -> Select[Any]:
+    of_queues = hashed(unindexed(table.c.queue).in_(_queues))
+    return _newest(table, table.c.id >= argument("floor_id"), of_queues, by_id=True)
+
+
+def _edge(table: Table) -> Select[Any]:
+    below = select(table.c.created_at, table.c.id).where(table.c.id < _before_id)
+    edge = below.order_by(table.c.id.desc()).limit(ONE).offset(argument("span"))
+    return select(edge.subquery(f"edge_{table.name.removeprefix(PREFIX)}"))
+
+
+# One statement reads both tables, so that a job that dies meanwhile is found in exactly one.
+_live = union_all(*_live_ids).subquery("live")
+OF_QUEUES: CompoundSelect[Any] = union_all(
+    _newest(jobs, in_rows(jobs.c.id, select(_live.c.id)), by_id=False),
+    _newest(dead_jobs, in_rows(dead_jobs.c.id, _dead_ids), by_id=False),
+)
+EDGES: CompoundSelect[Any] = union_all(_edge(jobs), _edge(dead_jobs))
+IN_WINDOW: CompoundSelect[Any] = union_all(_in_window(jobs), _in_window(dead_jobs))
+
+_f = finished_jobs.c
+_position = tuple_(_f.enqueued_at, _f.job_id)
+_stored_queue = func.coalesce(_f.task.concat(_literal("@")).concat(_f.queue), _f.task)
+
+
+def _finished(*index: ColumnElement[bool]) -> tuple[Select[Any], Select[Any]]:
+    """Build the statements that find the end of a window in an index, and the jobs in it."""
+    window = (
+        select(_f.enqueued_at, _f.job_id)
+        .where(*index, _position < tuple_(argument("before_time"), _before_id))
+        .where(_position >= tuple_(argument("floor_time"), argument("floor_id")))
+        .order_by(_f.enqueued_at.desc(), _f.job_id.desc())
+    )
+    found = window.with_only_columns(*finished.columns.values()).where(
+        finished.is_kept,
+        _f.finished_at >= _since,
+        argument("job_id").is_(None) | (_f.job_id + ZERO == argument("job_id")),
+        or_(
+            *(_wants(state) & (_f.state == _literal(state)) for state in ("succeeded", "cancelled"))
+        ),
+        _text("task").is_(None) | (unindexed(_f.task) == _text("task")),
+        _text("queue").is_(None) | (_f.queue == _text("queue")) | (_stored_queue == _text("queue")),
+        _has_needles(cast(_f.arguments, Text), cast(_f.headers, Text), _f.error),
+    )
+    return window.limit(ONE).offset(argument("span")), up_to("limit", found)
+
+
+TASKS = distinct("tasks", _f.task)
+ALL_EDGE, ALL_FINISHED = _finished()
+TASK_EDGE, TASK_FINISHED = _finished(_f.task == _text("task"))
+LONG_EDGE, LONG_FINISHED = _finished(_f.finished_at - _f.enqueued_at > literal_column(str(LONG_S)))
+
+
+def search_jobs(
+    scan: Scan, queues: Sequence[str], before_id: int
+) -> Op[tuple[list[Job], Position | None]]:
+    """Read the next live and dead candidates, and the position at which the step ended."""
+    given = _parameters(scan) | {"queues": as_json(queues), "before_id": before_id, "few": FEW}
+    floor, statement = None, OF_QUEUES
+    if (yield COUNT, given).rows[0][0] == FEW:
+        edge = max((yield EDGES, given).rows, key=itemgetter(1), default=None)
+        floor, statement = Position(*edge) if edge else None, IN_WINDOW
+    rows = (yield statement, given | {"floor_id": floor.id if floor else 0}).rows
+    found = [job_from_row(row) for row in sorted(rows, key=itemgetter(0))[::-1][: scan.limit]]
+    if len(found) == scan.limit:
+        floor = Position(found[-1].created_at, found[-1].id)
+    return found, floor
+
+
+def search_finished(
+    scan: Scan, before: Position, floor: Position
+) -> Op[tuple[list[FinishedJob], Position]]:
+    """Read the next finished candidates, and the position at which the step ended."""
+    # A job that was enqueued long before `since` and finished after it is in the partial index.
+    if before <= (early := Position(scan.since - LONG_S, 0)):
+        edge, statement = LONG_EDGE, LONG_FINISHED
+    else:
+        edge, statement = (TASK_EDGE, TASK_FINISHED) if scan.task else (ALL_EDGE, ALL_FINISHED)
+        floor = max(floor, early)
+    given = _parameters(scan) | {"before_time": before.time, "before_id": before.id}
+    for row in (yield edge, given | {"floor_time": floor.time, "floor_id": floor.id}).rows:
+        floor = Position(*row)
+    rows = (yield statement, given | {"floor_time": floor.time, "floor_id": floor.id}).rows
+    found = [FinishedJob(*row) for row in rows]
+    if len(found) == scan.limit:
+        floor = Position(found[-1].enqueued_at, found[-1].job_id)
+    return found, floor
+
+
+def finished_tasks() -> Op[list[str]]:
+    """Return the names of the tasks that have finished jobs."""
+    return [name for (name,) in (yield TASKS, {}).rows]

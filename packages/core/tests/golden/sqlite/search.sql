@@ -1,0 +1,119 @@
+-- COUNT
+SELECT count(*) AS count_1
+FROM (SELECT ids.id AS id
+FROM (SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :pending = 1 AND __alkstore_jobs.state = 'ready' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :pending = 1 AND __alkstore_jobs.state = 'delayed' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND __alkstore_jobs.state = 'processing' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :failed = 1 AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now UNION ALL SELECT __alkstore_dead_jobs.id AS id
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :failed = 1) AS ids
+ LIMIT :few OFFSET 0) AS few;
+
+-- OF_QUEUES
+SELECT newest_jobs.id, newest_jobs.queue, newest_jobs.payload, newest_jobs.headers, newest_jobs.state, newest_jobs.priority, newest_jobs.run_at, newest_jobs.created_at, newest_jobs.expires_at, newest_jobs.attempts, newest_jobs.max_attempts, newest_jobs.visibility_timeout_s, newest_jobs.backoff_base_s, newest_jobs.dead_letter_retention_s, newest_jobs.worker_id, newest_jobs.claimed_at, newest_jobs.claim_expires_at, newest_jobs.last_error, newest_jobs.died_at
+FROM (SELECT __alkstore_jobs.id AS id, __alkstore_jobs.queue AS queue, __alkstore_jobs.payload AS payload, __alkstore_jobs.headers AS headers, __alkstore_jobs.state AS state, __alkstore_jobs.priority AS priority, __alkstore_jobs.run_at AS run_at, __alkstore_jobs.created_at AS created_at, __alkstore_jobs.expires_at AS expires_at, __alkstore_jobs.attempts AS attempts, __alkstore_jobs.max_attempts AS max_attempts, __alkstore_jobs.visibility_timeout_s AS visibility_timeout_s, __alkstore_jobs.backoff_base_s AS backoff_base_s, __alkstore_jobs.dead_letter_retention_s AS dead_letter_retention_s, __alkstore_jobs.worker_id AS worker_id, __alkstore_jobs.claimed_at AS claimed_at, __alkstore_jobs.claim_expires_at AS claim_expires_at, __alkstore_jobs.last_error AS last_error, CAST(NULL AS BIGINT) AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id IN (SELECT live.id
+FROM (SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :pending = 1 AND __alkstore_jobs.state = 'ready' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :pending = 1 AND __alkstore_jobs.state = 'delayed' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND __alkstore_jobs.state = 'processing' UNION ALL SELECT __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :failed = 1 AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now) AS live) AND __alkstore_jobs.id + 0 < :before_id AND (:pending = 1 OR +__alkstore_jobs.state = 'processing' OR __alkstore_jobs.expires_at + 0 <= :now) AND (+__alkstore_jobs.state = 'processing' OR __alkstore_jobs.created_at >= :since OR __alkstore_jobs.expires_at + 0 <= :now) AND __alkstore_jobs.created_at < :until AND (:word IS NULL OR lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_jobs.id + 0 DESC
+ LIMIT :limit OFFSET 0) AS newest_jobs UNION ALL SELECT newest_dead_jobs.id, newest_dead_jobs.queue, newest_dead_jobs.payload, newest_dead_jobs.headers, newest_dead_jobs.state, newest_dead_jobs.priority, newest_dead_jobs.run_at, newest_dead_jobs.created_at, newest_dead_jobs.expires_at, newest_dead_jobs.attempts, newest_dead_jobs.max_attempts, newest_dead_jobs.visibility_timeout_s, newest_dead_jobs.backoff_base_s, newest_dead_jobs.dead_letter_retention_s, newest_dead_jobs.worker_id, newest_dead_jobs.claimed_at, newest_dead_jobs.claim_expires_at, newest_dead_jobs.last_error, newest_dead_jobs.died_at
+FROM (SELECT __alkstore_dead_jobs.id AS id, __alkstore_dead_jobs.queue AS queue, __alkstore_dead_jobs.payload AS payload, __alkstore_dead_jobs.headers AS headers, __alkstore_dead_jobs.state AS state, __alkstore_dead_jobs.priority AS priority, __alkstore_dead_jobs.run_at AS run_at, __alkstore_dead_jobs.created_at AS created_at, __alkstore_dead_jobs.expires_at AS expires_at, __alkstore_dead_jobs.attempts AS attempts, __alkstore_dead_jobs.max_attempts AS max_attempts, __alkstore_dead_jobs.visibility_timeout_s AS visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s AS backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s AS dead_letter_retention_s, __alkstore_dead_jobs.worker_id AS worker_id, __alkstore_dead_jobs.claimed_at AS claimed_at, __alkstore_dead_jobs.claim_expires_at AS claim_expires_at, __alkstore_dead_jobs.last_error AS last_error, __alkstore_dead_jobs.died_at AS died_at
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.id IN (SELECT __alkstore_dead_jobs.id
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND :failed = 1) AND __alkstore_dead_jobs.id + 0 < :before_id AND :failed = 1 AND __alkstore_dead_jobs.died_at + 0 >= :since AND __alkstore_dead_jobs.created_at < :until AND (:word IS NULL OR lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_dead_jobs.id + 0 DESC
+ LIMIT :limit OFFSET 0) AS newest_dead_jobs;
+
+-- EDGES
+SELECT edge_jobs.created_at, edge_jobs.id
+FROM (SELECT __alkstore_jobs.created_at AS created_at, __alkstore_jobs.id AS id
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id < :before_id ORDER BY __alkstore_jobs.id DESC
+ LIMIT 1 OFFSET :span) AS edge_jobs UNION ALL SELECT edge_dead_jobs.created_at, edge_dead_jobs.id
+FROM (SELECT __alkstore_dead_jobs.created_at AS created_at, __alkstore_dead_jobs.id AS id
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.id < :before_id ORDER BY __alkstore_dead_jobs.id DESC
+ LIMIT 1 OFFSET :span) AS edge_dead_jobs;
+
+-- IN_WINDOW
+SELECT newest_jobs.id, newest_jobs.queue, newest_jobs.payload, newest_jobs.headers, newest_jobs.state, newest_jobs.priority, newest_jobs.run_at, newest_jobs.created_at, newest_jobs.expires_at, newest_jobs.attempts, newest_jobs.max_attempts, newest_jobs.visibility_timeout_s, newest_jobs.backoff_base_s, newest_jobs.dead_letter_retention_s, newest_jobs.worker_id, newest_jobs.claimed_at, newest_jobs.claim_expires_at, newest_jobs.last_error, newest_jobs.died_at
+FROM (SELECT __alkstore_jobs.id AS id, __alkstore_jobs.queue AS queue, __alkstore_jobs.payload AS payload, __alkstore_jobs.headers AS headers, __alkstore_jobs.state AS state, __alkstore_jobs.priority AS priority, __alkstore_jobs.run_at AS run_at, __alkstore_jobs.created_at AS created_at, __alkstore_jobs.expires_at AS expires_at, __alkstore_jobs.attempts AS attempts, __alkstore_jobs.max_attempts AS max_attempts, __alkstore_jobs.visibility_timeout_s AS visibility_timeout_s, __alkstore_jobs.backoff_base_s AS backoff_base_s, __alkstore_jobs.dead_letter_retention_s AS dead_letter_retention_s, __alkstore_jobs.worker_id AS worker_id, __alkstore_jobs.claimed_at AS claimed_at, __alkstore_jobs.claim_expires_at AS claim_expires_at, __alkstore_jobs.last_error AS last_error, CAST(NULL AS BIGINT) AS died_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.id >= :floor_id AND +__alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND __alkstore_jobs.id < :before_id AND (:pending = 1 OR +__alkstore_jobs.state = 'processing' OR __alkstore_jobs.expires_at + 0 <= :now) AND (+__alkstore_jobs.state = 'processing' OR __alkstore_jobs.created_at >= :since OR __alkstore_jobs.expires_at + 0 <= :now) AND __alkstore_jobs.created_at < :until AND (:word IS NULL OR lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower((((CAST(__alkstore_jobs.payload AS TEXT)) || coalesce(__alkstore_jobs.headers, '')) || coalesce(__alkstore_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_jobs.id DESC
+ LIMIT :limit OFFSET 0) AS newest_jobs UNION ALL SELECT newest_dead_jobs.id, newest_dead_jobs.queue, newest_dead_jobs.payload, newest_dead_jobs.headers, newest_dead_jobs.state, newest_dead_jobs.priority, newest_dead_jobs.run_at, newest_dead_jobs.created_at, newest_dead_jobs.expires_at, newest_dead_jobs.attempts, newest_dead_jobs.max_attempts, newest_dead_jobs.visibility_timeout_s, newest_dead_jobs.backoff_base_s, newest_dead_jobs.dead_letter_retention_s, newest_dead_jobs.worker_id, newest_dead_jobs.claimed_at, newest_dead_jobs.claim_expires_at, newest_dead_jobs.last_error, newest_dead_jobs.died_at
+FROM (SELECT __alkstore_dead_jobs.id AS id, __alkstore_dead_jobs.queue AS queue, __alkstore_dead_jobs.payload AS payload, __alkstore_dead_jobs.headers AS headers, __alkstore_dead_jobs.state AS state, __alkstore_dead_jobs.priority AS priority, __alkstore_dead_jobs.run_at AS run_at, __alkstore_dead_jobs.created_at AS created_at, __alkstore_dead_jobs.expires_at AS expires_at, __alkstore_dead_jobs.attempts AS attempts, __alkstore_dead_jobs.max_attempts AS max_attempts, __alkstore_dead_jobs.visibility_timeout_s AS visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s AS backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s AS dead_letter_retention_s, __alkstore_dead_jobs.worker_id AS worker_id, __alkstore_dead_jobs.claimed_at AS claimed_at, __alkstore_dead_jobs.claim_expires_at AS claim_expires_at, __alkstore_dead_jobs.last_error AS last_error, __alkstore_dead_jobs.died_at AS died_at
+FROM __alkstore_dead_jobs
+WHERE __alkstore_dead_jobs.id >= :floor_id AND +__alkstore_dead_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND __alkstore_dead_jobs.id < :before_id AND :failed = 1 AND __alkstore_dead_jobs.died_at + 0 >= :since AND __alkstore_dead_jobs.created_at < :until AND (:word IS NULL OR lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower((((CAST(__alkstore_dead_jobs.payload AS TEXT)) || coalesce(__alkstore_dead_jobs.headers, '')) || coalesce(__alkstore_dead_jobs.last_error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_dead_jobs.id DESC
+ LIMIT :limit OFFSET 0) AS newest_dead_jobs;
+
+-- TASKS
+WITH RECURSIVE tasks(name) AS
+(SELECT min(__alkstore_finished_jobs.task) AS name
+FROM __alkstore_finished_jobs UNION ALL SELECT (SELECT min(__alkstore_finished_jobs.task) AS min_1
+FROM __alkstore_finished_jobs
+WHERE __alkstore_finished_jobs.task > tasks.name) AS anon_1
+FROM tasks
+WHERE tasks.name IS NOT NULL)
+ SELECT tasks.name
+FROM tasks
+WHERE tasks.name IS NOT NULL;
+
+-- ALL_EDGE
+SELECT __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id
+FROM __alkstore_finished_jobs
+WHERE (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT 1 OFFSET :span;
+
+-- ALL_FINISHED
+SELECT __alkstore_finished_jobs.ref, __alkstore_finished_jobs.job_id, __alkstore_finished_jobs.task, __alkstore_finished_jobs.queue, __alkstore_finished_jobs.state, (__alkstore_finished_jobs.arguments) AS arguments, (__alkstore_finished_jobs.headers) AS headers, __alkstore_finished_jobs.priority, __alkstore_finished_jobs.attempts, __alkstore_finished_jobs.worker, __alkstore_finished_jobs.error, __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.started_at, __alkstore_finished_jobs.finished_at, __alkstore_finished_jobs.keep_until, (__alkstore_finished_jobs.details) AS details
+FROM __alkstore_finished_jobs
+WHERE (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) AND __alkstore_finished_jobs.keep_until + 0 > :now AND __alkstore_finished_jobs.finished_at >= :since AND (:job_id IS NULL OR __alkstore_finished_jobs.job_id + 0 = :job_id) AND (:succeeded = 1 AND __alkstore_finished_jobs.state = 'succeeded' OR :cancelled = 1 AND __alkstore_finished_jobs.state = 'cancelled') AND (:task IS NULL OR +__alkstore_finished_jobs.task = :task) AND (:queue IS NULL OR __alkstore_finished_jobs.queue = :queue OR coalesce(__alkstore_finished_jobs.task || '@' || __alkstore_finished_jobs.queue, __alkstore_finished_jobs.task) = :queue) AND (:word IS NULL OR lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT :limit OFFSET 0;
+
+-- TASK_EDGE
+SELECT __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id
+FROM __alkstore_finished_jobs
+WHERE __alkstore_finished_jobs.task = :task AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT 1 OFFSET :span;
+
+-- TASK_FINISHED
+SELECT __alkstore_finished_jobs.ref, __alkstore_finished_jobs.job_id, __alkstore_finished_jobs.task, __alkstore_finished_jobs.queue, __alkstore_finished_jobs.state, (__alkstore_finished_jobs.arguments) AS arguments, (__alkstore_finished_jobs.headers) AS headers, __alkstore_finished_jobs.priority, __alkstore_finished_jobs.attempts, __alkstore_finished_jobs.worker, __alkstore_finished_jobs.error, __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.started_at, __alkstore_finished_jobs.finished_at, __alkstore_finished_jobs.keep_until, (__alkstore_finished_jobs.details) AS details
+FROM __alkstore_finished_jobs
+WHERE __alkstore_finished_jobs.task = :task AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) AND __alkstore_finished_jobs.keep_until + 0 > :now AND __alkstore_finished_jobs.finished_at >= :since AND (:job_id IS NULL OR __alkstore_finished_jobs.job_id + 0 = :job_id) AND (:succeeded = 1 AND __alkstore_finished_jobs.state = 'succeeded' OR :cancelled = 1 AND __alkstore_finished_jobs.state = 'cancelled') AND (:task IS NULL OR +__alkstore_finished_jobs.task = :task) AND (:queue IS NULL OR __alkstore_finished_jobs.queue = :queue OR coalesce(__alkstore_finished_jobs.task || '@' || __alkstore_finished_jobs.queue, __alkstore_finished_jobs.task) = :queue) AND (:word IS NULL OR lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT :limit OFFSET 0;
+
+-- LONG_EDGE
+SELECT __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id
+FROM __alkstore_finished_jobs
+WHERE __alkstore_finished_jobs.finished_at - __alkstore_finished_jobs.enqueued_at > 3600 AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT 1 OFFSET :span;
+
+-- LONG_FINISHED
+SELECT __alkstore_finished_jobs.ref, __alkstore_finished_jobs.job_id, __alkstore_finished_jobs.task, __alkstore_finished_jobs.queue, __alkstore_finished_jobs.state, (__alkstore_finished_jobs.arguments) AS arguments, (__alkstore_finished_jobs.headers) AS headers, __alkstore_finished_jobs.priority, __alkstore_finished_jobs.attempts, __alkstore_finished_jobs.worker, __alkstore_finished_jobs.error, __alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.started_at, __alkstore_finished_jobs.finished_at, __alkstore_finished_jobs.keep_until, (__alkstore_finished_jobs.details) AS details
+FROM __alkstore_finished_jobs
+WHERE __alkstore_finished_jobs.finished_at - __alkstore_finished_jobs.enqueued_at > 3600 AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) < (:before_time, :before_id) AND (__alkstore_finished_jobs.enqueued_at, __alkstore_finished_jobs.job_id) >= (:floor_time, :floor_id) AND __alkstore_finished_jobs.keep_until + 0 > :now AND __alkstore_finished_jobs.finished_at >= :since AND (:job_id IS NULL OR __alkstore_finished_jobs.job_id + 0 = :job_id) AND (:succeeded = 1 AND __alkstore_finished_jobs.state = 'succeeded' OR :cancelled = 1 AND __alkstore_finished_jobs.state = 'cancelled') AND (:task IS NULL OR +__alkstore_finished_jobs.task = :task) AND (:queue IS NULL OR __alkstore_finished_jobs.queue = :queue OR coalesce(__alkstore_finished_jobs.task || '@' || __alkstore_finished_jobs.queue, __alkstore_finished_jobs.task) = :queue) AND (:word IS NULL OR lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))) LIKE :word) AND (:needle_1 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_1) AND (:needle_2 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_2) AND (:needle_3 IS NULL OR replace(replace(lower(((CAST(__alkstore_finished_jobs.arguments AS TEXT) || coalesce(CAST(__alkstore_finished_jobs.headers AS TEXT), '')) || coalesce(__alkstore_finished_jobs.error, ''))), ' ', ''), '"', '') LIKE :needle_3) ORDER BY __alkstore_finished_jobs.enqueued_at DESC, __alkstore_finished_jobs.job_id DESC
+ LIMIT :limit OFFSET 0;

@@ -1,0 +1,318 @@
+"""Searching jobs, running them again, and acting on all matches."""
+
+import enum
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from uuid import UUID
+
+import pytest
+from task_rig import reaches, running
+from waiting import until
+
+from alkstore_core import EnqueueOpts, InvalidArgument, open_store
+from alkstore_core._finished import finished_job
+from alkstore_core._records import Records
+from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout, _search
+from alkstore_core.spi import SearchSession
+from alkstore_core.sql.ops import search as search_sql
+from alkstore_core.sql.session import SqlSession
+from alkstore_core.worker import App, Fail, current_job
+
+DAY = 86_400
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+class Colour(enum.Enum):
+    """An argument that is stored as its value."""
+
+    RED = "red"
+
+
+@pytest.fixture
+def app(store):
+    """An App that keeps finished jobs."""
+    return App(store, grace=0, keep_finished=30 * DAY, queues=["mail"])
+
+
+@pytest.fixture
+def fleet(store):
+    """The store's Fleet."""
+    return Fleet(store)
+
+
+@pytest.fixture
+def invoice(app):
+    """A task that fails if it is given an error."""
+
+    @app.task(name="shop.invoice")
+    async def invoice(order: int | str | bool, fail: str = "") -> None:
+        if fail:
+            raise Fail(fail)
+
+    return invoice
+
+
+@pytest.fixture
+def short_steps(monkeypatch):
+    """Make a few jobs take as many steps as a large table would."""
+    monkeypatch.setattr(search_sql, "FEW", 2)
+    for name in ("FIRST_SPAN", "MAX_SPAN", "MAX_LIMIT"):
+        monkeypatch.setattr(_search, name, 2)
+
+
+async def finish(store, ref, retention=30 * DAY):
+    """Move a job to the finished jobs, as a worker would."""
+    records = Records(store)
+    job, now = await records.find_job(ref.id), await store.now()
+    async with records.transaction() as session:
+        await session.delete_job(job.queue, job.id)
+        row = finished_job(job, "succeeded", job.queue, None, retention, now, now)
+        await session.keep_finished([row])
+
+
+async def refs(fleet, *where, **filters):
+    """Return the refs that a search finds."""
+    return [job.ref for job in await fleet.search(*where, timeout=None, **filters)]
+
+
+async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
+    """Jobs are listed newest first with their fields, and each filter narrows the list."""
+    done = await invoice.using(queue="mail", headers={"tenant": "acme"}).enqueue(4711)
+    dead = await invoice.enqueue("4711", fail='Card "Ü_1" 100% declined')
+    async with running(app):
+        await reaches(done, state="succeeded")
+        await reaches(dead, state="failed")
+    await clock.advance(10)
+    cancelled = await invoice.enqueue(47110)
+    await cancelled.cancel()
+    busy, waiting = await invoice.enqueue(True), await invoice.using(delay=60).enqueue("Zoë \\ %")
+    await store.queue("shop.invoice").claim_one("w1")
+    await store.queue("plain").enqueue([1, "x"])
+
+    plain, *jobs = await fleet.search(timeout=None)
+    assert (plain.ref, plain.task, plain.queue, plain.arguments) == (None, None, "plain", [1, "x"])
+    assert [(job.ref, job.state) for job in jobs] == [
+        *((waiting.id, "pending"), (busy.id, "running"), (cancelled.id, "cancelled")),
+        *((dead.id, "failed"), (done.id, "succeeded")),
+    ]
+    assert (jobs[0].waiting_for.kind, jobs[1].worker) == ("delay", "w1")
+    last = jobs[-1]
+    assert (last.task, last.queue, last.attempts) == ("shop.invoice", "mail", 1)
+    assert (last.arguments, last.headers) == ({"order": 4711}, {"tenant": "acme"})
+    assert last.enqueued_at <= last.started_at <= last.finished_at
+    for filters, expected in [
+        ({"task": invoice, "state": ["dead", "running"]}, [busy, dead]),
+        ({"task": "other"}, []),
+        ({"queue": "mail"}, [done]),
+        ({"queue": "shop.invoice@mail"}, [done]),
+        ({"arguments": {"order": 4711}}, [done]),
+        ({"arguments": {"order": 4711.0}}, [done]),
+        ({"arguments": {"order": 1}}, []),
+        ({"headers": {"tenant": "acme"}}, [done]),
+        ({"text": '"ü_1" 100%'}, [dead]),
+        ({"text": "ZOË \\"}, [waiting]),
+        ({"text": "4_11"}, []),
+        ({"text": "\0"}, []),
+        ({"text": "4711"}, [cancelled, dead, done]),
+        ({"task": invoice, "since": timedelta(seconds=5)}, [waiting, busy, cancelled]),
+        ({"until": datetime.fromtimestamp(clock.now() - 5, UTC)}, [dead, done]),
+        ({"ref": done.id}, [done]),
+        ({"ref": dead.id, "state": "pending"}, []),
+    ]:
+        assert await refs(fleet, **filters) == [ref.id for ref in expected], filters
+    assert await refs(fleet, JobFilter.parse(arguments=["order=4711"])) == [dead.id, done.id]
+
+
+@pytest.mark.usefixtures("short_steps")
+@pytest.mark.parametrize("size", [1, 4])
+async def test_jobs_that_end_between_pages_are_listed_once(store, fleet, invoice, clock, size):
+    """Pages keep their order while jobs finish, die and arrive."""
+    jobs = []
+    for order in range(12):
+        jobs.append(await invoice.enqueue(order))
+        await clock.advance(order % 2)
+    live, listed, after = [jobs[n] for n in (11, 2, 8, 5, 9, 4, 6)], [], None
+    while page := await fleet.search(limit=size, after=after, timeout=None):
+        listed += page
+        after = page[-1]
+        if live:
+            await finish(store, live.pop(0))
+        if len(live) == 5:
+            await (await store.queue("shop.invoice").claim_one("w")).fail("no")
+        await invoice.enqueue("new")
+    assert [job.ref for job in listed] == [ref.id for ref in reversed(jobs)]
+
+
+@in_memory
+async def test_a_job_that_finishes_between_two_reads_is_listed_once(
+    store, fleet, invoice, monkeypatch
+):
+    """The job is seen both as live and as finished."""
+    ref, search_jobs = await invoice.enqueue(1), SqlSession.search_jobs
+
+    async def then_finish(*args):
+        found = await search_jobs(*args)
+        await finish(store, ref)
+        return found
+
+    monkeypatch.setattr(SqlSession, "search_jobs", then_finish)
+    assert await refs(fleet) == [ref.id]
+
+
+async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fleet, invoice, clock):
+    """`since` looks at the end of a job, and an entry past its time is not listed."""
+    early, late, brief = [await invoice.enqueue(order) for order in range(3)]
+    await finish(store, early)
+    await clock.advance(3 * DAY)
+    await finish(store, late)
+    await finish(store, brief, retention=60)
+    await clock.advance(60)
+    assert await refs(fleet, since=timedelta(days=1)) == [late.id]
+    assert await refs(fleet, task=invoice, since=timedelta(days=4)) == [late.id, early.id]
+    assert await refs(fleet, ref=brief.id) == []
+
+
+@in_memory
+async def test_arguments_match_as_the_task_stores_them(app, fleet):
+    """Typed values and `**` keywords match, but the keys of a dict argument do not."""
+
+    @app.task(name="typed")
+    def typed(id_: UUID, at: datetime, price: Decimal, colour: Colour, **extra: int) -> None: ...
+
+    @app.task(name="nested")
+    def nested(extra: dict[str, int]) -> None: ...
+
+    values = {"id_": UUID(int=7), "at": datetime(2026, 1, 1, tzinfo=UTC), "price": Decimal("1.50")}
+    values |= {"colour": Colour.RED, "größe": 3}
+    ref, _ = await typed.enqueue(**values), await nested.enqueue({"größe": 3})
+    async with running(app):
+        await reaches(ref, state="succeeded")
+        await until(lambda: refs(fleet, arguments={"größe": 3}))
+    for name, value in values.items():
+        assert await refs(fleet, arguments={name: value}) == [ref.id], name
+
+
+@in_memory
+@pytest.mark.parametrize("defaults", [False, True])
+async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
+    """Django's tasks, Celery's messages and outboxes are found, also by an engine's defaults."""
+    if defaults:
+        monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
+    call = {"task": "shop.tasks.mail", "args": [], "kwargs": {"to": "ada"}, "backend": "default"}
+    opts = EnqueueOpts(headers={"alkstore-ref": "a" * 32})
+    await store.queue("default").enqueue({"call": call}, opts)
+    message = {"headers": {"task": "proj.add"}, "properties": {"delivery_info": {}}}
+    await store.queue("celery").enqueue(message)
+    await (await store.queue("celery").claim_one("w")).fail("OOM")
+    async with store.transaction() as tx:
+        await tx.outbox_enqueue_tx("hooks", "text")
+    assert [(job.task, job.queue) for job in await fleet.search(timeout=None)] == [
+        *((None, "hooks"), ("proj.add", "celery"), ("shop.tasks.mail", "default"))
+    ]
+    assert await refs(fleet, task="shop.tasks.mail", arguments={"to": "ada"}) == ["a" * 32]
+    assert await fleet.redrive_matching(task="proj.add", text="oom") == BulkResult(1, 0)
+    assert await fleet.cancel_matching(queue="hooks") == BulkResult(1, 0)
+
+
+@in_memory
+@pytest.mark.usefixtures("short_steps")
+async def test_a_slow_search_stops_and_can_go_on(fleet, invoice):
+    """The error says how to narrow the search, and has the results so far and a cursor."""
+    jobs, found, after = [await invoice.enqueue(order) for order in range(5)], [], None
+    for _ in range(2):
+        with pytest.raises(SearchTimeout, match="narrow it") as caught:
+            await fleet.search(timeout=0, after=after)
+        found, after = found + caught.value.found, caught.value.cursor
+    found += await fleet.search(after=after, timeout=None)
+    assert [job.ref for job in found] == [ref.id for ref in reversed(jobs)]
+
+
+@in_memory
+async def test_bad_input_is_rejected(fleet):
+    """No mistake in a filter is taken for "no filter"."""
+    for filters in [
+        *({"state": "lost"}, {"state": ""}, {"task": ""}, {"text": ""}, {"ref": "17"}),
+        *({"since": datetime(2026, 1, 1)}, {"until": float("nan")}, {"since": "soon"}),  # noqa: DTZ001
+        *({"arguments": {"a": object()}}, {"headers": {"a": 1}}, {"limit": 0}, {"after": "x"}),
+    ]:
+        with pytest.raises(InvalidArgument):
+            await fleet.search(**filters)
+    with pytest.raises(InvalidArgument, match="all=True"):
+        await fleet.delete_finished(arguments={})
+
+
+async def test_rerun_repeats_the_call(store, fleet):
+    """The new job has the old one's call and unique key, and the hooks see it."""
+    seen, added = [], {}
+    hooks = [lambda _, headers: headers.update(added)]
+    app = App(store, grace=0, keep_finished=DAY, queues=["mail"], on_enqueue=hooks)
+
+    @app.task(name="pay")
+    async def pay(order: int) -> None:
+        seen.append((order, current_job().job))
+
+    old = await pay.using(
+        queue="mail",
+        priority=7,
+        lock="l",
+        group="g",
+        unique_key="k",
+        expires=60,
+        headers={"tenant": "acme", "traceparent": "old"},
+    ).enqueue(1)
+    with pytest.raises(InvalidArgument, match="has not finished"):
+        await fleet.rerun(old.id)
+    async with running(app):
+        await reaches(old, state="succeeded")
+    added.update(tenant="other", hooked="yes")
+    new = await fleet.rerun(old.id)
+    assert new != old.id
+    assert await fleet.rerun(old.id) == (await pay.using(unique_key="k").enqueue(2)).id == new
+    async with running(app):
+        await reaches(app.ref(new), state="succeeded")
+    (_, first), (order, second) = seen
+    assert (order, second.queue, second.priority, second.expires_at) == (1, "pay@mail", 7, None)
+    del first.headers["traceparent"]
+    assert second.headers == first.headers | {"alkstore-ref": new, "hooked": "yes"}
+    with pytest.raises(InvalidArgument, match="there is no job"):
+        await fleet.rerun("0" * 32)
+
+
+@pytest.mark.usefixtures("short_steps")
+async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
+    """Each action counts what it skips, and new jobs keep the order of their group."""
+    ran = []
+
+    @app.task(name="pay")
+    async def pay(order: int) -> None:
+        ran.append(order)
+        if order == 0:
+            raise Fail("declined")
+
+    jobs = [await pay.using(group="g").enqueue(order) for order in range(4)]
+    async with running(app):
+        await reaches(jobs[-1], state="succeeded")
+        await pay.using(delay=DAY).enqueue(9)
+        assert await fleet.count_matching(task=pay, action="rerun") == 4
+        assert await fleet.rerun_matching(task=pay) == BulkResult(done=4, skipped=1)
+
+        async def all_ran():
+            return await fleet.count_matching(state=["succeeded", "failed"]) == 8
+
+        await until(all_ran)
+    assert ran == [0, 1, 2, 3] * 2
+    assert await fleet.redrive_matching(task=pay) == BulkResult(done=2, skipped=7)
+    assert await fleet.cancel_matching(arguments={"order": 0}) == BulkResult(done=2, skipped=0)
+    assert await fleet.delete_finished(state="cancelled") == BulkResult(done=2, skipped=0)
+    assert await fleet.delete_finished(all=True) == BulkResult(done=6, skipped=1)
+    assert await fleet.count_matching() == 1
+
+
+async def test_refs_name_their_shard(tmp_path):
+    """`app.ref` finds the job of a result, and of a rerun."""
+    async with open_store("mem:") as main, open_store(f"sqlite:///{tmp_path}/eu.db") as eu:
+        app = App(main, shards={"eu": eu}, keep_finished=DAY)
+        ref = await app.task(lambda: None, name="t").using(shard="eu").enqueue()
+        await ref.cancel()
+        assert await refs(Fleet(eu), ref=ref.id) == [ref.id]
+        assert (await app.ref(await Fleet(eu).rerun(ref.id)).status()).state == "pending"
