@@ -30,6 +30,7 @@ NOUNS = (
     "batching",
     "queues",
     "schedules",
+    "search",
     "settling",
     "signals",
     "streams",

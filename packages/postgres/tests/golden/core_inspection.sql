@@ -91,12 +91,6 @@ WHERE alkstore.__alkstore_jobs.id IN (SELECT (ids.value #>> '{}')::bigint AS val
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ids) AND alkstore.__alkstore_jobs.last_error ILIKE $2::VARCHAR ESCAPE '/' ORDER BY alkstore.__alkstore_jobs.id + 0
  LIMIT $3::BIGINT OFFSET 0;
 
--- SEARCH_DEAD
-SELECT alkstore.__alkstore_dead_jobs.id, alkstore.__alkstore_dead_jobs.queue, alkstore.__alkstore_dead_jobs.payload, alkstore.__alkstore_dead_jobs.headers, alkstore.__alkstore_dead_jobs.state, alkstore.__alkstore_dead_jobs.priority, alkstore.__alkstore_dead_jobs.run_at, alkstore.__alkstore_dead_jobs.created_at, alkstore.__alkstore_dead_jobs.expires_at, alkstore.__alkstore_dead_jobs.attempts, alkstore.__alkstore_dead_jobs.max_attempts, alkstore.__alkstore_dead_jobs.visibility_timeout_s, alkstore.__alkstore_dead_jobs.backoff_base_s, alkstore.__alkstore_dead_jobs.dead_letter_retention_s, alkstore.__alkstore_dead_jobs.worker_id, alkstore.__alkstore_dead_jobs.claimed_at, alkstore.__alkstore_dead_jobs.claim_expires_at, alkstore.__alkstore_dead_jobs.last_error, alkstore.__alkstore_dead_jobs.died_at
-FROM alkstore.__alkstore_dead_jobs
-WHERE alkstore.__alkstore_dead_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_dead_jobs.id > $2::BIGINT AND alkstore.__alkstore_dead_jobs.last_error ILIKE $3::VARCHAR ESCAPE '/' ORDER BY alkstore.__alkstore_dead_jobs.id
- LIMIT $4::BIGINT OFFSET 0;
-
 -- DEAD_ERRORS
 SELECT alkstore.__alkstore_dead_jobs.id, substr(alkstore.__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
 FROM alkstore.__alkstore_dead_jobs

@@ -17,6 +17,7 @@ from alkstore_core.cli._commands.fleet import cancel, pause, resume, run_now, wo
 from alkstore_core.cli._commands.jobs import jobs, sweep
 from alkstore_core.cli._commands.listen import listen
 from alkstore_core.cli._commands.schedules import locks, schedules
+from alkstore_core.cli._commands.search import rerun, search
 from alkstore_core.cli._commands.signal import signal
 from alkstore_core.cli._commands.status import status
 from alkstore_core.cli._commands.streams import stream
@@ -108,9 +109,11 @@ PARTS: Final[tuple[click.Command, ...]] = (
     listen,
     locks,
     pause,
+    rerun,
     resume,
     run_now,
     schedules,
+    search,
     signal,
     status,
     stream,

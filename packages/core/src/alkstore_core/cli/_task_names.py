@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from alkstore_core import Store
 
 
-async def full_name(store: Store, name: str) -> str:
+async def full_name(store: Store, name: str, more_tasks: Collection[str] = ()) -> str:
     """Return the task that `name` abbreviates, or `name` itself if it is in use or unknown.
 
     Raises:
@@ -29,7 +29,7 @@ async def full_name(store: Store, name: str) -> str:
     """
     names = await TaskNames.read(store)
     short, named = split_task_queue(name)
-    tasks = set(names.defaults)
+    tasks = {*names.defaults, *more_tasks}
     for queue in names.stored:
         # A task that no worker has declared yet is known only by its jobs.
         if f".{short}" in queue and await names.has_task_job(queue):

@@ -1,6 +1,10 @@
 """Watch and control the workers of a store."""
 
+from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._fleet import Fleet
+from alkstore_core.fleet._search import SearchTimeout
+from alkstore_core.fleet._search_api import BulkResult
+from alkstore_core.fleet._summaries import JobSummary
 from alkstore_core.fleet._task_summaries import TaskSummary
 from alkstore_core.fleet._values import (
     ChildJob,
@@ -15,12 +19,16 @@ from alkstore_core.fleet._values import (
 )
 
 __all__ = [
+    "BulkResult",
     "ChildJob",
     "Fleet",
     "HistoryPoint",
     "JobDetails",
+    "JobFilter",
+    "JobSummary",
     "PeriodicTask",
     "RunningJob",
+    "SearchTimeout",
     "TaskSummary",
     "WorkerInfo",
     "WorkerQueue",

@@ -16,6 +16,7 @@ from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._search_api import FleetSearch
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
 from alkstore_core.fleet._workflows import COUNTED, read_workflow
 from alkstore_core.headers import is_ref
@@ -46,7 +47,7 @@ if TYPE_CHECKING:
 DAY: Final = 86_400
 
 
-class Fleet(FleetAccess):
+class Fleet(FleetSearch, FleetAccess):
     """Watches and controls every worker that uses a store's database.
 
     A `queue` argument is a name or a queue handle. A task's name covers its jobs in every queue,

@@ -26,7 +26,7 @@ from alkstore_core.spi._records import (
     StoredRecord,
 )
 from alkstore_core.spi._schedules import APART, ScheduleEntry
-from alkstore_core.spi._search import SearchSession
+from alkstore_core.spi._search import Position, Scan, SearchSession
 from alkstore_core.spi._session import Record, RecordKind, Scalar, Session, TxSession
 from alkstore_core.spi._signals import Fired, Signals, Subscription, Topic, TopicKind
 from alkstore_core.spi._streams import Entry, Progress
@@ -50,6 +50,7 @@ __all__ = [
     "FollowUp",
     "KeepingClaim",
     "NameKind",
+    "Position",
     "Progress",
     "Record",
     "RecordKind",
@@ -57,6 +58,7 @@ __all__ = [
     "RecordSession",
     "RecordWrite",
     "Scalar",
+    "Scan",
     "ScheduleEntry",
     "SearchSession",
     "Session",

@@ -19,6 +19,7 @@ _BUILT_ON: Final = {
     "scan_prefixes": ("scan_records",),
     "sweep_unclaimed": ("sweep",),
     "locate_jobs": ("find_jobs",),
+    "search_jobs": ("list_jobs", "list_dead"),
     "list_deaths": ("list_dead",),
     "list_unreported": ("list_dead", "list_deaths"),
     "mark_reported": ("list_dead", "list_deaths"),

@@ -29,6 +29,7 @@ from alkstore_core.sql.ops import (
 from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
 from alkstore_core.sql.overrides import respect_overrides
+from alkstore_core.sql.search_session import SqlSearchSession
 from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
@@ -73,7 +74,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class SqlSession(SqlFinishedSession, Session):
+class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
     """Implements each `Session` method by running SQL on `driver`.
 
     After a commit it calls `fire` to wake this process's subscribers. Pass a separate driver as
@@ -302,11 +303,6 @@ class SqlSession(SqlFinishedSession, Session):
 
     async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
         return await self._reads.run(Mode.READ, inspection.dead_errors, queue, limit, after_id)
-
-    async def search_dead(self, queue: str, text: str, limit: int, after_id: int) -> list[Job]:
-        return await self._reads.run(
-            Mode.READ, inspection.search_dead, queue, text, limit, after_id
-        )
 
     async def search_retries(
         self, queue: str, text: str, limit: int, after_id: int, scan: int

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core.sync._fleet_access import SyncFleetAccess
+from alkstore_core.sync._fleet_search import SyncFleetSearch
 from alkstore_core.sync._queues import SyncJobSource
 
 if TYPE_CHECKING:
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker import TaskSchedule
 
 
-class SyncFleet(SyncFleetAccess):
+class SyncFleet(SyncFleetSearch, SyncFleetAccess):
     """The synchronous version of `Fleet`, for a `SyncStore`."""
 
     def pause(self, queue: str | SyncJobSource) -> bool:

@@ -91,12 +91,6 @@ WHERE __alkstore_jobs.id IN (SELECT ids.value AS value_1
 FROM json_each(:ids) AS ids) AND lower(__alkstore_jobs.last_error) LIKE lower(:pattern) ESCAPE '/' ORDER BY __alkstore_jobs.id + 0
  LIMIT :limit OFFSET 0;
 
--- SEARCH_DEAD
-SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, __alkstore_dead_jobs.payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
-FROM __alkstore_dead_jobs
-WHERE __alkstore_dead_jobs.queue = :queue AND __alkstore_dead_jobs.id > :after_id AND lower(__alkstore_dead_jobs.last_error) LIKE lower(:pattern) ESCAPE '/' ORDER BY __alkstore_dead_jobs.id
- LIMIT :limit OFFSET 0;
-
 -- DEAD_ERRORS
 SELECT __alkstore_dead_jobs.id, substr(__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
 FROM __alkstore_dead_jobs

@@ -142,7 +142,6 @@ SEARCH_RETRIES = up_to(
     "limit",
     _jobs(select(Elements("ids").integer)).where(jobs.c.last_error.ilike(_pattern, escape="/")),
 )
-SEARCH_DEAD = dead_letters.LIST_DEAD.where(dead_jobs.c.last_error.ilike(_pattern, escape="/"))
 DEAD_ERRORS = dead_letters.LIST_DEAD.with_only_columns(
     dead_jobs.c.id, func.substr(dead_jobs.c.last_error, ONE, literal_column(str(ERROR_PREFIX)))
 )
@@ -244,12 +243,6 @@ def dead_errors(queue: str, limit: int, after_id: int) -> Op[list[tuple[int, str
     """Return the id of each dead job, with the first characters of its error."""
     page = {"queue": queue, "limit": limit, "after_id": after_id}
     return [(job_id, error or "") for job_id, error in (yield DEAD_ERRORS, page).rows]
-
-
-def search_dead(queue: str, text: str, limit: int, after_id: int) -> Op[list[Job]]:
-    """Read the dead jobs whose error contains `text`."""
-    page = {"queue": queue, "pattern": _containing(text), "limit": limit, "after_id": after_id}
-    return [job_from_row(row) for row in (yield SEARCH_DEAD, page).rows]
 
 
 def search_retries(

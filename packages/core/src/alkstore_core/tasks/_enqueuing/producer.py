@@ -51,6 +51,12 @@ _NOT_COPIED: Final = layout.HEADERS | {
 _IN_GROUP: Final = WaitDelay(PLACEHOLDERS["group"], "group")
 
 
+class KeyDigest(str):
+    """A `unique_key` in the form that a job's headers have."""
+
+    __slots__ = ()
+
+
 class CallOptions(TypedDict, total=False):
     """The keyword arguments of `Task.using`. Durations are as in `TaskOptions`."""
 
@@ -168,7 +174,7 @@ class NewJob:
         if (lock := options.get("lock")) is not None:
             headers[keys.LOCK_HEADER] = str(lock)
         if (key := options.get("unique_key")) is not None:
-            digest = keys.digest(str(key))
+            digest = str(key) if isinstance(key, KeyDigest) else keys.digest(str(key))
             self._unique = keys.unique(task.name, digest)
             headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
         delay, run_at, expires = options.get("delay"), options.get("run_at"), options.get("expires")

@@ -68,7 +68,13 @@ def _options_of(task: Definition) -> dict[str, Any]:
     }
     # Not among the `options`, because senders of release 0.3 reject one that they do not know.
     keep = {} if task.keep_finished is None else {"keep": task.keep_finished}
-    return {"queue": task.queue, "queues": sorted(task.named_queues), "options": options, **keep}
+    return {
+        "queue": task.queue,
+        "queues": sorted(task.named_queues),
+        "options": options,
+        "var_keyword": task.signature.var_keyword,
+        **keep,
+    }
 
 
 class RemoteTask(NamedTuple):
