@@ -225,6 +225,7 @@ _PATCHES = {
     "spi.records.previews": primitive("get_previews", _size_in_characters),
     "spi.scan_prefixes": result("scan_prefixes", lambda pages: [page for page in pages if page]),
     "spi.waits.busy": result("reserve_jobs", lambda busy: {*busy, 1}),
+    "spi.waits.delayed": arguments("locate_delayed", lambda queues, after: (queues, after - 1)),
     "spi.waits.end": arguments(
         "end_waits", lambda ends: ([each._replace(run_at=None) for each in ends],)
     ),

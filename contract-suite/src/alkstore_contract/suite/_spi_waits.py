@@ -64,14 +64,31 @@ async def locate(case: Case, mode: str) -> None:
     expect_equal([wait for _, wait in found], [None] * 3, "their waits")
 
 
+@_prop("spi.waits.delayed", cases=EXTREME)
+async def delayed(case: Case, mode: str) -> None:
+    """`locate_delayed` finds each queue's first job that is delayed beyond a time."""
+    await case.advance(WIDE)
+    on = await direct(case, mode)
+    await on.veteran(on.name)
+    (job,) = await on.session.claim(on.name, on.worker, 1)
+    await on.session.snooze(on.name, [claim_of(job)], 9)
+    for seconds in (10, 8):
+        await on.insert(delay=seconds)
+    found = await on.session.locate_delayed([on.name, on.other], case.clock.now() + 8)
+    expect_summaries(found, [*await on.session.find_jobs([ref(7)])], "locate_delayed")
+
+
 @_prop("sizes.waits")
 async def sizes(case: Case) -> None:
     """One call locates the waits of over 1,000 jobs, or ends them."""
     on, count = await direct(case), 1001
+    queues = [f"q{number}" for number in range(count)]
     specs = [
         evolve(on.spec, delay=WaitDelay(9, "group"), headers=with_ref(n)) for n in range(count)
     ]
-    await on.session.insert_many([FollowUp(on.name, b"0", spec) for spec in specs])
+    await on.session.insert_many([FollowUp(q, b"0", s) for q, s in zip(queues, specs, strict=True)])
+    first = await on.session.locate_delayed(queues, case.clock.now() + 1)
+    expect_equal(len(first), count, "delayed jobs")
     found = await on.session.locate_waits([ref(number) for number in range(count)])
     ends = [WaitEnd(job.queue, job.id, job.run_at, None) for job, _ in found]
     expect_equal(await on.session.end_waits(ends), count, "ended waits")
