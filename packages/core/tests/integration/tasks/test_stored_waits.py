@@ -18,7 +18,7 @@ from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._state.flows import audit
 from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core.cli._root import root
-from alkstore_core.fleet._waits import why_not_now
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import status_app
 from alkstore_core.worker import Fail
 from alkstore_core.worker._tasks.drain import Drain
@@ -269,6 +269,7 @@ async def test_views_show_no_placeholder(tmp_path):
             assert "its lock" in text
             assert not re.search(r"in \d+ ?[hd]", text)
         assert "Run now" not in shown[1]
-        assert await why_not_now(store, job) == "its lock"
+        (reason,) = await explain(store, [job])
+        assert (reason.kind, reason.can_run_now) == ("lock", False)
         fields = json.loads(await cli("--json"))["jobs"][1]
         assert (fields["waiting"], fields["run_at"]) == (True, job.created_at)
