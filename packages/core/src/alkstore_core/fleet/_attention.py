@@ -119,7 +119,8 @@ def _check_queue(
             yield finding("unserved", text, cause.advice, is_minor=is_late)
         elif cause.kind == "unreported" and causes.servers is not None and not stats.processing:
             advice = "start one, unless Celery, a 0.1 worker or your own claim loop serves it"
-            yield finding("unserved", f"has {ready} and no listed worker", advice, is_minor=True)
+            text = f"has {ready} and no live worker that reports itself"
+            yield finding("unserved", text, advice, is_minor=True)
     if is_late and stats.ready:
         cause = causes.of(stored)[0]
         text = f"has a job that has been ready for {age(stats.oldest_ready_age_s)}"
