@@ -25,7 +25,8 @@ SHAPES = {
 
 async def _drain(store: Store, jobs: int, kind: str) -> tuple[float, float]:
     """Return the jobs per second, and per second of this process's CPU time."""
-    app, stop, left = App(store, concurrency=SLOTS), StopToken(), jobs
+    keep = "7d" if kind == "kept" else None
+    app, stop, left = App(store, concurrency=SLOTS, keep_finished=keep), StopToken(), jobs
 
     def count() -> int:
         nonlocal left
@@ -69,6 +70,20 @@ async def tasks(bench: Bench) -> AsyncIterator[Sample]:
         name = f"{kind} task / raw handler"
         yield Sample(name, "jobs/s", rates[kind][0], rates["raw"][0], at_least=target)
         yield Sample(f"{name}, by CPU time", "jobs/s", rates[kind][1], rates["raw"][1])
+
+
+@workload("keep-finished")
+async def keep_finished(bench: Bench) -> AsyncIterator[Sample]:
+    """Compare how fast a task drains a backlog with `keep_finished` on and off."""
+    rates = {}
+    for kind in ("plain", "kept"):
+        with bench.database() as url:
+            async with open_store(url) as store:
+                await _drain(store, bench.count(SLOTS), kind)
+                rates[kind] = await _drain(store, bench.count(10_000), kind)
+    on, off = rates["kept"], rates["plain"]
+    yield Sample("keep_finished on / off", "jobs/s", on[0], off[0], at_least=0.75)
+    yield Sample("keep_finished on / off, by CPU time", "jobs/s", on[1], off[1])
 
 
 async def _shapes(bench: Bench, *, plain: bool) -> AsyncIterator[Sample]:
