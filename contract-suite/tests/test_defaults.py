@@ -43,7 +43,7 @@ class Inheriting(SabotagedHarness):
 
         await real.open()
         inherit(real.engine.auto)
-        real.engine.stores_waits = False
+        real.engine.stores_waits = real.engine.keeps_finished = False
         real.engine.begin = begin
 
 

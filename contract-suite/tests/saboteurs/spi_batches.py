@@ -6,7 +6,15 @@ import functools
 from attrs import evolve
 from sabotage import Saboteur, arguments, engine, primitive, result
 
-from alkstore_core.spi import CLAIM_BYTES, Claimed, RecordPreview, Session, Share
+from alkstore_core.spi import (
+    CLAIM_BYTES,
+    Claim,
+    Claimed,
+    KeepingClaim,
+    RecordPreview,
+    Session,
+    Share,
+)
 
 
 def _shares(change):
@@ -224,6 +232,13 @@ _PATCHES = {
     "spi.promote_to": primitive("promote_to", _future_stays_delayed),
     "spi.records.previews": primitive("get_previews", _size_in_characters),
     "spi.scan_prefixes": result("scan_prefixes", lambda pages: [page for page in pages if page]),
+    "spi.finished.expiry": arguments("prune_finished", lambda limit: (limit + 1,)),
+    "spi.finished.settle": _settlements(
+        lambda each: (
+            each._replace(claim=Claim(*each.claim)) if type(each.claim) is KeepingClaim else each
+        )
+    ),
+    "spi.finished.stored": primitive("forget_finished", lambda _real, refs: len(refs) - 1),
     "spi.waits.busy": result("reserve_jobs", lambda busy: {*busy, 1}),
     "spi.waits.delayed": arguments("locate_delayed", lambda queues, after: (queues, after - 1)),
     "spi.waits.end": arguments(

@@ -30,7 +30,9 @@ MAX_BYTES: Final = 64 * 2**20
 """The largest payload that is kept whole. Of a larger one, only the short arguments are kept."""
 
 _SHORT: Final = 1000
-"""JSON of this many bytes cannot be nested deeper than payloads may be."""
+"""The most bytes of a short argument."""
+_MAX_DEPTH: Final = 500
+_BACKSLASH, _BRACKET, _BRACE = b"\\[{"
 _NUL: Final = b"\\u0000"
 
 
@@ -62,7 +64,7 @@ def finished_job(
     """
     headers, payload = job.headers or {}, job.payload
     more: dict[str, Any] = {"timeline": timeline} if timeline else {}
-    if call is None and len(payload) <= _SHORT and _NUL not in payload and _is_canonical(payload):
+    if call is None and _is_plain(payload):
         arguments = payload
     else:
         arguments = _arguments(payload, call)
@@ -145,7 +147,13 @@ def _fits(payload: bytes) -> bool:
     return len(payload) <= MAX_BYTES
 
 
-def _is_canonical(payload: bytes) -> bool:
+def _is_plain(payload: bytes) -> bool:
+    """Return whether a payload can certainly be stored as it is. This is only a fast check."""
+    if len(payload) > MAX_BYTES or (_BACKSLASH in payload and _NUL in payload):
+        return False
+    is_nested = _BRACKET in payload or payload.find(_BRACE, 1) > 0
+    if is_nested and payload.count(_BRACKET) + payload.count(_BRACE) > _MAX_DEPTH:
+        return False
     try:
         return accelerated.encode(accelerated.decode(payload)) == payload
     except accelerated.REJECTED:

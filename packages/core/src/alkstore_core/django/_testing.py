@@ -19,7 +19,10 @@ from alkstore_core.django._settings import is_testing, job_aliases
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-_DATA_TABLES: Final = ("jobs", "dead_jobs", "records", "events", "consumers", "locks", "schedules")
+_DATA_TABLES: Final = (
+    *("jobs", "dead_jobs", "finished_jobs", "records"),
+    *("events", "consumers", "locks", "schedules"),
+)
 
 
 def stored_in(alias: str) -> list[str]:
@@ -114,10 +117,20 @@ def close_before_clone_and_drop(creation: Any, close: Callable[[], None]) -> Non
         setattr(creation, name, functools.partial(closing, getattr(creation, name)))
 
 
+def _has_table(connection: Any, cursor: Any, name: str) -> bool:
+    if connection.vendor == "postgresql":
+        cursor.execute("SELECT to_regclass(%s)", [f"alkstore.{name}"])
+    else:
+        cursor.execute("SELECT max(name) FROM sqlite_master WHERE name = %s", [name])
+    return cursor.fetchone()[0] is not None
+
+
 def _empty_tables(connection: Any) -> None:
     with connection.cursor() as cursor:
         for name in _DATA_TABLES:
             rows = f"__alkstore_{name}"
+            if name == "finished_jobs" and not _has_table(connection, cursor, rows):
+                continue  # `--keepdb` has kept a database that no store has upgraded yet.
             if connection.vendor == "postgresql":
                 # Skip locked rows: the transaction of `setUpTestData` is still open, so waiting for
                 # its locks would hang.

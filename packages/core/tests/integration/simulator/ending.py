@@ -6,6 +6,7 @@ import json
 from alkstore_core._state.keys import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
+from .check_finished import check_not_kept_early
 from .history import Trouble
 from .model import LONG_S, find, signal_of
 from .probe import LEDGER
@@ -60,6 +61,7 @@ class _Operator:
         state, changed_at, pause = None, history.now(), 0.25
         while history.now() - changed_at < PATIENCE_S and not history.violations:
             await asyncio.sleep(pause)
+            await check_not_kept_early(world)
             live = await world.stored_jobs()
             live = {
                 ref: row for ref, row in live.items() if not row["queue"].startswith(_SCHEDULED)
@@ -165,6 +167,7 @@ async def _read_outcomes(world):
                 job.result = await ref.result(0)
             except ResultUnavailable:
                 job.result = None
+    history.kept = await world.stored_rows("finished_jobs")
     rows = await world.stored_rows("jobs")
     history.ledger = [json.loads(row["payload"]) for row in rows if row["queue"] == LEDGER]
 
@@ -189,6 +192,7 @@ async def check_leftovers(world):
 async def _leftovers(world):
     left = [f"job of {row['queue']}" for row in (await world.stored_jobs()).values()]
     left += [f"dead job of {row['queue']}" for row in await world.stored_rows("dead_jobs")]
+    left += [f"finished job of {row['task']}" for row in await world.stored_rows("finished_jobs")]
     now = world.loop.now()
     for row in await world.stored_rows("records"):
         is_current = (row["expires_at"] or 0) > now and not row["owner"]

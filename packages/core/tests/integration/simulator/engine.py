@@ -77,6 +77,7 @@ class FaultyEngine(Engine):
         self.database = database
         self.single_writer = database.real.single_writer
         self.stores_waits = getattr(database.real, "stores_waits", False)
+        self.keeps_finished = getattr(database.real, "keeps_finished", False)
         self.signals = Hub()
         self.auto = _Session(self, database.real.auto)
         self.is_closed = False

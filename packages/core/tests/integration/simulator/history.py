@@ -152,6 +152,8 @@ class History:
         """When the events were over, and when the workers were stopped."""
         self.ledger = []
         """The job id, name and value of each change that a `once` or `transaction` committed."""
+        self.kept = []
+        """The rows of the finished jobs at the end."""
         self.violations = []
         self.log = []
         self._loop = loop

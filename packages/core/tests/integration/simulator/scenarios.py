@@ -31,7 +31,7 @@ def generate(seed, without=(), always=()):
     rng = random.Random(seed)
     features = {name for name, share in FEATURES.items() if rng.random() < share}
     features = (features | set(always)) - set(without)
-    return {"seed": seed, **_Generator(rng, features).scenario()}
+    return {"seed": seed, "keeps": seed % 2 == 1, **_Generator(rng, features).scenario()}
 
 
 class _Generator(Programs):

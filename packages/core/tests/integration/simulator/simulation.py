@@ -9,6 +9,7 @@ import traceback
 from pathlib import Path
 
 from . import source
+from .check_finished import check_finished, check_not_kept_early
 from .check_jobs import check_jobs
 from .check_limits import check_limits
 from .check_schedules import check_schedules
@@ -50,9 +51,10 @@ async def _run(world, cleans_up):
         world.start_worker(options)
     for event in world.scenario.get("events", []):
         await events.apply(event)
+        await check_not_kept_early(world)
     await finish(world, events)
     history.finish()
-    checks = [check_workflows, check_jobs, check_limits, check_schedules]
+    checks = [check_workflows, check_jobs, check_limits, check_schedules, check_finished]
     for check in checks if not history.violations else ():
         history.violations += check(history)
     if cleans_up and not history.violations:

@@ -138,6 +138,7 @@ class Process:
             else (),
             around=[_AROUND[around]] if around else [],
             on_enqueue=[probe.add_tenant] if around else [],
+            **({"keep_finished": KEEP_S} if scenario.get("keeps") else {}),
         )
 
         async def alert(dead: DeadJob) -> None:

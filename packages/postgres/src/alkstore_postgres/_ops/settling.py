@@ -54,6 +54,7 @@ from alkstore_core.sql.tables import (
     PROCESSING,
     READY,
     dead_jobs,
+    finished_jobs,
     jobs,
     records,
     waiting_jobs,
@@ -217,7 +218,9 @@ class _Builder:
 
     def finished(self) -> CTE:
         given = self.rows("finished", FinishedJob._fields).c
-        return finished.insert_from(given, among(given.job_id, self.live)).cte("kept")
+        row = finished.as_row(given)
+        rows = select(*row.values()).where(among(given.job_id, self.live))
+        return finished.replacing(upsert(finished_jobs).from_select(list(row), rows)).cte("kept")
 
 
 @functools.cache

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from itertools import accumulate
+import functools
+from itertools import accumulate, chain
 from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import (
@@ -16,7 +17,6 @@ from sqlalchemy import (
     literal_column,
     null,
     select,
-    true,
 )
 
 from alkstore_core.spi import FinishedJob
@@ -27,13 +27,13 @@ from alkstore_core.sql.tables import finished_jobs
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from sqlalchemy import Insert
+    from sqlalchemy.dialects.postgresql import Insert
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
 
-LARGE: Final = 16 * 1024
-"""A job with more text than this is written by a statement of its own, which copies it less."""
+MAX_ROWS: Final = 64
+"""The most jobs that one statement stores. Each power of two up to this has a statement."""
 
 _c = finished_jobs.c
 _JSON: Final = ("arguments", "headers", "details")
@@ -47,21 +47,35 @@ columns: dict[str, ColumnElement[Any]] = {
 """The fields of `FinishedJob`. JSON is read as text, which no driver decodes."""
 
 
-def insert_from(given: Iterable[ColumnElement[Any]], *conditions: ColumnElement[bool]) -> Insert:
-    """Build the statement that stores jobs, from a text or number for each column."""
-    values = [
-        by_dialect(cast(value, JSON if c.name in _JSON else c.type), sqlite=value)
-        for c, value in zip(_c, given, strict=True)
-    ]
-    # Without a WHERE clause, SQLite would read ON CONFLICT as part of a join.
-    new = upsert(finished_jobs).from_select(list(_c), select(*values).where(true(), *conditions))
+def as_row(given: Iterable[ColumnElement[Any]]) -> dict[str, ColumnElement[Any]]:
+    """Return the values to insert, from a text or number for each column."""
+    return {
+        name: by_dialect(cast(value, JSON), sqlite=value) if name in _JSON else value
+        for name, value in zip(FinishedJob._fields, given, strict=True)
+    }
+
+
+def replacing(new: Insert) -> Insert:
+    """Make an insert replace the stored jobs that have the same refs."""
     changed = {c.name: new.excluded[c.name] for c in _c if c is not _c.ref}
     return new.on_conflict_do_update(index_elements=[_c.ref], set_=changed)
 
 
-_jobs = Elements("jobs")
-KEEP = insert_from(_jobs.text_at(position) for position in range(len(_c)))
-KEEP_ONE = insert_from(bindparam(c.name, type_=Text if c.name in _JSON else c.type) for c in _c)
+@functools.cache
+def _keep(count: int) -> tuple[Insert, list[str]]:
+    """Build the statement that stores `count` jobs, and list its parameters in row order.
+
+    On SQLite, a parameter for each value is three times as fast as one JSON array.
+    """
+    rows = [
+        [bindparam(f"{c.name}_{row}", type_=Text if c.name in _JSON else c.type) for c in _c]
+        for row in range(count)
+    ]
+    new = upsert(finished_jobs).values([as_row(row) for row in rows])
+    return replacing(new), [value.key for row in rows for value in row]
+
+
+KEEP_TWO = _keep(2)[0]
 
 _by_ref = in_rows(_c.ref, select(Elements("refs").text))
 _brief = columns | {"arguments": literal_column("'null'", Text), "details": null()}
@@ -89,15 +103,13 @@ PRUNE = delete(finished_jobs).where(
 
 def keep(jobs: Sequence[FinishedJob]) -> Op[None]:
     """Store finished jobs."""
-    small = []
     # Postgres rejects a statement that writes the same row twice.
-    for job in {job.ref: job for job in jobs}.values():
-        if len(job.arguments) + len(job.details or "") > LARGE:
-            yield KEEP_ONE, job._asdict()
-        else:
-            small.append(job)
-    if small:
-        yield KEEP, {"jobs": as_json(small)}
+    rows, start = list({job.ref: job for job in jobs}.values()), 0
+    while start < len(rows):
+        count = min(MAX_ROWS, 2 ** ((len(rows) - start).bit_length() - 1))
+        statement, names = _keep(count)
+        yield statement, dict(zip(names, chain(*rows[start : start + count]), strict=True))
+        start += count
 
 
 def get(refs: Sequence[str], brief: bool) -> Op[list[FinishedJob]]:

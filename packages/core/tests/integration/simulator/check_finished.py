@@ -1,0 +1,37 @@
+"""A job that succeeds or is cancelled is kept once, and never while it still exists."""
+
+import json
+
+from alkstore_core.headers import REF_HEADER
+
+from .databases import read_table
+
+
+async def check_not_kept_early(world):
+    """Check that no job is both kept and stored, at one moment."""
+    database = world.client.engine.database
+
+    async def read():
+        tables = ("finished_jobs", "jobs", "dead_jobs")
+        return [await read_table(database.real, table) for table in tables]
+
+    kept, live, dead = await database.call(read) if world.scenario.get("keeps") else ([], [], [])
+    stored = {json.loads(row["headers"] or "{}").get(REF_HEADER) for row in live + dead}
+    for ref in sorted(stored.intersection(row["ref"] for row in kept)):
+        world.history.violate("kept", f"{world.history.jobs.get(ref, ref)} is kept, but exists")
+
+
+def check_finished(history):
+    """Compare the kept rows with how each job ended."""
+    for job in history.jobs.values():
+        rows = [row for row in history.kept if row["ref"] == job.id]
+        has_ended = job.state not in {"dead", "live"} and (job.runs or job.enqueue.answer)
+        if len(rows) != bool(has_ended and history.scenario.get("keeps")):
+            yield "kept", f"{job} is {job.state}, and was kept {len(rows)} times"
+        for row in rows:
+            if row["state"] == "cancelled":
+                is_explained = history.may_be_cancelled(job)
+            else:
+                is_explained = any(run.ending == "returned" for run in job.runs)
+            if not is_explained or (row["state"], row["task"]) != (job.state, job.task):
+                yield "kept", f"{job} is {job.state}, but kept as {row['state']} {row['task']}"
