@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import os
 import platform
 import time
 import uuid
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._policy.interval import parse_every
 from alkstore_core._policy.options import PLAIN
@@ -16,7 +17,8 @@ from alkstore_core._policy.run_times import due_boundaries
 from alkstore_core._requests import SCHEDULES
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import begin, ended_error
-from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost
+from alkstore_core._schedule_runs import queue_schedule, save_runs
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost, NotSupported
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import APART, Fired, Topic
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
@@ -227,18 +229,23 @@ class _Runner:
                     self._lose()
                 wanted = set(names)
                 following = now + RENEW_S
+                runs: dict[str, Any] = {}
                 for schedule in await session.list_schedules():
                     if schedule.name in wanted:
-                        next_check = await self._fire_one(session, schedule, now)
+                        next_check = await self._fire_one(session, schedule, now, runs)
                         following = min(following, next_check)
+                with contextlib.suppress(NotSupported):
+                    await save_runs(session, runs)
             await tx.commit()
         except BaseException:
             await quietly(tx.end(ended_error("rolled back, because firing its schedules failed")))
             raise
         return following
 
-    async def _fire_one(self, session: Session, schedule: Schedule, now: int) -> int:
-        """Enqueue a schedule's due runs and return the time to check it again."""
+    async def _fire_one(
+        self, session: Session, schedule: Schedule, now: int, runs: dict[str, Any]
+    ) -> int:
+        """Enqueue a schedule's due runs, add the last to `runs`, and return when to check again."""
         try:
             queue = check_name("queue", schedule.queue)
             spec = PLAIN.resolve_scheduled(
@@ -263,7 +270,8 @@ class _Runner:
             # Another caller has changed or fired the schedule since it was read.
             return now
         payloads = [schedule.payload] * len(due.fires)
-        await session.insert_jobs(queue, payloads, spec, wake=(Topic("queue", queue),))
+        ids = await session.insert_jobs(queue, payloads, spec, wake=(Topic("queue", queue),))
+        runs[queue_schedule(schedule.name)] = {"at": due.fires[-1], "job": ids[-1], "queue": queue}
         return due.next_fire_at
 
     def _renewal_due(self) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from alkstore_core import _requests as requests
@@ -9,7 +10,9 @@ from alkstore_core import _scheduler as scheduler
 from alkstore_core._copy_marker import MARK
 from alkstore_core._policy.options import PLAIN, OptionResolver
 from alkstore_core._runtime.lifecycle import Runtime
+from alkstore_core._schedule_runs import LAST, queue_schedule
 from alkstore_core.completion import Attaching
+from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration
 from alkstore_core.locks import Lock
 from alkstore_core.outboxes import Outbox
@@ -186,7 +189,10 @@ class Store:
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("unschedule")
         session = self._runtime.session()
-        return await session.delete_schedule(label, wake=(requests.SCHEDULES,))
+        existed = await session.delete_schedule(label, wake=(requests.SCHEDULES,))
+        with contextlib.suppress(NotSupported):
+            await session.delete_record(LAST + queue_schedule(label), None)
+        return existed
 
     async def run_schedules(self, stop: StopToken) -> None:
         """Enqueue scheduled jobs until `stop`. One caller leads and the others stand by.

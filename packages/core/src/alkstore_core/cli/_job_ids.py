@@ -15,6 +15,7 @@ from alkstore_core.support.shards import split_id
 if TYPE_CHECKING:
     from alkstore_core import Store
     from alkstore_core._selection import Selection
+    from alkstore_core.fleet import JobDetails
 
 
 def job_id(text: str) -> int | str:
@@ -34,14 +35,22 @@ async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
     """
     if isinstance(given, int):
         return given
-    details = await Fleet(store).task_job(given)
-    if details is None:
-        raise Refused(f"{jobs.name!r} has no job {given}; it may have finished")
-    # For a finished job, `details.queue` is the task's name without `@QUEUE`, so accept the names
-    # of the selected tasks too.
-    tasks = {task for task, _ in jobs.pairs.values() if details.job is None}
-    if details.queue not in jobs.queues | tasks:
-        raise Refused(f"job {given} belongs to {details.queue!r}, not {jobs.name!r}")
+    details = await task_job(store, jobs, given)
     if details.job is None:
         raise Refused(f"job {given} has finished: {details.status.state}")
     return details.job.id
+
+
+async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:
+    """Return the live, dead or finished job with a `TaskRef.id`, if it is among `jobs`."""
+    details = await Fleet(store).task_job(ref)
+    if details is None:
+        raise Refused(f"{jobs.name!r} has no job {ref}; it may have finished")
+    if details.kept:
+        is_among = jobs.name in {details.kept.task, details.kept.queue, details.queue}
+    else:
+        # A result has only the task's name, without `@QUEUE`.
+        is_among = details.job is None and any(t == details.queue for t, _ in jobs.pairs.values())
+    if not (is_among or details.queue in jobs.queues):
+        raise Refused(f"job {ref} belongs to {details.queue!r}, not {jobs.name!r}")
+    return details

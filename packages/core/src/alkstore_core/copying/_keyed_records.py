@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 TRANSIENT: Final = (
     *("chore/", "failure/", "history/", "runtimes/", "web/", "worker/"),
-    *("death/", "gone/"),
+    *("death/", "gone/", "lastrun/queue/", "run/queue/"),
 )
 """Key prefixes of records that this module ignores in both source and target.
 

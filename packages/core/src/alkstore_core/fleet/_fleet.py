@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._records import ref_of
+from alkstore_core._schedule_runs import queue_schedule, save_runs
 from alkstore_core._state import keys, status
+from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
@@ -18,7 +20,8 @@ from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._search_api import FleetSearch
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
-from alkstore_core.fleet._workflows import COUNTED, read_workflow
+from alkstore_core.fleet._timeline import read_timeline
+from alkstore_core.fleet._workflows import COUNTED, describe, read_run
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import Topic
@@ -37,6 +40,7 @@ if TYPE_CHECKING:
         JobDetails,
         PeriodicTask,
         ScheduleKind,
+        TimelineEvent,
         WorkerInfo,
         WorkflowDetails,
     )
@@ -139,8 +143,19 @@ class Fleet(FleetSearch, FleetAccess):
                 headers=found.headers,
             )
         )
-        session, wake = await self._records.writer(), (Topic("queue", found.queue),)
-        return (await session.insert_jobs(found.queue, (found.payload,), spec, wake=wake))[0]
+        now, wake = await self._store.now(), (Topic("queue", found.queue),)
+        async with self._records.transaction() as session:
+            (job_id,) = await session.insert_jobs(found.queue, (found.payload,), spec, wake=wake)
+            run = {"at": now, "job": job_id, "queue": found.queue, "manual": True}
+            with contextlib.suppress(NotSupported):
+                await save_runs(session, {queue_schedule(name): run})
+        return job_id
+
+    async def last_runs(self) -> dict[str, LastRun]:
+        """Return, by name, the last run of each schedule from `Store.schedule` that has had one."""
+        names = {queue_schedule(each.name): each.name for each in await self._store.schedules()}
+        runs = await read_last_runs(self._records, list(names))
+        return {name: runs[key] for key, name in names.items() if key in runs}
 
     async def task_schedules(
         self, *, prefix: str = "", after: str = "", limit: int | None = None
@@ -196,9 +211,10 @@ class Fleet(FleetSearch, FleetAccess):
         return [reading.worker_info(stored) async for stored in self._records.scan(WORKERS)]
 
     async def periodic(self) -> list[PeriodicTask]:
-        """List the periodic tasks with their next run times, sorted by name."""
-        stored = control.scan_schedules(self._records, keys.PERIODIC)
-        tasks = [reading.periodic_task(each) async for each in stored]
+        """List the periodic tasks with their last and next runs, sorted by name."""
+        stored = [each async for each in control.scan_schedules(self._records, keys.PERIODIC)]
+        runs = await read_last_runs(self._records, [each.key for each in stored])
+        tasks = [reading.periodic_task(each, runs.get(each.key)) for each in stored]
         return sorted(tasks, key=lambda task: task.name)
 
     async def tasks(self, *, period: int | timedelta = 3600) -> list[TaskSummary]:
@@ -251,9 +267,9 @@ class Fleet(FleetSearch, FleetAccess):
         ]
 
     async def job(self, queue: str | JobSource, job_id: int) -> JobDetails | None:
-        """Return a live or dead job with its progress and tracebacks, or `None`."""
-        job = await (await self._select(queue)).get_job(job_id)
-        if job is None:
+        """Return a live, dead or kept job with its progress and tracebacks, or `None`."""
+        selection = await self._select(queue)
+        if (job := await selection.get_job(job_id)) is None:
             return None
         if ref := ref_of(job):
             with contextlib.suppress(NotSupported):
@@ -263,7 +279,7 @@ class Fleet(FleetSearch, FleetAccess):
     async def task_job(self, ref: str) -> JobDetails | None:
         """Return the job with this `TaskRef.id`, or `None`.
 
-        A finished job is found only while its result is kept.
+        A finished job is found while its task's `keep_finished` or `keep_result` lasts.
         """
         if not is_ref(ref := stored_ref(ref)):
             return None
@@ -288,8 +304,17 @@ class Fleet(FleetSearch, FleetAccess):
                 f"offset must be at least 0, and limit from 0 to {COUNTED}; "
                 f"got offset={offset} and limit={limit}"
             )
-        ref = stored_ref(ref)
-        return await read_workflow(self._records, ref, offset, limit) if is_ref(ref) else None
+        if not is_ref(ref := stored_ref(ref)):
+            return None
+        return await describe(self._records, ref, await read_run(self._records, ref), offset, limit)
+
+    async def timeline(self, ref: str) -> list[TimelineEvent]:
+        """Return the attempts, steps, waits and children of the job with a `TaskRef.id`, in order.
+
+        It has the last 25 failed attempts and the first 100 children; `workflow` lists the rest.
+        It is empty for a job that has not started, or that `task_job` does not find.
+        """
+        return await read_timeline(self._records, ref) if is_ref(ref := stored_ref(ref)) else []
 
     async def signal(self, ref: str, name: str, value: object = None) -> bool:
         """Send a signal to the job with a `TaskRef.id`, as `TaskRef.signal` does.

@@ -6,14 +6,17 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._finished import as_job
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import AttemptError, State, TaskStatus, read_status
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import NotSupported
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._values import (
     HistoryPoint,
     JobDetails,
+    KeptJob,
     PeriodicTask,
     RunningJob,
     WorkerInfo,
@@ -24,7 +27,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core.spi import StoredRecord
+    from alkstore_core._state.last_runs import LastRun
+    from alkstore_core.spi import FinishedJob, StoredRecord
     from alkstore_core.tasks._schedules.stored import Schedule
     from alkstore_core.values import Job
 
@@ -45,11 +49,15 @@ def worker_info(stored: StoredRecord) -> WorkerInfo:
     )
 
 
-def periodic_task(schedule: Schedule) -> PeriodicTask:
+def periodic_task(schedule: Schedule, last_run: LastRun | None) -> PeriodicTask:
     """Describe a periodic task's stored schedule."""
     upcoming = schedule.state["next"]
     return PeriodicTask(
-        name=schedule.name, spec=schedule.spec, next_run_at=upcoming, paused=schedule.paused
+        name=schedule.name,
+        spec=schedule.spec,
+        next_run_at=upcoming,
+        paused=schedule.paused,
+        last_run=last_run,
     )
 
 
@@ -80,19 +88,30 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
         errors=tuple(sorted(errors, key=lambda error: error.attempt)),
         last_error=job.last_error,
     )
-    return JobDetails(queue=job.queue, job=job, ref=None, status=status)
+    (reason,) = await explain(records.store, (job,))
+    return JobDetails(queue=job.queue, job=job, ref=None, status=status, waiting_for=reason)
 
 
 async def task_details(records: Records, ref: str, job: Job | None) -> JobDetails | None:
     """Read the details of a task's job, which may have finished."""
     status, outcome = await read_status(records, ref)
-    if job is None and not outcome:
+    kept = None if job else next(iter(await records.reader().get_finished((ref,))), None)
+    if job is None and kept is None and not outcome:
         return None
     return JobDetails(
-        queue=outcome["task"] if job is None else job.queue,
+        queue=job.queue if job else as_job(kept).queue if kept else outcome["task"],
         job=job,
         ref=ref,
         status=status,
         has_result=status.state == "succeeded" and "result" in outcome,
         result=outcome.get("result"),
+        kept=kept and _kept_job(kept),
+        waiting_for=job and (await explain(records.store, (job,)))[0],
     )
+
+
+def _kept_job(row: FinishedJob) -> KeptJob:
+    fields = row._asdict()
+    del fields["ref"], fields["details"]
+    fields.update(arguments=json.loads(row.arguments), headers=json.loads(row.headers))
+    return KeptJob(id=fields.pop("job_id"), **fields)

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, Any, Literal
 from attrs import frozen
 
 if TYPE_CHECKING:
+    from alkstore_core._state.last_runs import LastRun
     from alkstore_core._state.status import TaskStatus
+    from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.values import Job
 
 ScheduleKind = Literal["periodic", "task_schedule"]
@@ -64,6 +66,7 @@ class PeriodicTask:
     next_run_at: int
     """The time of the next run. It is in the past if no running worker schedules the task."""
     paused: bool = False
+    last_run: LastRun | None = None
 
 
 @frozen(kw_only=True)
@@ -84,11 +87,55 @@ class HistoryPoint:
 
 
 @frozen(kw_only=True)
+class KeptJob:
+    """A job that has succeeded or was cancelled, and whose task has `keep_finished`."""
+
+    id: int
+    task: str
+    queue: str | None
+    """The named queue, if the job was in one."""
+    state: str
+    arguments: Any
+    """The arguments by name, as plain JSON."""
+    headers: dict[str, str]
+    priority: int
+    attempts: int
+    worker: str | None
+    error: str | None
+    """The error of the last attempt that failed."""
+    enqueued_at: int
+    started_at: float | None
+    """When the job last started, or `None` if it was cancelled while it waited."""
+    finished_at: float
+    keep_until: int
+
+
+@frozen(kw_only=True)
+class TimelineEvent:
+    """One attempt, step, wait or child of a job. A time or worker that is not known is `None`."""
+
+    kind: Literal["attempt", "step", "wait", "child"]
+    name: str
+    """`attempt N`, the name of the checkpoint, or the child's task."""
+    state: str
+    """As in `WorkflowStep` and `ChildJob`, or `cancelled` for a wait that a cancellation ended.
+
+    An attempt is `running`, `waiting`, `succeeded`, `cancelled`, `failed` or `crashed`.
+    """
+    started_at: float | None = None
+    finished_at: float | None = None
+    worker: str | None = None
+    error: str | None = None
+    ref: str | None = None
+    """The child's `TaskRef.id`, if `Fleet.task_job` still finds it."""
+
+
+@frozen(kw_only=True)
 class JobDetails:
     """A job with its progress, failed attempts and result."""
 
     queue: str
-    """The job's queue. For a live or dead job in a named queue, it is `TASK@QUEUE`."""
+    """The job's queue. For a live, dead or kept job in a named queue, it is `TASK@QUEUE`."""
     job: Job | None
     """The stored job, or `None` if it was a task's job and has finished."""
     ref: str | None
@@ -97,6 +144,10 @@ class JobDetails:
     has_result: bool = False
     result: Any = None
     """The task's kept result, as a JSON value."""
+    kept: KeptJob | None = None
+    """The job as `keep_finished` has stored it, once it has succeeded or was cancelled."""
+    waiting_for: WaitReason | None = None
+    """Why the job is not running, if it is pending."""
 
 
 @frozen(kw_only=True)
@@ -118,9 +169,14 @@ class WorkflowStep:
     until: int | None
     """The time of a sleep's end, a signal's deadline, or a waiting step's next attempt."""
     preview: str | None
-    """The saved value as JSON, cut after 200 characters."""
+    """The saved value as JSON, cut after 200 characters. Finished jobs need `keep_result`."""
     signal: str | None = None
     """The signal that a waiting `wait_for` needs, if that differs from the checkpoint's name."""
+    started_at: float | None = None
+    """When the wait or the step's last attempt began."""
+    finished_at: float | None = None
+    worker: str | None = None
+    """The worker that ran the step's last attempt."""
 
 
 @frozen(kw_only=True)
@@ -146,6 +202,10 @@ class ChildJob:
     error: str | None
     stored: bool
     """Whether `Fleet.task_job` still finds the child."""
+    started_at: float | None = None
+    """When the child's last attempt began, if it is running, dead or `stored`."""
+    finished_at: float | None = None
+    worker: str | None = None
 
 
 @frozen(kw_only=True)

@@ -8,10 +8,11 @@ from __future__ import annotations
 import bisect
 import itertools
 import json
-import re
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from alkstore_core._finished import as_job
+from alkstore_core._history import READ, Cut, fields_of, read_history, to_keep
 from alkstore_core._records import PAGE
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
@@ -21,43 +22,60 @@ from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
+    from alkstore_core._history import History
     from alkstore_core._records import Records
+    from alkstore_core._state.waits import Located
+    from alkstore_core.spi import FinishedJob
 
 COUNTED: Final = 1000
 """The maximum number of children to read when counting their states. More are sampled."""
 SHOWN: Final = 200
 """The maximum length of a value's preview, in characters."""
 
-_READ: Final = 3000
-"""How many characters to read of each record.
-
-This must cover the checkpoint's name, which can take 2,400 characters when JSON-escaped.
-"""
-_KEY: Final = re.compile(r'[{,]\s*"(\w+)":\s*')
-_DECODER: Final = json.JSONDecoder()
-
 _Parts = dict[str, dict[str, Any]]
 """One checkpoint's records, parsed from JSON, by key suffix such as `value` or `tries`."""
 
 
-class _Cut(str):
-    """The raw JSON text of a value that was truncated when its record was read."""
+class JobRun(NamedTuple):
+    """A live, dead or kept job with its history, as of `now`."""
 
-    __slots__ = ()
+    located: Located | None
+    kept: FinishedJob | None
+    history: History
+    now: int
 
 
 class _FanOut(NamedTuple):
     started: dict[str, Any]
     value_key: str
+    value: dict[str, Any] | None
 
 
-async def read_workflow(
-    records: Records, ref: str, offset: int, limit: int
+async def read_run(records: Records, ref: str) -> JobRun:
+    """Read a job and its history. A finished job's values last only as long as its result."""
+    located, now = (await locate_waits(records, (ref,))).get(ref), await records.store.now()
+    history = await read_history(records.reader(), ref)
+    kept = None if located else next(iter(await records.reader().get_finished((ref,))), None)
+    if kept is not None:
+        key = keys.job(ref, "outcome")
+        if "result" not in (await read_starts(records, [key], 2000)).get(key, {}):
+            history = to_keep(history)
+        saved = json.loads(kept.details or "{}").get("timeline", {})
+        history |= {part: {**history.get(part, {}), **each} for part, each in saved.items()}
+    return JobRun(located, kept, history, now)
+
+
+async def describe(
+    records: Records, ref: str, run: JobRun, offset: int, limit: int, *, counted: int = COUNTED
 ) -> WorkflowDetails | None:
     """Return the details, or `None` for a job without checkpoints, a parent or a group."""
-    located, now = (await locate_waits(records, (ref,))).get(ref), await records.store.now()
-    job = located.job if located else None
-    found = await _read_checkpoints(records, ref)
+    located, kept, history, now = run
+    job = located.job if located else kept and as_job(kept)
+    found: dict[str, _Parts] = defaultdict(dict)
+    for key, fields in history.items():
+        digest, _, part = key.partition(".")
+        if part:
+            found[digest][part] = fields
     stored = await records.get(layout.wait(ref))
     current = located.wait(now, stored) if located else None
     parked: set[str] = set()
@@ -77,15 +95,20 @@ async def read_workflow(
             parts.setdefault("value", parts["failure"])
     ordered = sorted(found.values(), key=_position)
     due = current.until if current and not is_placeholder(current) else None
-    steps = tuple(_step(parts, parked, now, due) for parts in ordered)
+    until = int(kept.finished_at) if kept else now
+    steps = tuple(_step(parts, parked, until, due) for parts in ordered)
     parent = layout.parent_of(job) if job else None
     group = (job.headers or {}).get(layout.GROUP_HEADER) if job else None
     if not steps and parent is None and group is None:
         return None
     started = [parts["children"] for parts in ordered if "children" in parts]
-    fan_outs = [_FanOut(each, layout.step(ref, each["name"], "value")) for each in started]
+    names = [layout.step(ref, each["name"], "value") for each in started]
+    fan_outs = [
+        _FanOut(each, key, history.get(key.removeprefix(layout.steps(ref))))
+        for each, key in zip(started, names, strict=True)
+    ]
     total = sum(each["count"] for each in started)
-    counted = min(total, COUNTED)
+    counted = min(total, counted)
     sample = [n * total // counted for n in range(counted)]
     page = range(offset, min(offset + limit, total))
     children = await _read_children(records, fan_outs, {*sample, *page}, now)
@@ -98,34 +121,6 @@ async def read_workflow(
         child_states=dict(Counter(children[n].state for n in sample).most_common()),
         children=tuple(children[n] for n in page),
     )
-
-
-async def _read_checkpoints(records: Records, ref: str) -> dict[str, _Parts]:
-    """Return the records of each checkpoint, keyed by the digest of the checkpoint's name."""
-    found: dict[str, _Parts] = defaultdict(dict)
-    prefix, after = layout.steps(ref), ""
-    while True:
-        page = await records.reader().scan_previews(prefix, after, PAGE, _READ)
-        for stored, _ in page:
-            digest, _, part = stored.key.removeprefix(prefix).partition(".")
-            if part:
-                found[digest][part] = _fields(stored.value)
-        if len(page) < PAGE:
-            return found
-        after = page[-1].record.key
-
-
-def _fields(text: str) -> dict[str, Any]:
-    """Parse a JSON object that may be truncated. A value that is cut off becomes a `_Cut`."""
-    fields: dict[str, Any] = {}
-    position = 0
-    while key := _KEY.match(text, position):
-        try:
-            fields[key[1]], position = _DECODER.raw_decode(text, key.end())
-        except (ValueError, RecursionError):
-            fields[key[1]] = _Cut(text[key.end() :])
-            break
-    return fields
 
 
 def _position(parts: _Parts) -> tuple[float, str]:
@@ -145,7 +140,7 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
     if "error" in saved or saved.get("failed"):
         state = "failed"
     elif head["kind"] == "wait_for" and saved:
-        state = "received" if "value" in saved else "timed out"
+        state = "received" if "value" in saved or "had_value" in saved else "timed out"
     elif saved or (head["kind"] == "sleep" and until is not None and until <= now):
         state = "done"
     else:
@@ -153,21 +148,38 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
     signal = parts["wait"]["signal"] if state == "waiting" else None
     if calls and state == "waiting":
         until = due
+    start, end = _times(parts, state, calls=calls)
     return WorkflowStep(
         name=head["name"],
         kind=head["kind"],
         state=state,
         attempts=tries.get("count", 0) + bool(saved) if calls else None,
-        error=error[1:] + "…" if isinstance(error, _Cut) else error,
+        error=error[1:] + "…" if isinstance(error, Cut) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
         preview=_preview(saved["value"]) if "value" in saved else None,
         signal=None if signal == head["name"] else signal,
+        started_at=start,
+        finished_at=end,
+        worker=saved.get("worker") if calls else None,
     )
 
 
+def _times(parts: _Parts, state: str, *, calls: bool) -> tuple[float | None, float | None]:
+    """Return when a checkpoint began and ended. A step that awaits a retry began to do so."""
+    saved = parts.get("value", {})
+    if calls:
+        return saved.get("from") if saved else parts.get("tries", {}).get("to"), saved.get("to")
+    first = parts.get("waited") or parts.get("until") or parts.get("children") or {}
+    if state in {"waiting", "unfinished"}:
+        return first.get("from"), None
+    if first.get("kind") == "sleep":
+        return first.get("from"), max(first["until"], first.get("from", 0))
+    return first.get("from"), parts.get("waited", saved).get("to")
+
+
 def _preview(value: object) -> str:
-    text = value if isinstance(value, _Cut) else json.dumps(value, ensure_ascii=False)
-    return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, _Cut) else text
+    text = value if isinstance(value, Cut) else json.dumps(value, ensure_ascii=False)
+    return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, Cut) else text
 
 
 async def _read_children(
@@ -190,36 +202,50 @@ async def _read_children(
     jobs = {ref: each.job for ref, each in located.items()}
     waits = await read_waits(records, located.values(), now)
     gone = [ref for ref in places if ref not in jobs]
-    results = await _read_starts(records, [layout.CHILDREN + ref for ref in gone], 1)
-    outcomes = await _read_starts(records, [keys.job(ref, "outcome") for ref in gone], 1000)
-    values = await _read_starts(records, list({places[ref][1].value_key for ref in gone}), _READ)
+    results = await read_starts(records, [layout.CHILDREN + ref for ref in gone], 1)
+    outcomes = await read_starts(records, [keys.job(ref, "outcome") for ref in gone], 2000)
+    kept: dict[str, FinishedJob] = {}
+    for start in range(0, len(gone), PAGE):
+        page = await records.reader().get_finished(gone[start : start + PAGE], brief=True)
+        kept |= {each.ref: each for each in page}
+    values = await read_starts(records, list({places[ref][1].value_key for ref in gone}), READ)
     children = {}
     for ref, (number, fan_out, index) in places.items():
         job, outcome = jobs.get(ref), outcomes.get(keys.job(ref, "outcome"), {})
         state: str
-        if job is not None:
+        began, ended, worker = outcome.get("run") or (None, None, None)
+        if done := kept.get(ref):
+            state, began, ended, worker = done.state, done.started_at, done.finished_at, done.worker
+        elif job is not None:
+            began, ended, worker = job.claimed_at, job.died_at, job.worker_id
             state = "waiting" if ref in waits and is_placeholder(waits[ref]) else job.standing(now)
         elif layout.CHILDREN + ref in results:
             state = "succeeded"
         else:
-            state = outcome.get("state") or _collected(values.get(fan_out.value_key), index)
+            value = values.get(fan_out.value_key, fan_out.value)
+            state = outcome.get("state") or _collected(value, index)
+        task = done.task if done else _task_at(fan_out.started.get("tasks"), index)
         children[number] = ChildJob(
             step=fan_out.started["name"],
             ref=ref,
-            task=job.queue if job else _task_at(fan_out.started.get("tasks"), index),
+            task=job.queue if job else task,
             id=job.id if job else None,
             state=state,
             error=job.last_error if job else None,
-            stored=bool(job or outcome),
+            stored=bool(job or outcome or done),
+            started_at=began,
+            finished_at=ended,
+            worker=worker,
         )
     return children
 
 
-async def _read_starts(records: Records, wanted: Sequence[str], length: int) -> _Parts:
+async def read_starts(records: Records, wanted: Sequence[str], length: int) -> _Parts:
+    """Parse the first `length` characters of the records with these keys."""
     found = {}
     for start in range(0, len(wanted), PAGE):
         for stored, _ in await records.reader().get_previews(wanted[start : start + PAGE], length):
-            found[stored.key] = _fields(stored.value)
+            found[stored.key] = fields_of(stored.value)
     return found
 
 

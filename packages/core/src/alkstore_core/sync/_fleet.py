@@ -11,6 +11,7 @@ from alkstore_core.sync._queues import SyncJobSource
 if TYPE_CHECKING:
     from datetime import timedelta
 
+    from alkstore_core._state.last_runs import LastRun
     from alkstore_core.fleet import (
         HistoryPoint,
         JobDetails,
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
         WorkerInfo,
         WorkflowDetails,
     )
-    from alkstore_core.fleet._values import ScheduleKind
+    from alkstore_core.fleet._values import ScheduleKind, TimelineEvent
     from alkstore_core.queues import JobSource
     from alkstore_core.values import QueueStats
     from alkstore_core.worker import TaskSchedule
@@ -66,6 +67,10 @@ class SyncFleet(SyncFleetSearch, SyncFleetAccess):
         Return the job's id, or `None` if there is no such schedule.
         """
         return self._store.call(self._fleet.run_schedule, name)
+
+    def last_runs(self) -> dict[str, LastRun]:
+        """Return, by name, the last run of each schedule from `Store.schedule` that has had one."""
+        return self._store.call(self._fleet.last_runs)
 
     def task_schedules(
         self, *, prefix: str = "", after: str = "", limit: int | None = None
@@ -114,19 +119,23 @@ class SyncFleet(SyncFleetSearch, SyncFleetAccess):
         )
 
     def job(self, queue: str | SyncJobSource, job_id: int) -> JobDetails | None:
-        """Return a live or dead job with its progress and tracebacks, or `None`."""
+        """Return a live, dead or kept job with its progress and tracebacks, or `None`."""
         return self._store.call(self._fleet.job, _unwrap(queue), job_id)
 
     def task_job(self, ref: str) -> JobDetails | None:
         """Return the job with this `TaskRef.id`, or `None`.
 
-        A finished job is found only while its result is kept.
+        A finished job is found while its task's `keep_finished` or `keep_result` lasts.
         """
         return self._store.call(self._fleet.task_job, ref)
 
     def workflow(self, ref: str, *, offset: int = 0, limit: int = 50) -> WorkflowDetails | None:
         """Return a job's checkpoints, children, parent and group, or `None` if it has none."""
         return self._store.call(self._fleet.workflow, ref, offset=offset, limit=limit)
+
+    def timeline(self, ref: str) -> list[TimelineEvent]:
+        """Return the attempts, steps, waits and children of a task's job, in order."""
+        return self._store.call(self._fleet.timeline, ref)
 
     def signal(self, ref: str, name: str, value: object = None) -> bool:
         """Send a signal to a workflow's job.

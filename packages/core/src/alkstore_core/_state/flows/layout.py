@@ -20,6 +20,7 @@ that it waits for. A subject that must be checked at a certain time gets a *due*
 | `step/REF/stalls` | how many runs in a row were suspended while a branch was busy |
 | `step/REF/run-now` | none; each request to run the job now replaces it |
 | `step/REF/error` | the type of the error with which a child died |
+| `step/REF/attempt-...` | the times of attempts; see `_history.py` |
 | `child/REF` | the result of a child, owned by its parent |
 """
 
@@ -106,7 +107,7 @@ MAX_VALUE_BYTES: Final = 2**20
 MAX_JOB_BYTES: Final = 16 * 2**20
 MAX_NAME: Final = 200
 
-Part = Literal["value", "tries", "until", "signal", "children", "again", "failure"]
+Part = Literal["value", "tries", "until", "signal", "children", "again", "failure", "waited"]
 
 
 def subject_in(key: str) -> str:

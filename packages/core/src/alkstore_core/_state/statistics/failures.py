@@ -5,8 +5,10 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._history import ATTEMPT, short
 from alkstore_core._records import record, ref_of
 from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
 
 if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite
@@ -39,3 +41,13 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
     retention = job.dead_letter_retention_s
     ttl = KEEP_S if retention is None else min(max(retention, 3600), KEEP_S)
     return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)
+
+
+def attempt_record(
+    job: Job, state: str, span: tuple[float | None, float | None], error: str | None, ttl: int
+) -> RecordWrite:
+    """Build the timeline's record of a task's attempt. `state` is `waiting` if it has not ended."""
+    ref, end = ref_of(job), "-start" if state == "waiting" else ""
+    key = f"{layout.steps(ref)}{ATTEMPT}{job.id}-{job.attempts % KEPT_ERRORS}{end}"
+    value = {"attempt": job.attempts, "state": state, "from": span[0], "to": span[1]}
+    return record(key, {**value, "worker": job.worker_id, "error": short(error)}, ttl, ref)

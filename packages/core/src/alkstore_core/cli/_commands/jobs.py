@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import json
 from typing import TYPE_CHECKING, Final
 
 import click
@@ -12,7 +13,7 @@ from rich.text import Text
 from alkstore_core import JobState
 from alkstore_core._records import ref_of
 from alkstore_core.cli._errors import Refused, say
-from alkstore_core.cli._job_ids import job_id, job_number
+from alkstore_core.cli._job_ids import job_id, task_job
 from alkstore_core.cli._open_store import opened, run, selected, source_of
 from alkstore_core.cli._params import (
     LIMIT,
@@ -27,11 +28,17 @@ from alkstore_core.cli._render.json_fields import job_fields
 from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.cli._render.timeline import (
+    finished_fields,
+    finished_json,
+    timeline_json,
+    timeline_sheet,
+)
 from alkstore_core.cli._render.workflows import workflow_fields, workflow_json, workflow_sheets
 from alkstore_core.cli._snapshots import live
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import event_of, ready_time, with_waits, workflow_of
+from alkstore_core.fleet._reasons import due_time, explain
 from alkstore_core.support.formatting import since
 
 if TYPE_CHECKING:
@@ -39,8 +46,9 @@ if TYPE_CHECKING:
 
     from alkstore_core import Job, JobSource
     from alkstore_core._selection import Selection
-    from alkstore_core.fleet import WorkflowDetails
-    from alkstore_core.worker import TaskStatus
+    from alkstore_core.fleet import JobDetails, WorkflowDetails
+    from alkstore_core.fleet._reasons import WaitReason
+    from alkstore_core.fleet._values import TimelineEvent
 
 _STYLES: Final = {"dead": "red", "lapsed": "yellow", "expired": "yellow"}
 _WORDS: Final = {"dead": "died", "delayed": "due", "processing": "claim expires"}
@@ -72,7 +80,7 @@ For a status that is not listed here, the word is the status itself.
     "number",
     type=job_id,
     metavar="ID",
-    help="Show this job with its payload, steps, children and tracebacks. Also takes a ref.id.",
+    help="Show this job with its payload, timeline, result and tracebacks. Also takes a ref.id.",
 )
 @outbox_option
 @json_option
@@ -132,6 +140,7 @@ async def show_page(
     """Print a page of a queue's jobs, and the option that fetches the next page."""
     async with opened(url) as store:
         source = await selected(store, name, outbox=outbox)
+        name = name if outbox else source.name
         page = await source.jobs(state, limit + 1, after)
         if not page and not await mention_absence(store, "outbox" if outbox else "queue", name):
             stats = await source.stats()
@@ -139,15 +148,14 @@ async def show_page(
             counts = f"{live(stats)} live and {stats.dead} dead in total"
             say(f"{name!r} has no {state or 'live'} jobs{above}; {counts}")
         now = await store.now()
-        page = await with_waits(store, page, now)
+        rows = list(zip(page[:limit], await explain(store, page[:limit]), strict=True))
     following = page[limit - 1].id if len(page) > limit else None
-    page = page[:limit]
     if as_json:
-        found = [job_fields(job, now, name, outbox=outbox) for job in page]
+        found = [job_fields(job, reason, now, name, outbox=outbox) for job, reason in rows]
         kind = "outbox" if outbox else "queue"
         emit({"queue": name, "kind": kind, "jobs": found, "next_after": following})
     elif page:
-        show(_sheet(page, now, with_queue=len(source.sources) > 1))
+        show(_sheet(rows, now, with_queue=len(source.sources) > 1))
     if following is not None:
         say(f"for the next page, add --after {following}")
 
@@ -170,54 +178,68 @@ async def show_one(
     """
     async with opened(url) as store:
         source = await selected(store, name, outbox=outbox)
-        number = await job_number(store, source, number)
-        details = await Fleet(store).job(await source.locate(number), number)
-        if (
-            details is None
-            or (job := details.job) is None
-            or (dead and job.state is not JobState.DEAD)
-        ):
+        name = name if outbox else source.name
+        fleet, flow, events = Fleet(store), None, []
+        if isinstance(number, str):
+            details: JobDetails | None = await task_job(store, source, number)
+        else:
+            details = await fleet.job(source.sources[0] if outbox else name, number)
+        if details is None or (dead and not (details.job and details.job.state is JobState.DEAD)):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             what = "dead job" if dead else "job"
             raise Refused(f"{name!r} has no {what} {number}")
-        flow = await workflow_of(store, details.ref, after)
+        if details.ref:
+            flow = await fleet.workflow(details.ref, offset=after)
+            events = await fleet.timeline(details.ref)
         now = await store.now()
-        (job,) = await with_waits(store, (job,), now)
-    status = details.status
+    job, status = details.job, details.status
     if as_json:
+        fields = (
+            job_fields(job, details.waiting_for, now, name, outbox=outbox)
+            if job
+            else finished_json(details)
+        )
         errors = [dataclasses.asdict(error) for error in status.errors]
-        extra: dict[str, object] = {
-            "progress": status.progress,
-            "message": status.message,
-            "errors": errors,
-        }
+        fields.update(progress=status.progress, message=status.message, errors=errors)
         if flow is not None:
-            extra["workflow"] = workflow_json(flow)
-        emit(job_fields(job, now, name, outbox=outbox) | extra)
+            fields["workflow"] = workflow_json(flow)
+        emit(fields | ({"timeline": timeline_json(events)} if details.ref else {}))
         return
-    _show_job(job, status, flow, now, with_queue=job.queue != source.name)
+    _show_job(details, flow, events, now, with_queue=details.queue != source.name)
     if flow and (following := after + len(flow.children)) < flow.child_count:
         say(f"for more children, use jobs --id with --after {following}")
 
 
 def _show_job(
-    job: Job, status: TaskStatus, flow: WorkflowDetails | None, now: int, *, with_queue: bool
+    details: JobDetails,
+    flow: WorkflowDetails | None,
+    events: Sequence[TimelineEvent],
+    now: int,
+    *,
+    with_queue: bool,
 ) -> None:
-    fields = Table.grid(padding=(0, 2, 0, 0))
-    if with_queue:
+    fields, job, status = Table.grid(padding=(0, 2, 0, 0)), details.job, details.status
+    if job and with_queue:
         fields.add_row(Text("queue", style="dim"), Text(shown(job.queue)))
-    for title, text in (*_fields(job, now), *(workflow_fields(flow, now) if flow else ())):
+    own = _fields(job, details.waiting_for, now) if job else finished_fields(details, now)
+    for title, text in (*own, *(workflow_fields(flow) if flow else ())):
         fields.add_row(Text(title, style="dim"), Text(text))
     if status.progress is not None:
         progress = shown(f"{status.progress:.0%} {status.message or ''}")
         fields.add_row(Text("progress", style="dim"), Text(progress))
-    show(fields, Text("payload", style="dim"))
-    text, cut = payload_text(job.payload)
-    show(Text(text))
-    if cut:
-        say("payload truncated; use --json to see all of it")
+    show(fields)
+    values = {"arguments": details.kept.arguments} if details.kept else {}
+    values |= {"result": details.result} if details.has_result else {}
+    bodies = {title: json.dumps(value).encode() for title, value in values.items()}
+    for title, body in ({"payload": job.payload} | bodies if job else bodies).items():
+        text, cut = payload_text(body)
+        show(Text(title, style="dim"), Text(text))
+        if cut:
+            say(f"{title} truncated; use --json to see all of it")
     for sheet in workflow_sheets(flow) if flow else ():
         show(sheet)
+    if events:
+        show(timeline_sheet(events))
     for error in status.errors:
         show(Text(f"attempt {error.attempt} failed at {iso_time(int(error.at))}", style="dim"))
         show(Text(lines(error.traceback.rstrip())))
@@ -229,9 +251,10 @@ async def _sweep(
     async with opened(url) as store:
         chosen = [("queue", name) for name in queues] + [("outbox", name) for name in outboxes]
         sources: list[Selection | JobSource] = []
-        for kind, name in chosen:
-            await mention_absence(store, kind, name)
-            sources.append(await selected(store, name, outbox=kind == "outbox"))
+        for place, (kind, given) in enumerate(chosen):
+            sources.append(await selected(store, given, outbox=kind == "outbox"))
+            chosen[place] = kind, given if kind == "outbox" else sources[-1].name
+            await mention_absence(store, *chosen[place])
         if not chosen:
             known = {"queue": await store.queues(), "outbox": await store.outboxes()}
             chosen = [(kind, name) for kind, names in known.items() for name in names]
@@ -251,7 +274,7 @@ async def _sweep(
         say("there are no queues or outboxes to sweep")
 
 
-def _sheet(page: Iterable[Job], now: int, *, with_queue: bool) -> Sheet:
+def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queue: bool) -> Sheet:
     rows: list[tuple[str | Text, ...]] = [
         (
             str(job.id),
@@ -259,11 +282,11 @@ def _sheet(page: Iterable[Job], now: int, *, with_queue: bool) -> Sheet:
             Text(standing := job.standing(now), style=_STYLES.get(standing, "")),
             str(job.priority),
             f"{job.attempts}/{job.max_attempts}",
-            _when(job, standing, now),
+            _when(job, reason, standing, now),
             payload_line(job.payload),
             job.last_error or "-",
         )
-        for job in page
+        for job, reason in page
     ]
     columns = [
         Column("id", right=True),
@@ -271,21 +294,22 @@ def _sheet(page: Iterable[Job], now: int, *, with_queue: bool) -> Sheet:
         Column("state"),
         Column("prio", right=True),
         Column("tries", right=True),
-        Column("when"),
+        Column("when", long=True, wrap=True),
         Column("payload", long=True),
         Column("last error", long=True),
     ]
     return Sheet("", columns, rows)
 
 
-def _when(job: Job, standing: str, now: int) -> str:
-    if event := event_of(job, now):
-        return f"waiting for {event}"
+def _when(job: Job, reason: WaitReason | None, standing: str, now: int) -> str:
+    if reason and reason.kind != "delay":
+        end = "" if reason.until is None else f", {reason.until_label} {until(reason.until, now)}"
+        return f"waiting for {reason}{end}"
     moment, word = since(job, standing), _WORDS.get(standing, standing)
     return word if moment is None else f"{word} {until(moment, now)}"
 
 
-def _fields(job: Job, now: int) -> Iterable[tuple[str, str]]:
+def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str, str]]:
     def moment(time: int | None) -> str:
         return "-" if time is None else f"{iso_time(time)}  ({until(time, now)})"
 
@@ -297,8 +321,12 @@ def _fields(job: Job, now: int) -> Iterable[tuple[str, str]]:
     yield "attempts", f"{job.attempts} of {job.max_attempts}"
     yield "priority", str(job.priority)
     yield "created", moment(job.created_at)
-    event = event_of(job, now)
-    yield "ready", f"waiting for {event}" if event else moment(ready_time(job, now))
+    yield "ready", moment(due_time(job, reason, now))
+    if reason:
+        end = "" if reason.until is None else f", {reason.until_label} {moment(reason.until)}"
+        yield "waiting for", shown(reason.text) + end
+        if reason.blocker:
+            yield "blocked by", ref_id(reason.blocker)
     yield "expires", moment(job.expires_at)
     yield "worker", "-" if job.worker_id is None else shown(job.worker_id)
     yield "claimed", moment(job.claimed_at)

@@ -22,16 +22,19 @@ from alkstore_core.cli._params import (
     typed_payload,
     url_option,
 )
-from alkstore_core.cli._render.dashboard import locks_sheet, schedules_sheet
+from alkstore_core.cli._render.dashboard import LAST_RUN, locks_sheet, schedules_sheet
 from alkstore_core.cli._render.json_fields import lock_fields, schedule_fields
 from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.cli._target import ref_id
+from alkstore_core.cli._task_names import full_name, full_schedule_name
 from alkstore_core.fleet import Fleet
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core._state.last_runs import LastRun
     from alkstore_core.fleet import PeriodicTask
     from alkstore_core.worker import TaskSchedule
 
@@ -70,7 +73,7 @@ def schedules() -> None:
 @json_option
 @url_option
 def list_(url: str | None, prefix: str, after: str, limit: int | None, *, as_json: bool) -> None:
-    """List schedules and periodic tasks with their next runs.
+    """List schedules and periodic tasks with their next and last runs.
 
     Task schedules are those that the application has saved with task.bind(...).schedule(...).
     """
@@ -147,7 +150,7 @@ def resume(name: str, url: str | None) -> None:
 
 async def _set_paused(url: str | None, name: str, *, paused: bool) -> None:
     async with opened(url) as store:
-        fleet = Fleet(store)
+        fleet, name = Fleet(store), await full_schedule_name(store, name)
         changed = await (fleet.pause_schedule if paused else fleet.resume_schedule)(name)
         if changed is None and any(each.name == name for each in await store.schedules()):
             raise Refused(
@@ -181,7 +184,9 @@ async def _list(
     async with opened(url) as store:
         stored = [each for each in await store.schedules() if each.name.startswith(prefix)]
         now, fleet, tasks, saved = await store.now(), Fleet(store), [], []
+        runs: dict[str, LastRun] = {}
         with contextlib.suppress(NotSupported):
+            runs = await fleet.last_runs()
             tasks = [each for each in await fleet.periodic() if each.name.startswith(prefix)]
             saved = await fleet.task_schedules(
                 prefix=prefix, after=after, limit=limit and limit + 1
@@ -190,18 +195,21 @@ async def _list(
         unknown = await (await TaskNames.read(store)).undeclared(each.task for each in saved)
     if as_json:
         others = {
-            "periodic": [attrs.asdict(task) for task in tasks],
-            "task_schedules": [dataclasses.asdict(each) for each in saved],
+            "periodic": [attrs.asdict(task) | _run_json(task.last_run) for task in tasks],
+            "task_schedules": [dataclasses.asdict(s) | _run_json(s.last_run) for s in saved],
         }
         listed = {key: rows for key, rows in others.items() if rows}
-        emit({"schedules": [schedule_fields(schedule) for schedule in stored], **listed})
+        queued = [schedule_fields(each) | _run_json(runs.get(each.name)) for each in stored]
+        emit({"schedules": queued, **listed})
     elif stored or tasks or saved:
         if stored:
-            show(schedules_sheet("", stored, now))
+            show(
+                schedules_sheet("", stored, now, [_last_run(runs.get(s.name), now) for s in stored])
+            )
         if tasks:
             columns = [Column("name", long=True, wrap=True), Column("spec"), Column("next run")]
-            rows = [(task.name, task.spec, _next_run(task, now)) for task in tasks]
-            show(Sheet("Periodic tasks", columns, rows))
+            rows = [(t.name, t.spec, _next_run(t, now), _last_run(t.last_run, now)) for t in tasks]
+            show(Sheet("Periodic tasks", [*columns, LAST_RUN], rows))
         if saved:
             show(_task_schedules_sheet(saved, now))
     else:
@@ -216,14 +224,28 @@ def _next_run(schedule: PeriodicTask | TaskSchedule, now: int) -> str:
     return "paused" if schedule.paused else until(schedule.next_run_at, now)
 
 
+def _last_run(run: LastRun | None, now: int) -> str:
+    if run is None:
+        return "-"
+    text = f"{until(min(run.at, now - 1), now)}{' (extra)' if run.manual else ''}: {run.state}"
+    if run.skipped_at is not None and run.state != "skipped":
+        text += f", next skipped {until(min(run.skipped_at, now - 1), now)}"
+    return f"{text}, {run.error[:100]}" if run.error and run.state != "expired" else text
+
+
+def _run_json(run: LastRun | None) -> dict[str, Any]:
+    return {"last_run": run and dataclasses.asdict(run) | {"ref": run.ref and ref_id(run.ref)}}
+
+
 def _task_schedules_sheet(saved: Sequence[TaskSchedule], now: int) -> Sheet:
     columns = [
         Column("name", long=True, wrap=True),
         Column("task", long=True),
         Column("spec"),
         Column("next run"),
+        LAST_RUN,
     ]
-    rows = [(each.name, each.task, each.spec, _next_run(each, now)) for each in saved]
+    rows = [(s.name, s.task, s.spec, _next_run(s, now), _last_run(s.last_run, now)) for s in saved]
     return Sheet("Task schedules", columns, rows)
 
 
@@ -239,6 +261,7 @@ async def _add(
     as_json: bool,
 ) -> None:
     async with opened(url, create=create) as store:
+        queue = await full_name(store, queue)
         await destination(store, queue)
         stored = await store.schedule(name, spec, queue, value, opts)
         names = await TaskNames.read(store)
@@ -254,6 +277,7 @@ async def _add(
 
 async def _remove(url: str | None, name: str) -> None:
     async with opened(url) as store:
+        name = await full_schedule_name(store, name)
         if not await store.unschedule(name):
             with contextlib.suppress(NotSupported):
                 if await Fleet(store).delete_task_schedule(name):

@@ -11,12 +11,13 @@ from alkstore_core.cli._render.numbers import age, count, rate, until
 from alkstore_core.cli._render.tables import Column, Sheet
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator
+    from collections.abc import Iterable, Iterator, Sequence
 
     from alkstore_core import LockInfo, Schedule
     from alkstore_core.cli._snapshots import Rates, Snapshot
     from alkstore_core.overview import QueueOverview, StreamOverview
 
+LAST_RUN: Final = Column("last run", long=True, wrap=True)
 _NAME: Final = Column("name", long=True, wrap=True)
 
 
@@ -64,7 +65,9 @@ def locks_sheet(title: str, locks: Iterable[LockInfo], now: int) -> Sheet:
     )
 
 
-def schedules_sheet(title: str, schedules: Iterable[Schedule], now: int) -> Sheet:
+def schedules_sheet(
+    title: str, schedules: Iterable[Schedule], now: int, last_runs: Sequence[str] = ()
+) -> Sheet:
     """Return a table of schedules and their next runs, highlighting overdue ones."""
     rows = []
     for schedule in schedules:
@@ -77,6 +80,10 @@ def schedules_sheet(title: str, schedules: Iterable[Schedule], now: int) -> Shee
         Column("queue", long=True, wrap=True),
         Column("next run", right=True),
     ]
+    if last_runs:
+        return Sheet(
+            title, [*columns, LAST_RUN], [(*r, t) for r, t in zip(rows, last_runs, strict=True)]
+        )
     return Sheet(title, columns, rows)
 
 

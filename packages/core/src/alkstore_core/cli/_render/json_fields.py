@@ -2,31 +2,43 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
 from alkstore_core._records import ref_of
 from alkstore_core.cli._render.escaping import payload_fields
 from alkstore_core.cli._target import ref_id
-from alkstore_core.fleet._waits import event_of, job_values
+from alkstore_core.fleet._reasons import due_time
 
 if TYPE_CHECKING:
     from alkstore_core import Job, LockInfo, Schedule, StreamEvent
     from alkstore_core.cli._snapshots import Rates, Snapshot
+    from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.overview import Overview, QueueOverview, StreamOverview
 
+_EVENTS: Final = frozenset({"lock", "unique_key", "group", "signal", "children"})
 
-def job_fields(job: Job, now: int, name: str, *, outbox: bool) -> dict[str, Any]:
+
+def job_fields(
+    job: Job, reason: WaitReason | None, now: int, name: str, *, outbox: bool
+) -> dict[str, Any]:
     """Return a job's fields. For an outbox message, the `queue` field is the outbox's name."""
-    fields = job_values(job, now)
+    fields = attrs.asdict(job)
+    # These waits have no time limit, so the job's `run_at` is a placeholder.
+    is_open = reason and reason.kind in _EVENTS and (reason.kind == "group" or not reason.until)
+    if reason and is_open and job.standing(now) == "delayed":
+        fields.update(waiting=True, run_at=reason.since)
+    elif due_time(job, None, now) is None:
+        fields["run_at"] = job.created_at
     fields.update(kind="outbox" if outbox else "queue", state=str(job.state))
     fields["queue"] = name if outbox else job.queue
     fields["standing"] = job.standing(now)
     if ref := ref_of(job):
         fields["ref"] = ref_id(ref)
-    if event_of(job, now):
-        fields["waiting"] = True
+    if reason:
+        blocker = reason.blocker and ref_id(reason.blocker)
+        fields["waiting_for"] = attrs.asdict(reason) | {"blocker": blocker}
     return _with_payload(fields)
 
 

@@ -7,10 +7,8 @@ from typing import TYPE_CHECKING, Any
 import attrs
 
 from alkstore_core.cli._render.escaping import shown
-from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
-from alkstore_core.fleet._waits import waits_of
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -27,11 +25,8 @@ def workflow_json(flow: WorkflowDetails) -> dict[str, Any]:
     return fields | {"waiting_for": [step.name for step in flow.waiting_for]}
 
 
-def workflow_fields(flow: WorkflowDetails, now: int) -> Iterator[tuple[str, str]]:
+def workflow_fields(flow: WorkflowDetails) -> Iterator[tuple[str, str]]:
     """Yield the label and text of each workflow detail, to print below the job's own fields."""
-    for what, verb, time in waits_of(flow):
-        limit = "" if time is None else f", {verb} {iso_time(time)}  ({until(time, now)})"
-        yield "waiting for", shown(what) + limit
     if flow.parent is not None:
         yield "parent", ref_id(flow.parent)
     if flow.group is not None:

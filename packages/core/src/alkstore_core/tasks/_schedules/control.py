@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, record
+from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, record, ref_of
+from alkstore_core._schedule_runs import save_runs
 from alkstore_core._state import keys
 from alkstore_core._state.schedule_notices import change_notice
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
@@ -53,6 +54,9 @@ async def enqueue_extra(records: Records, key: str) -> int | None:
         job = schedule.job_at(schedule.stored.read_at, task, clock)
         async with records.transaction() as session:
             found = await session.locate_jobs((await job.write(session),))
+            if found and ref_of(found[0]) == job.ref:
+                run = {"at": schedule.stored.read_at, "job": job.ref, "manual": True}
+                await save_runs(session, {key: run})
         # If no job is found, another job held the unique key and has since finished.
         if found:
             return found[0].id

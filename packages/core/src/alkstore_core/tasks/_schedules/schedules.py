@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._records import record
+from alkstore_core._schedule_runs import LAST
 from alkstore_core._state import keys
+from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.schedule_notices import clock_reading
 from alkstore_core._state.timetable import spec_of
 from alkstore_core.errors import InvalidArgument
@@ -57,6 +59,8 @@ class TaskSchedule:
     overlap: bool = True
     """False if a run is skipped while the previous one is pending or running."""
     paused: bool = False
+    last_run: LastRun | None = field(default=None, compare=False)
+    """The latest run and how it ended. Only the methods that list schedules fill it in."""
 
     @property
     def spec(self) -> str:
@@ -147,6 +151,7 @@ async def delete_schedule(session: Session, key: str) -> bool:
         if await session.delete_record(key, stored.version):
             await delete_index(session, stored)
             await session.delete_record(keys.PAUSED + key, None)
+            await session.delete_record(LAST + key, None)
             return schedule_in(key, stored, paused=False).exists
 
 
@@ -158,8 +163,10 @@ async def list_schedules(
         if not isinstance(text, str):
             raise InvalidArgument(f"{label} must be a str, not {text!r}")
     wanted = 2**63 if limit is None else check_i64("limit", limit)
-    found = scan_schedules(records, key_prefix(prefix), key_prefix(after), wanted)
-    return [_describe(schedule) async for schedule in found]
+    scan = scan_schedules(records, key_prefix(prefix), key_prefix(after), wanted)
+    found = [schedule async for schedule in scan]
+    runs = await read_last_runs(records, [schedule.key for schedule in found])
+    return [_describe(schedule, runs.get(schedule.key)) for schedule in found]
 
 
 async def _current(session: Session, key: str) -> StoredRecord:
@@ -172,8 +179,10 @@ async def _current(session: Session, key: str) -> StoredRecord:
             return max(found, key=lambda each: each.version)
 
 
-def _describe(schedule: Schedule) -> TaskSchedule:
+def _describe(schedule: Schedule, run: LastRun | None = None) -> TaskSchedule:
     state = schedule.state
+    if state["ran"] is not None and (run is None or run.at < state["ran"]):
+        run = LastRun(at=state["ran"], state="unknown")  # Release 0.3 has enqueued it.
     is_cron = isinstance(state["when"], str)
     return TaskSchedule(
         name=schedule.name,
@@ -187,4 +196,5 @@ def _describe(schedule: Schedule) -> TaskSchedule:
         last_run_at=state["ran"],
         overlap=schedule.overlaps,
         paused=schedule.paused,
+        last_run=run,
     )

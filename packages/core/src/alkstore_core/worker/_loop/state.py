@@ -9,6 +9,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import ref_of
+from alkstore_core._schedule_runs import is_task_run, success
 from alkstore_core.support.decision import (
     RETRY_ALL,
     Cause,
@@ -22,7 +23,7 @@ from alkstore_core.support.shards import labelled
 
 if TYPE_CHECKING:
     import asyncio
-    from collections.abc import Awaitable, Callable, Iterable, Sequence
+    from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
     from alkstore_core.jobs import JobHandle
     from alkstore_core.queues import JobSource
@@ -147,10 +148,12 @@ class Executor:
 
     def only_acks(self, run: Run) -> bool:
         """Return whether a successful job needs only an acknowledgement, with no other writes."""
-        return True
+        return not (run.route.scheduled and run.is_scheduled)
 
     def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
         """Add the records to store with an attempt's outcome, such as its result or error."""
+        if settlement.action == "ack" and run.is_scheduled:
+            return settlement._replace(deletions=(*settlement.deletions, success(run.job)))
         return settlement
 
     def interim_records(self, run: Run) -> Sequence[RecordWrite]:
@@ -231,6 +234,8 @@ class Route:
         self.suspect: JobHandle | None = None
         """This queue's latest job that ran alone because it was suspected of causing a crash."""
         self.more_suspects: bool = False
+        self.scheduled: Collection[bytes] = ()
+        """The payloads of the queue schedules that enqueue jobs here."""
 
     def room(self) -> int:
         """Return how many more jobs of this queue the limits of its handler or task allow."""
@@ -345,6 +350,12 @@ class Run:
                 self.error = TimeoutError(decision.message)
                 self.error.__cause__ = error
         return decision
+
+    @property
+    def is_scheduled(self) -> bool:
+        """Whether the job may be a schedule's run. Queue schedules add no header to theirs."""
+        job, payloads = self.job, self.route.scheduled
+        return is_task_run(job) if self.ref else bool(payloads) and job.payload in payloads
 
     @property
     def next(self) -> float:

@@ -14,6 +14,7 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import PAGE, ref_of
+from alkstore_core._schedule_runs import ending, save_endings
 from alkstore_core._state.deaths import MARKERS, PLAIN_TTL, Horizons, marker
 from alkstore_core._state.flows import layout
 from alkstore_core.errors import NotSupported
@@ -44,6 +45,8 @@ def with_report(run: Run, settlement: Settlement) -> Settlement:
     """Add the "death reported" record and any `on_dead` job to a dead job's final write."""
     alerts = run.route.executor.alerts(run.job, settlement.error or "")
     records = (*settlement.records, _marker(run.job))
+    if run.is_scheduled:
+        records = (ending(run.job, state="failed", error=settlement.error), *records)
     return settlement._replace(records=records, jobs=(*settlement.jobs, *alerts))
 
 
@@ -152,6 +155,7 @@ async def _report(records: Records, executor: Executor, job: Job) -> bool:
         for queue, payload, spec in alerts:
             await session.insert_jobs(queue, (payload,), spec, wake=(Topic("queue", queue),))
         await layout.announce(session, layout.subjects_of(job))
+        await save_endings(session, (job,), "failed")
         if executor.wake is not None:
             await session.signal((executor.wake,))
     log_death(executor, job, text)

@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._history import CRASHED as CRASHED  # noqa: PLC0414 - used through this module
+
 if TYPE_CHECKING:
     from alkstore_core.values import Job
-
-CRASHED: Final = "worker process died: "
-"""The prefix of the error that a supervisor stores on the jobs of a crashed process."""
 
 REPEATED: Final = 2
 """After this many crashes a job runs alone. One crash is usually due to a deploy or a lost host."""

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import json
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._records import new_id, record
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._schedule_runs import save_runs
 from alkstore_core._state import keys
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.tasks._enqueuing.producer import write_many
@@ -51,14 +52,22 @@ async def commit(session: Session, firings: Sequence[Firing], now: int) -> list[
     holders = set(await write_many(session, [job for jobs in batches for job in jobs]))
     writes: list[RecordWrite] = []
     obsolete = []
+    runs: dict[str, dict[str, Any]] = {}
     for each, jobs in zip(done, batches, strict=True):
+        ran = []
+        for time, job in zip(each.times, jobs, strict=True):
+            if job.ref in holders:
+                ran.append(time)
+                runs[each.schedule.key] = {"at": time, "job": job.ref}
+            else:
+                runs.setdefault(each.schedule.key, {})["skipped_at"] = time
         if each.entry:
-            ran = [time for time, job in zip(each.times, jobs, strict=True) if job.ref in holders]
             writes += (each.schedule.changed(ran=ran[-1]) if ran else each.schedule).writes(now)
             obsolete.append((each.entry.key, each.entry.version))
     if writes:
         await session.put_records(writes)
         await session.discard_records(obsolete)
+    await save_runs(session, runs)
     return done
 
 

@@ -1,0 +1,123 @@
+"""The records from which a job's timeline is built, and the copy of them that a kept job has.
+
+Besides its checkpoints, a job has these records below `step/REF/`. Release 0.3 ignores them.
+
+| Key | Written |
+|---|---|
+| `attempt-ID-N` | with the error of a failed attempt |
+| `attempt-ID-N-start` | when a workflow first waits during an attempt |
+| `attempt-step-N` | with the error of a step's failed attempt |
+
+In these and in a checkpoint's records, `from` and `to` are times on the engine's clock.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core.spi import RecordWrite, Session, StoredRecord
+
+ATTEMPT: Final = "attempt-"
+ERROR: Final = "error/"
+CRASHED: Final = "worker process died: "
+"""The prefix of the error that a supervisor stores on the jobs of a crashed process."""
+ERROR_LENGTH: Final = 500
+READ: Final = 4000
+"""How many characters to read of each record.
+
+This must cover the checkpoint's name, which can take 2,400 characters when JSON-escaped.
+"""
+
+_KEY: Final = re.compile(r'[{,]\s*"(\w+)":\s*')
+_DECODER: Final = json.JSONDecoder()
+_KEPT: Final = frozenset(
+    {
+        *("name", "kind", "n", "from", "to", "worker", "state", "error", "attempt", "at"),
+        *("count", "until", "base", "tasks", "failed"),
+    }
+)
+_PAGE: Final = 500
+
+History = dict[str, dict[str, Any]]
+"""The parsed records of one job, by the part of their key that follows the ref."""
+
+
+class Cut(str):
+    """The raw JSON text of a value that was truncated when its record was read."""
+
+    __slots__ = ()
+
+
+def fields_of(text: str) -> dict[str, Any]:
+    """Parse a JSON object that may be truncated. A value that is cut off becomes a `Cut`."""
+    fields: dict[str, Any] = {}
+    position = 0
+    while key := _KEY.match(text, position):
+        try:
+            fields[key[1]], position = _DECODER.raw_decode(text, key.end())
+        except (ValueError, RecursionError):
+            fields[key[1]] = Cut(text[key.end() :])
+            break
+    return fields
+
+
+def short(error: str | None) -> str | None:
+    """Return an error as a timeline shows it. It may be a `Cut`."""
+    if isinstance(error, Cut):
+        return error[1 : ERROR_LENGTH + 1] + "…"
+    return error[:ERROR_LENGTH] + "…" if error and len(error) > ERROR_LENGTH else error
+
+
+def parsed(records: Iterable[StoredRecord | RecordWrite]) -> History:
+    """Parse the start of those of a job's records that describe a checkpoint or an attempt."""
+    parts = ((each.key.split("/", 2)[2], each.value) for each in records)
+    return {
+        part: fields_of(value[:READ])
+        for part, value in parts
+        if "." in part or part.startswith((ATTEMPT, ERROR))
+    }
+
+
+async def read_history(session: Session, ref: str) -> History:
+    """Read a job's records, without loading large values."""
+    history: History = {}
+    for prefix in _prefixes(ref):
+        after = ""
+        while page := await session.scan_previews(prefix, after, _PAGE, READ):
+            history |= parsed(each.record for each in page)
+            if len(page) < _PAGE:
+                break
+            after = page[-1].record.key
+    return history
+
+
+async def read_histories(session: Session, refs: Sequence[str]) -> dict[str, History]:
+    """Return, by ref, what to keep of the history of each job that has one."""
+    prefixes = [each for ref in refs for each in _prefixes(ref)]
+    found = await session.scan_prefixes(prefixes, 1) if refs else []
+    started = {first.key.split("/")[1] for each in found for first in each}
+    return {ref: to_keep(await read_history(session, ref)) for ref in started}
+
+
+def to_keep(history: History) -> History:
+    """Return a history without values, tracebacks and lists that were too long to read."""
+    return {part: _without_values(fields) for part, fields in history.items()}
+
+
+def _prefixes(ref: str) -> tuple[str, str]:
+    return f"step/{ref}/", f"job/{ref}/{ERROR}"
+
+
+def _without_values(fields: dict[str, Any]) -> dict[str, Any]:
+    kept = {key: value for key, value in fields.items() if key in _KEPT}
+    if "error" in kept:
+        kept["error"] = short(kept["error"])
+    if isinstance(failed := kept.get("failed"), dict):
+        kept["failed"] = {index: outcome[:1] for index, outcome in failed.items()}
+    kept |= {key: True for key, value in kept.items() if isinstance(value, Cut)}
+    return kept | {"had_value": True} if "value" in fields else kept

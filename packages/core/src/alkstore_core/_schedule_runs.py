@@ -1,0 +1,107 @@
+"""Store the last run of each schedule, and how it ended.
+
+| Key | Value |
+|---|---|
+| `lastrun/SCHEDULE` | the run's time and job, and when a later run was skipped |
+| `run/JOB/open` | none. The commit in which the job succeeds deletes this record. |
+| `run/JOB/end` | the job's death or cancellation, or the job that has replaced it |
+
+`JOB` is a ref, or `queue/ID` for the job of a queue schedule. The next run deletes both records of
+the previous job. A job that succeeds after that deletes nothing, so runs may end in any order.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._ids import digest, new_id, ref_of
+from alkstore_core.errors import NotSupported
+from alkstore_core.spi import RecordWrite
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping
+
+    from alkstore_core.spi import Session
+    from alkstore_core.values import Job
+
+SCHEDULED_HEADER: Final = "alkstore-scheduled-at"
+LAST: Final = "lastrun/"
+PLAIN: Final = "queue/"
+
+_TTL: Final = 800 * 86_400
+_JOB_TTL: Final = _TTL + 30 * 86_400
+"""An `open` record must outlast the record of its run, which would otherwise count as a success."""
+_VERSION: Final = "run"
+
+
+def queue_schedule(name: str) -> str:
+    """Return the `SCHEDULE` of a queue schedule. For the others, it is the key of their record."""
+    return PLAIN + digest(name)
+
+
+def job_keys(job: str | int) -> tuple[str, str]:
+    """Return the keys of the `open` and `end` records of the job with this ref or id."""
+    prefix = f"run/{job}" if isinstance(job, str) else f"run/{PLAIN}{job}"
+    return f"{prefix}/open", f"{prefix}/end"
+
+
+def is_task_run(job: Job) -> bool:
+    """Return whether a schedule has enqueued a task's job."""
+    return SCHEDULED_HEADER in (job.headers or ())
+
+
+def success(job: Job) -> tuple[str, str]:
+    """Return the key and version of the record to delete when a schedule's job succeeds."""
+    return job_keys(ref_of(job) or job.id)[0], _VERSION
+
+
+def ending(job: Job, **fields: Any) -> RecordWrite:
+    """Build a job's `end` record, from its `state` and `error` or from the `job` replacing it."""
+    return RecordWrite(job_keys(ref_of(job) or job.id)[1], json.dumps(fields), _VERSION, _JOB_TTL)
+
+
+def replacement(job: Job, new: str | int) -> list[RecordWrite]:
+    """Build the records that make the job with the ref or id `new` continue a job's run."""
+    return [ending(job, job=new), RecordWrite(job_keys(new)[0], "null", _VERSION, _JOB_TTL)]
+
+
+async def is_open(session: Session, job: Job) -> bool:
+    """Return whether a job may be a schedule's last run."""
+    if ref_of(job):
+        return is_task_run(job)
+    with contextlib.suppress(NotSupported):
+        return bool(await session.get_records(job_keys(job.id)[:1]))
+    return False
+
+
+async def save_endings(session: Session, jobs: Iterable[Job], state: str) -> None:
+    """Store that jobs were `cancelled` or have `failed`, if they are runs of a schedule."""
+    runs = [job for job in jobs if await is_open(session, job)]
+    if runs:
+        await session.put_records([ending(job, state=state, error=job.last_error) for job in runs])
+
+
+async def save_runs(session: Session, runs: Mapping[str, dict[str, Any]]) -> None:
+    """Store the new last run of each schedule: its `at` and `job`, or only a `skipped_at`."""
+    if not runs:
+        return
+    stored = {each.key: each for each in await session.get_records([LAST + key for key in runs])}
+    writes, replaced = [], []
+    for key, run in runs.items():
+        old, ttl = stored.get(LAST + key), _TTL
+        before = json.loads(old.value) if old else {}
+        if "job" in run:
+            writes.append(RecordWrite(job_keys(run["job"])[0], "null", _VERSION, _JOB_TTL))
+            replaced += [before["job"]] if "job" in before else []
+            before = {}
+        elif old and "job" in before:
+            ttl = max((old.expires_at or 0) - old.read_at, 1)
+        writes.append(RecordWrite(LAST + key, json.dumps(before | run), new_id(), ttl))
+    await session.put_records(writes)
+    while replaced:
+        plain = [job_keys(job)[1] for job in replaced if isinstance(job, int)]
+        ends = await session.get_records(plain) if plain else []
+        await session.discard_records([(key, _VERSION) for j in replaced for key in job_keys(j)])
+        replaced = [job for each in ends if (job := json.loads(each.value).get("job"))]

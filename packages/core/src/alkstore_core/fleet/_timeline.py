@@ -1,0 +1,168 @@
+"""Put a job's attempts, steps, waits and children in the order in which they happened."""
+
+from __future__ import annotations
+
+import math
+import re
+from typing import TYPE_CHECKING, Any, Final
+
+from attrs import evolve
+
+from alkstore_core._history import ATTEMPT, CRASHED, ERROR, short
+from alkstore_core._state import keys
+from alkstore_core._state.statistics.failures import KEPT_ERRORS
+from alkstore_core.fleet._values import TimelineEvent
+from alkstore_core.fleet._workflows import describe, read_run, read_starts
+from alkstore_core.jobs import EXHAUSTED
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
+    from alkstore_core._history import History
+    from alkstore_core._records import Records
+    from alkstore_core.fleet._values import WorkflowDetails
+    from alkstore_core.fleet._workflows import JobRun
+
+CHILDREN: Final = 100
+"""The most children in a timeline."""
+
+_LOST: Final = "no outcome was saved: the worker died or lost its claim"
+_OF_STEP: Final = re.compile(r"(step|transaction) ['\"]")
+
+_Attempt = dict[str, Any]
+
+
+async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
+    """Return the events of a live, dead or finished job, oldest first."""
+    run = await read_run(records, ref)
+    outcome = {}
+    if run.located is None:
+        key = keys.job(ref, "outcome")
+        outcome = (await read_starts(records, [key], 2000)).get(key, {})
+        if run.kept is None and not outcome:
+            return []
+    saved = sorted(_saved_attempts(run.history), key=lambda each: each["to"] or each["from"])
+    events = list(_attempts([*saved, *_latest(run, outcome, saved)]))
+    if flow := await describe(records, ref, run, 0, CHILDREN, counted=0):
+        is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
+        events += _checkpoints(run, flow, is_cancelled=is_cancelled)
+    # An event without a time stays behind the one that it follows.
+    timed, time = [], -math.inf
+    for event in events:
+        time = event.started_at or event.finished_at or time
+        timed.append((time, event))
+    return [event for _, event in sorted(timed, key=lambda pair: pair[0])]
+
+
+def _saved_attempts(history: History) -> list[_Attempt]:
+    found = [each for part, each in history.items() if part.startswith(ATTEMPT) and "state" in each]
+    known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
+    # Release 0.3 stores only an attempt's error and end.
+    for each in (each for part, each in history.items() if part.startswith(ERROR)):
+        error = short(each["error"]) or ""
+        if (each["attempt"], error[:100]) not in known and not _OF_STEP.match(error):
+            state = "crashed" if error.startswith(CRASHED) else "failed"
+            found.append({**each, "state": state, "to": each["at"], "error": error})
+    return found
+
+
+def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iterator[_Attempt]:
+    """Yield the attempt that the job's own row describes, and then the one that would follow."""
+    job, kept = run.located and run.located.job, run.kept
+    if not job:
+        number, state = (
+            (kept.attempts, kept.state) if kept else (outcome["attempts"], outcome["state"])
+        )
+        start, end, worker = outcome.get("run") or (None, None, None)
+        if kept:
+            start, end, worker = kept.started_at, kept.finished_at, kept.worker
+        if start is not None or state == "succeeded":
+            yield {"attempt": number, "state": state, "from": start, "to": end, "worker": worker}
+        else:
+            yield {"attempt": number + 1, "state": state, "to": end, "is_next": True}
+        return
+    claim = {"attempt": job.attempts, "from": job.claimed_at, "worker": job.worker_id}
+    is_saved = saved and saved[-1]["attempt"] == job.attempts and saved[-1]["state"] != "waiting"
+    if job.standing(run.now) == "processing":
+        yield {**claim, "state": "running"}
+    elif job.worker_id and (job.state is JobState.PROCESSING or not is_saved):
+        if job.state is JobState.DEAD and job.last_error not in {EXHAUSTED, "expired"}:
+            yield {**claim, "state": "failed", "to": job.died_at, "error": short(job.last_error)}
+        else:
+            yield {**claim, "state": "crashed", "error": _LOST}
+    following = {"attempt": job.attempts + 1, "state": "waiting", "is_next": True}
+    if job.standing(run.now) in {"dead", "expired"}:
+        following |= {"state": "failed", "to": job.died_at, "error": job.last_error or "expired"}
+    yield following
+
+
+def _attempts(attempts: list[_Attempt]) -> Iterator[TimelineEvent]:
+    """Join the starts of a workflow's attempts to their ends, and add those that left no record."""
+    oldest = max(each["attempt"] for each in attempts) - KEPT_ERRORS
+    expected, begun = 1, None
+    for each in attempts:
+        number, is_start = each["attempt"], each["state"] == "waiting" and "is_next" not in each
+        if begun and begun["attempt"] != number:
+            yield _attempt({**begun, "state": "crashed", "error": _LOST})
+            expected, begun = begun["attempt"] + 1, None
+        # A redrive starts again at 1. Beyond `KEPT_ERRORS`, a record may have been overwritten.
+        for missing in range(max(expected if number >= expected else 1, oldest + 1), number):
+            yield _attempt({"attempt": missing, "state": "crashed", "error": _LOST})
+        if is_start:
+            expected, begun = number, begun or each
+            continue
+        if begun or "is_next" not in each:
+            yield _attempt({**begun, **each, "from": begun["from"]} if begun else each)
+        expected, begun = 1 if each["state"] == "dead" else number + 1, None
+
+
+def _attempt(fields: _Attempt) -> TimelineEvent:
+    state = "failed" if fields["state"] == "dead" else fields["state"]
+    return _event("attempt", f"attempt {fields['attempt']}", state, fields)
+
+
+def _event(kind: Any, name: str, state: str, fields: dict[str, Any]) -> TimelineEvent:
+    return TimelineEvent(
+        kind=kind,
+        name=name,
+        state=state,
+        started_at=fields.get("from"),
+        finished_at=fields.get("to"),
+        worker=fields.get("worker"),
+        error=short(fields.get("error")),
+    )
+
+
+def _checkpoints(
+    run: JobRun, flow: WorkflowDetails, *, is_cancelled: bool
+) -> Iterator[TimelineEvent]:
+    tries = [each for part, each in run.history.items() if part.startswith(ATTEMPT + "step")]
+    for step in flow.steps:
+        own = sorted((each for each in tries if each["name"] == step.name), key=lambda e: e["n"])
+        yield from (_event("step", step.name, "failed", each) for each in own)
+        if own and step.state in {"failed", "unfinished"}:
+            continue
+        event = TimelineEvent(
+            kind="wait" if step.attempts is None else "step",
+            name=step.name,
+            state=step.state,
+            started_at=step.started_at,
+            finished_at=step.finished_at,
+            worker=step.worker,
+            error=None if own or step.state == "done" else short(step.error),
+        )
+        if is_cancelled and step.state == "unfinished":
+            event = evolve(event, state="cancelled", finished_at=run.kept and run.kept.finished_at)
+        yield event
+        for child in (child for child in flow.children if child.step == step.name):
+            yield TimelineEvent(
+                kind="child",
+                name=child.task or child.step,
+                state=child.state,
+                started_at=child.started_at,
+                finished_at=child.finished_at,
+                worker=child.worker,
+                error=short(child.error),
+                ref=child.ref if child.stored else None,
+            )
