@@ -27,12 +27,16 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job
 
 SCHEDULED_HEADER: Final = "alkstore-scheduled-at"
+RUN_HEADER: Final = "alkstore-run"
+"""Marks the task's job that a worker has made of a queue schedule's job."""
 LAST: Final = "lastrun/"
 PLAIN: Final = "queue/"
 
 _TTL: Final = 800 * 86_400
 _JOB_TTL: Final = _TTL + 30 * 86_400
 """An `open` record must outlast the record of its run, which would otherwise count as a success."""
+_END_TTL: Final = 40 * 86_400
+"""Shorter, because nothing deletes the `end` record of a job that outlives the next run."""
 _VERSION: Final = "run"
 
 
@@ -49,7 +53,8 @@ def job_keys(job: str | int) -> tuple[str, str]:
 
 def is_task_run(job: Job) -> bool:
     """Return whether a schedule has enqueued a task's job."""
-    return SCHEDULED_HEADER in (job.headers or ())
+    headers = job.headers or ()
+    return SCHEDULED_HEADER in headers or RUN_HEADER in headers
 
 
 def success(job: Job) -> tuple[str, str]:
@@ -59,7 +64,7 @@ def success(job: Job) -> tuple[str, str]:
 
 def ending(job: Job, **fields: Any) -> RecordWrite:
     """Build a job's `end` record, from its `state` and `error` or from the `job` replacing it."""
-    return RecordWrite(job_keys(ref_of(job) or job.id)[1], json.dumps(fields), _VERSION, _JOB_TTL)
+    return RecordWrite(job_keys(ref_of(job) or job.id)[1], json.dumps(fields), _VERSION, _END_TTL)
 
 
 def replacement(job: Job, new: str | int) -> list[RecordWrite]:

@@ -65,6 +65,8 @@ class Runtime:
         self._closing: asyncio.Task[None] | None = None
         self._clock_read: int | None = None
         self._set_back = 0
+        self.clock_ahead: float = 0.0
+        """The seconds by which the engine's clock is known to be ahead of this host's."""
         """The seconds by which the injected clock has been set back in total."""
 
     @property
@@ -213,6 +215,13 @@ class Runtime:
         if before is not None and now < before:
             self._set_back += before - now
         return now + self._set_back
+
+    async def measure_clock(self) -> float:
+        """Return the engine's precise time, and update `clock_ahead`."""
+        before, now, after = time.time(), await self.engine.precise_now(), time.time()
+        # The engine read its clock at some point during the call. Correct only what is certain.
+        self.clock_ahead = min(max(self.clock_ahead, now - after), now - before)
+        return now
 
     async def sleep_since(self, mark: float, seconds: int) -> None:
         """Wait until `seconds` have passed since `mark`.

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._ids import digest as digest  # noqa: PLC0414 - used through this module
 from alkstore_core._records import channel, segment
+from alkstore_core._schedule_runs import SCHEDULED_HEADER as SCHEDULED_HEADER  # noqa: PLC0414
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Topic
@@ -16,7 +17,6 @@ UNIQUE_HEADER: Final = "alkstore-unique"
 """The digest of a unique key that the worker frees when the job starts."""
 KEY_HEADER: Final = "alkstore-key"
 """The digest of a unique key that the job holds until it ends. A redriven job retakes the key."""
-SCHEDULED_HEADER: Final = "alkstore-scheduled-at"
 TIMEOUT_HEADER: Final = "alkstore-timeout"
 """The time limit of one attempt in seconds, as `repr` writes a float."""
 SENT_HEADER: Final = "alkstore-sent"

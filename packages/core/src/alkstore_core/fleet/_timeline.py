@@ -44,7 +44,7 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
             return []
     saved = sorted(_saved_attempts(run.history), key=lambda each: each["to"] or each["from"])
     events = list(_attempts([*saved, *_latest(run, outcome, saved)]))
-    if flow := await describe(records, ref, run, 0, CHILDREN, counted=0):
+    if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
     # An event without a time stays behind the one that it follows.

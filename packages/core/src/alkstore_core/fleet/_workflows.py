@@ -66,7 +66,7 @@ async def read_run(records: Records, ref: str) -> JobRun:
 
 
 async def describe(
-    records: Records, ref: str, run: JobRun, offset: int, limit: int, *, counted: int = COUNTED
+    records: Records, ref: str, run: JobRun, offset: int, limit: int, *, has_states: bool = True
 ) -> WorkflowDetails | None:
     """Return the details, or `None` for a job without checkpoints, a parent or a group."""
     located, kept, history, now = run
@@ -108,7 +108,7 @@ async def describe(
         for each, key in zip(started, names, strict=True)
     ]
     total = sum(each["count"] for each in started)
-    counted = min(total, counted)
+    counted = min(total, COUNTED) if has_states else 0
     sample = [n * total // counted for n in range(counted)]
     page = range(offset, min(offset + limit, total))
     children = await _read_children(records, fan_outs, {*sample, *page}, now)

@@ -240,7 +240,7 @@ async def test_tasks(store):
         assert await fleet.run_periodic("wait") is None
         await fleet.run_periodic("tick")
         assert await until(lambda: ticks) == [START]
-        assert await fleet.periodic() == [periodic]
+        assert [task.next_run_at for task in await fleet.periodic()] == [periodic.next_run_at]
         quick, slow = await wait.enqueue(0), await wait.enqueue(600)
         await quick.result(25)
         done = await fleet.task_job(quick.id)

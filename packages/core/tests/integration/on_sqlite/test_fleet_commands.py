@@ -137,7 +137,8 @@ def test_a_job_by_its_ref(store):
     assert "belongs to 't'" in cli(f"cancel other {ref.id}", 1)
     assert "Invalid value for 'ID'" in cli("cancel t nonsense", 2)
     assert cli(f"cancel t {ref.id} --json") == {"id": 1}
-    assert "has finished: cancelled" in cli(f"jobs t --id {ref.id}", 1)
+    assert cli(f"jobs t --id {ref.id} --json")["state"] == "cancelled"
+    assert "has finished: cancelled" in cli(f"run-now t {ref.id}", 1)
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"
 
 

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     import functools
     from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
+    from alkstore_core._history import History
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import Child, When, Work
     from alkstore_core.worker._loop.state import Run
@@ -30,7 +31,7 @@ class TaskAttempt(JobContext):
     """The state of one call of a task's function."""
 
     __slots__ = (
-        *("_host", "_sessions", "_task", "interrupter", "interruptible"),
+        *("_host", "_sessions", "_task", "history", "interrupter", "interruptible"),
         *("result", "run", "workflow"),
     )
 
@@ -44,6 +45,8 @@ class TaskAttempt(JobContext):
         self.result: str = "null"
         self.workflow: Workflow | None = None
         """`None` until the task function reaches its first checkpoint."""
+        self.history: History | None = None
+        """The records of earlier attempts, if the job is going to be kept."""
         self.root = self.branches = None
         self._sessions: weakref.WeakKeyDictionary[Any, weakref.WeakSet[Any]] | None = None
         self.interruptible: asyncio.Task[Any] | None = None

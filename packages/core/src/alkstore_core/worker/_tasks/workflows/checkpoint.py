@@ -86,6 +86,7 @@ class Checkpoint:
         self.cancels: list[Any] = []
         """The messages of the cancellations that wait for the checkpoint's turn."""
         self.entered = tick()
+        self.started_at = workflow.host.now()
         self._position = len(workflow.entered) + 1
 
     def __str__(self) -> str:
@@ -217,7 +218,9 @@ class Checkpoint:
 
     def write(self, part: layout.Part, text: str | None = None, **fields: Any) -> RecordWrite:
         """Build one of the checkpoint's records. `text` is the JSON of its `value`."""
-        head = {"name": self.name, "kind": self.kind, "n": self._position, **fields}
+        head: dict[str, Any] = {"name": self.name, "kind": self.kind, "n": self._position}
+        head |= {"from": round(self.started_at, 3), "to": round(self.workflow.host.now(), 3)}
+        head |= {"worker": self.workflow.run.job.worker_id, **fields}
         value = FORMAT + json.dumps(head)[1:]
         if text is not None:
             value = f'{value[:-1]}, "value": {text}}}'
@@ -228,6 +231,14 @@ class Checkpoint:
     def defer(self, write: RecordWrite) -> None:
         """Queue a record to be committed together with this attempt's outcome."""
         self.workflow.deferred[write.key] = write
+
+    def note_wait(self, *, is_over: bool) -> None:
+        """Note when a wait for a signal begins or ends, unless an earlier run has done that."""
+        noted = self.get("waited")
+        if noted is None or (noted["to"] is not None) != is_over:
+            start = {"from": noted["from"]} if noted and is_over else {}
+            write = self.write("waited", **start if is_over else {"to": None})
+            self.workflow.times[write.key] = write
 
     async def put(self, deferred: Sequence[RecordWrite]) -> None:
         """Store deferred records now."""

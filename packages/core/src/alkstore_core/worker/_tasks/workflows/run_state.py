@@ -34,6 +34,8 @@ class RunState:
         """Whether release 0.3 has run the job. It did not save the order of its branches."""
         self.deferred: dict[str, RecordWrite] = {}
         """Records to commit with the attempt's outcome, if the worker still holds the claim."""
+        self.times: dict[str, RecordWrite] = {}
+        """Like `deferred`, for records that only the timeline reads. They never commit earlier."""
         self.entered: dict[str, str] = {}
         """The key prefix of each checkpoint that the function has entered, by its name."""
         self.ending: Exception | None = None

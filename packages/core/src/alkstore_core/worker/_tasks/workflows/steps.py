@@ -13,8 +13,10 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
 
 from attrs import evolve
 
+from alkstore_core._history import ATTEMPT, short
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import check_size
 from alkstore_core._state.run_now import run_now_key
 from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
@@ -127,6 +129,7 @@ async def _begin(point: Checkpoint) -> None:
     await point.begin(is_retry=tries is not None)
     if point.sequencer is not None:
         point.sequencer.unblock(point)
+    point.started_at = workflow.host.now()
 
 
 def _sessions(point: Checkpoint) -> tuple[weakref.WeakSet[Any], list[Any]]:
@@ -279,6 +282,9 @@ async def _failed(point: Checkpoint, error: Exception) -> None:
     failure = decision.failure._replace(error=f"{point}: {decision.failure.error}")
     write = failure_record(job, failure, workflow.task.status_ttl)
     point.defer(write._replace(key=keys.job(point.ref, f"error/{slot % KEPT_ERRORS}")))
+    key = f"{layout.steps(point.ref)}{ATTEMPT}step-{slot % KEPT_ERRORS}"
+    tried = point.write("tries", n=-slot, error=short(decision.message))
+    workflow.times[key] = tried._replace(key=key)
     is_final = decision.outcome is Outcome.DEAD
     _log.warning(
         "%s: job %d: %s failed (attempt %d of %d), %s: %s",

@@ -42,6 +42,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
     part: layout.Part = "value" if signal or point.has("value") else "signal"
     if not (point.has(part) or point.has("signal")):
         left = layout.FOREVER_S if limit is None else await _seconds_left(point, limit)
+        point.note_wait(is_over=False)
         if left:
             point.park(left, signal=name)
         if signal:
@@ -54,6 +55,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
         sent = point.get("signal") or {}
         text = encode_stored(sent["value"]).decode() if "value" in sent else None
         await point.add(point.write("value", text))
+    point.note_wait(is_over=True)
     saved = point.outcome(part)
     if "value" not in saved:
         point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 from alkstore_core._records import record
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core._state.statistics.failures import attempt_record
 from alkstore_core.support.decision import Cause
 from alkstore_core.support.exceptions import Fail, Parked, Suspended, Unhandled
 from alkstore_core.support.logs import job_event
@@ -32,7 +33,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
     from alkstore_core._records import Records
-    from alkstore_core.spi import Settlement, StoredRecord
+    from alkstore_core.spi import RecordWrite, Settlement, StoredRecord
     from alkstore_core.support.decision import Decision
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
@@ -47,6 +48,8 @@ MANUAL_STALLS: Final = 3
 
 _PARTS: Final = (".value", ".tries", ".until", ".children")
 """The records that only a run which has entered their checkpoint writes."""
+
+_UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -190,10 +193,10 @@ class Workflow(RunState):
         If the job is being suspended, also add its delay and what it is waiting for.
         """
         context, ref = self.context, self.context.ref
-        records, deletions = {**self.deferred}, []
+        records, deletions = {**self.deferred, **self.times}, []
         is_parked = isinstance(self.ending, Parked) and bool(self.waits.checkpoints)
         if decision.outcome is Outcome.ACKED:
-            records = {}
+            records = dict(self.times) if self.task.keep_result else {}
             # Detach the children of each unfinished `gather`, so that they keep running after the
             # parent is deleted. If the parent was cancelled, leave them attached, so that they are
             # cancelled too.
@@ -207,16 +210,23 @@ class Workflow(RunState):
                     records.pop(key, None)
                     deletions += [(key, self.saved[key].version)] if key in self.saved else []
                 if error := (point.get("value") or {}).get("error"):
-                    records[point.key("failure")] = point.write("failure", error=error)
+                    records[point.key("failure")] = point.write("failure", error=error, **_UNTIMED)
                 if point.has("children"):
                     records[point.key("again")] = point.write("again")
         elif is_parked and decision.requested and decision.outcome is Outcome.RELEASED:
             settlement = self.waits.suspend(context, self.task, settlement)
+            records |= self._attempt_start()
         self._resets = []
         merged = {write.key: write for write in (*settlement.records, *records.values())}
         return settlement._replace(
             records=list(merged.values()), deletions=(*settlement.deletions, *deletions)
         )
+
+    def _attempt_start(self) -> dict[str, RecordWrite]:
+        """Return the record of when this attempt began, unless an earlier run has stored it."""
+        began = round(self.host.time_at(self.run.began_at), 3)
+        write = attempt_record(self.run.job, "waiting", (began, None), None, self.task.status_ttl)
+        return {} if write.key in self.saved else {write.key: write}
 
     def _branches(self) -> Branches | None:
         """Return the function's branches, or `None` if the caller is the only one."""
