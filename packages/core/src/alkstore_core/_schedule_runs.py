@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._ids import digest, new_id, ref_of
 from alkstore_core.errors import NotSupported
-from alkstore_core.spi import RecordWrite
+from alkstore_core.spi import RecordWrite, Topic
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -86,6 +86,21 @@ async def save_endings(session: Session, jobs: Iterable[Job], state: str) -> Non
     runs = [job for job in jobs if await is_open(session, job)]
     if runs:
         await session.put_records([ending(job, state=state, error=job.last_error) for job in runs])
+
+
+async def cancel_run(session: Session, job: Job) -> bool:
+    """Delete a queue schedule's job in a transaction, and store that it was cancelled."""
+    if deleted := await session.delete_job(job.queue, job.id):
+        await save_endings(session, (job,), "cancelled")
+    return deleted
+
+
+async def redrive_run(session: Session, job: Job) -> int | None:
+    """Redrive a queue schedule's job in a transaction. The new job continues its run."""
+    job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
+    if job_id is not None:
+        await session.put_records(replacement(job, job_id))
+    return job_id
 
 
 async def save_runs(session: Session, runs: Mapping[str, dict[str, Any]]) -> None:
