@@ -62,7 +62,7 @@ def success(job: Job) -> tuple[str, str]:
     return job_keys(ref_of(job) or job.id)[0], _VERSION
 
 
-def ending(job: Job, **fields: Any) -> RecordWrite:
+def ending(job: Job, /, **fields: Any) -> RecordWrite:
     """Build a job's `end` record, from its `state` and `error` or from the `job` replacing it."""
     return RecordWrite(job_keys(ref_of(job) or job.id)[1], json.dumps(fields), _VERSION, _END_TTL)
 

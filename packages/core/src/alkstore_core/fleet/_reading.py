@@ -106,7 +106,7 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         has_result=status.state == "succeeded" and "result" in outcome,
         result=outcome.get("result"),
         kept=kept and _kept_job(kept),
-        waiting_for=job and (await explain(records.store, (job,)))[0],
+        waiting_for=(await explain(records.store, (job,)))[0] if job else None,
     )
 
 

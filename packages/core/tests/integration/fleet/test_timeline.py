@@ -1,0 +1,183 @@
+"""The timeline of a job's attempts, steps, waits and children."""
+
+import asyncio
+import json
+
+import pytest
+from click.testing import CliRunner
+from task_rig import reaches, running
+
+from alkstore_core import ManualClock, open_store
+from alkstore_core._records import Records, record
+from alkstore_core.cli._root import root
+from alkstore_core.fleet import Fleet
+from alkstore_core.worker import App, Fail, Retry, current_job
+from alkstore_mem.testing import drain
+
+START = 1_800_000_000
+DAY = 86_400
+
+
+@pytest.fixture
+def clock():
+    """The store's clock."""
+    return ManualClock(START)
+
+
+@pytest.fixture
+def app(store):
+    """An App that keeps finished jobs for a week."""
+    return App(store, keep_finished=7 * DAY, grace=0)
+
+
+async def events(store, ref):
+    """Return each event's name and state, and its start and end in seconds after `START`."""
+    return [
+        (e.name, e.state, *(time and time - START for time in (e.started_at, e.finished_at)))
+        for e in await Fleet(store).timeline(ref.id)
+    ]
+
+
+async def days_later(store, clock):
+    """Let every record expire that no job owns."""
+    await clock.advance(2 * DAY)
+    await Records(store).prune()
+
+
+async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
+    """Failed and crashed attempts show while the job is live, dead, redriven and kept."""
+    errors = [Fail("declined"), Retry("busy", 10)]
+
+    @app.task(name="pay", max_attempts=5, visibility_timeout=30)
+    async def pay() -> None:
+        await clock.advance(2)
+        if errors:
+            raise errors.pop()
+
+    ref, fleet = await pay.enqueue(), Fleet(store)
+    assert await events(store, ref) == []
+    await drain(app, collect_errors=True)
+    await clock.advance(10)
+    await store.queue("pay").claim_one("lost")
+    first = ("attempt 1", "failed", 0, 2)
+    assert await events(store, ref) == [first, ("attempt 2", "running", 12, None)]
+    await clock.advance(31)
+    assert await events(store, ref) == [first, ("attempt 2", "crashed", 12, None)]
+    await drain(app, collect_errors=True)
+    dead = [first, ("attempt 2", "crashed", None, None), ("attempt 3", "failed", 43, 45)]
+    assert await events(store, ref) == dead
+    await store.queue("pay").redrive((await fleet.task_job(ref.id)).job.id)
+    await drain(app)
+    await days_later(store, clock)
+    assert await events(store, ref) == [*dead, ("attempt 1", "succeeded", 45, 47)]
+    found = await fleet.timeline(ref.id)
+    assert [bool(each.worker) for each in found] == [True, False, True, True]
+    assert ("busy" in found[0].error, "declined" in found[2].error) == (True, True)
+
+
+async def test_a_kept_workflow(app, store, clock):
+    """A kept workflow has its steps, waits and children, but not their values."""
+    errors, fleet = [Retry("busy", 5)], Fleet(store)
+
+    async def charge() -> str:
+        await clock.advance(1)
+        if errors:
+            raise errors.pop()
+        return "secret"
+
+    @app.task(name="ship")
+    async def ship() -> None:
+        await clock.advance(3)
+
+    @app.task(name="order")
+    async def order() -> None:
+        job = current_job()
+        await job.step("charge", charge)
+        await job.sleep("nap", 10)
+        await job.wait_for("go", str)
+        await job.call("parcel", ship.bind())
+
+    ref = await order.enqueue()
+    for seconds in (5, 10, 20):
+        await drain(app, collect_errors=True)
+        await clock.advance(seconds)
+    before = [("charge", "failed", 0, 1), ("charge", "done", 6, 7), ("nap", "done", 7, 17)]
+    waiting = [("attempt 1", "waiting", 0, None), *before, ("go", "waiting", 17, None)]
+    assert await events(store, ref) == waiting
+    await ref.signal("go", "secret")
+    await drain(app)
+    for _ in range(2):
+        assert await events(store, ref) == [
+            *(("attempt 1", "succeeded", 0, 40), *before, ("go", "received", 17, 37)),
+            *(("parcel", "done", 37, 40), ("ship", "succeeded", 37, 40)),
+        ]
+        flow = await fleet.workflow(ref.id)
+        assert [step.preview for step in flow.steps] == [None] * 4
+        assert (await fleet.workflow(flow.children[0].ref)).parent == ref.id
+        await days_later(store, clock)
+    assert "secret" not in (await Records(store).reader().get_finished([ref.id]))[0].details
+    kept = (await fleet.task_job(ref.id)).kept
+    assert (kept.task, kept.state, kept.arguments) == ("order", "succeeded", {})
+
+
+async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
+    """It keeps its steps and children. The timeline has the first 100 children."""
+
+    @app.task(name="child")
+    async def child() -> None: ...
+
+    @app.task(name="parent")
+    async def parent() -> None:
+        await current_job().step("first", int)
+        await current_job().gather("all", [child.using(delay=DAY).bind()] * 101)
+
+    ref = await parent.enqueue()
+    await drain(app)
+    await clock.advance(5)
+    assert await ref.cancel()
+    await days_later(store, clock)
+    assert await events(store, ref) == [
+        *(("attempt 1", "cancelled", 0, 5), ("first", "done", 0, 0), ("all", "cancelled", 0, 5)),
+        *[("child", "cancelled", None, 5)] * 100,
+    ]
+    assert (await Fleet(store).workflow(ref.id)).child_states == {"cancelled": 101}
+
+
+async def test_records_of_release_0_3(app, store):
+    """An attempt and a step that were stored without times still show."""
+    ref = await app.task(name="old")(lambda: None).enqueue()
+    error = {"attempt": 1, "at": START + 1, "error": "OSError", "traceback": ""}
+    step = {"name": "charge", "kind": "step", "n": 1, "value": 1}
+    writes = [record(f"job/{ref.id}/error/1", error), record(f"step/{ref.id}/a.value", step)]
+    await (await Records(store).writer()).put_records(writes)
+    await (await store.queue("old").claim_one("old")).retry("OSError")
+    assert await events(store, ref) == [
+        ("attempt 1", "failed", None, 1),
+        ("charge", "done", None, None),
+    ]
+
+
+async def test_the_command_shows_a_finished_workflow(tmp_path):
+    """`jobs --id` shows a kept job's arguments, result, step values and timeline."""
+    async with open_store(url := f"sqlite:///{tmp_path}/app.db") as store:
+        app = App(store, keep_finished=DAY, queues=["shop"])
+
+        @app.task(name="checkout", keep_result=DAY, queue="shop")
+        async def checkout(order: str) -> str:
+            await current_job().step("charge", str, "receipt-17")
+            return f"parcel-{len(order)}"
+
+        async with running(app):
+            await reaches(ref := await checkout.enqueue("order-4711"), state="succeeded")
+
+    def cli(line):
+        result = CliRunner().invoke(root, line, env={"ALKSTORE_URL": url, "COLUMNS": "200"})
+        assert result.exit_code == 0, result.output
+        return result.stdout
+
+    text = await asyncio.to_thread(cli, f"jobs checkout --id {ref.id}")
+    assert all(each in text for each in ("order-4711", "receipt-17", "parcel-10", "step charge"))
+    shown = json.loads(await asyncio.to_thread(cli, f"jobs shop --id {ref.id} --json"))
+    attempt, step = shown["timeline"]
+    assert (shown["result"], shown["worker"]) == ("parcel-10", step["worker"])
+    assert attempt["started_at"] <= step["started_at"] <= step["finished_at"]
