@@ -9,6 +9,7 @@ import click
 from alkstore_core.cli._errors import Refused
 from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._reading import is_selected
 from alkstore_core.headers import is_ref
 from alkstore_core.support.shards import split_id
 
@@ -46,11 +47,6 @@ async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:
     details = await Fleet(store).task_job(ref)
     if details is None:
         raise Refused(f"{jobs.name!r} has no job {ref}; it may have finished")
-    if details.kept:
-        is_among = jobs.name in {details.kept.task, details.kept.queue, details.queue}
-    else:
-        # A result has only the task's name, without `@QUEUE`.
-        is_among = details.job is None and any(t == details.queue for t, _ in jobs.pairs.values())
-    if not (is_among or details.queue in jobs.queues):
+    if not is_selected(details, jobs):
         raise Refused(f"job {ref} belongs to {details.queue!r}, not {jobs.name!r}")
     return details

@@ -18,6 +18,7 @@ from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._search import find_kept
 from alkstore_core.fleet._search_api import FleetSearch
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
 from alkstore_core.fleet._timeline import read_timeline
@@ -267,10 +268,20 @@ class Fleet(FleetSearch, FleetAccess):
         ]
 
     async def job(self, queue: str | JobSource, job_id: int) -> JobDetails | None:
-        """Return a live, dead or kept job with its progress and tracebacks, or `None`."""
+        """Return a live, dead or kept job with its progress and tracebacks, or `None`.
+
+        Raises:
+            SearchTimeout: Too many jobs are kept to find one by its number. Use `task_job`.
+
+        """
         selection = await self._select(queue)
         if (job := await selection.get_job(job_id)) is None:
-            return None
+            task, _ = selection.pairs.get(selection.name, (selection.name, None))
+            kept = await find_kept(
+                self._records, job_id, None if selection.is_named_queue else task
+            )
+            details = await self.task_job(kept.ref) if kept and kept.ref else None
+            return details if details and reading.is_selected(details, selection) else None
         if ref := ref_of(job):
             with contextlib.suppress(NotSupported):
                 return await reading.task_details(self._records, ref, job)

@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core._records import Records
+    from alkstore_core._selection import Selection
     from alkstore_core._state.last_runs import LastRun
     from alkstore_core.spi import FinishedJob, StoredRecord
     from alkstore_core.tasks._schedules.stored import Schedule
@@ -108,6 +109,16 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
         kept=kept and _kept_job(kept),
         waiting_for=(await explain(records.store, (job,)))[0] if job else None,
     )
+
+
+def is_selected(details: JobDetails, selection: Selection) -> bool:
+    """Return whether a task's job belongs to a selected queue, or did before it finished."""
+    if details.queue in selection.queues:
+        return True
+    if details.kept:
+        return selection.name in {details.kept.task, details.kept.queue}
+    # A result has only the task's name, without `@QUEUE`.
+    return not details.job and any(task == details.queue for task, _ in selection.pairs.values())
 
 
 def _kept_job(row: FinishedJob) -> KeptJob:

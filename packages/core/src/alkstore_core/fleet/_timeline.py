@@ -83,7 +83,10 @@ def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iter
             yield {"attempt": number + 1, "state": state, "to": end, "is_next": True}
         return
     claim = {"attempt": job.attempts, "from": job.claimed_at, "worker": job.worker_id}
-    is_saved = saved and saved[-1]["attempt"] == job.attempts and saved[-1]["state"] != "waiting"
+    last = saved[-1] if saved else {}
+    is_saved = last.get("attempt") == job.attempts and (last["to"] or 0) >= job.created_at
+    if job.state is JobState.DEAD and is_saved:
+        return
     if job.standing(run.now) == "processing":
         yield {**claim, "state": "running"}
     elif job.worker_id and (job.state is JobState.PROCESSING or not is_saved):

@@ -40,7 +40,12 @@ async def test_a_periodic_task(store, clock):
     await clock.advance(HOUR)
     await drain(app, collect_errors=True)
     dead = await last()
-    assert (dead.at, dead.state, dead.error, seen) == (START + HOUR, "failed", "broken", ["running"])
+    assert (dead.at, dead.state, dead.error, seen) == (
+        START + HOUR,
+        "failed",
+        "broken",
+        ["running"],
+    )
     await store.queue("tick").redrive(dead.id)
     assert (await last()).state == "pending"
     await drain(app)

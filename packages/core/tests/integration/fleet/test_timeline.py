@@ -118,6 +118,10 @@ async def test_a_kept_workflow(app, store, clock):
     assert "secret" not in (await Records(store).reader().get_finished([ref.id]))[0].details
     kept = (await fleet.task_job(ref.id)).kept
     assert (kept.task, kept.state, kept.arguments) == ("order", "succeeded", {})
+    assert ((await fleet.job("order", kept.id)).kept, await fleet.job("ship", kept.id)) == (
+        kept,
+        None,
+    )
 
 
 async def test_a_workflow_that_is_cancelled_while_it_waits(app, store, clock):
