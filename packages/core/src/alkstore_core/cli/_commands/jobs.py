@@ -51,7 +51,7 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._values import TimelineEvent
 
 _STYLES: Final = {"dead": "red", "lapsed": "yellow", "expired": "yellow"}
-_WORDS: Final = {"dead": "died", "delayed": "due", "processing": "claim expires"}
+_WORDS: Final = {"dead": "died", "processing": "claim expires"}
 """For each job status, the word that precedes the time in the "when" column, as in "died 2h ago".
 
 For a status that is not listed here, the word is the status itself.
@@ -302,11 +302,15 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
 
 
 def _when(job: Job, reason: WaitReason | None, standing: str, now: int) -> str:
-    if reason and reason.kind != "delay":
-        end = "" if reason.until is None else f", {reason.until_label} {until(reason.until, now)}"
-        return f"waiting for {reason}{end}"
-    moment, word = since(job, standing), _WORDS.get(standing, standing)
-    return word if moment is None else f"{word} {until(moment, now)}"
+    parts = []
+    if standing != "delayed":
+        moment, word = since(job, standing), _WORDS.get(standing, standing)
+        parts.append(word if moment is None else f"{word} {until(moment, now)}")
+    if reason:
+        parts.append(f"waiting for {reason}")
+        if reason.until is not None and standing != "processing":
+            parts.append(f"{reason.until_label} {until(reason.until, now)}")
+    return ", ".join(parts)
 
 
 def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str, str]]:
