@@ -17,6 +17,7 @@ from urllib.parse import quote
 from attrs import frozen
 
 from alkstore_core._finished import KEEP_HEADER, finished_job
+from alkstore_core._history import read_histories
 from alkstore_core._ids import ref_of
 from alkstore_core.errors import CodecError, NotSupported
 from alkstore_core.payload import decode_payload
@@ -85,8 +86,17 @@ class Cancellation:
         if keep and keep.seconds and whole:
             started_at = whole.claimed_at if whole.state is JobState.PROCESSING else None
             call = keep.call_of(whole) if keep.call_of else _django_call(whole)
+            history = (await read_histories(session, (ref_of(job),))).get(ref_of(job))
             row = finished_job(
-                whole, "cancelled", keep.task, keep.queue, keep.seconds, started_at, self._now, call
+                whole,
+                "cancelled",
+                keep.task,
+                keep.queue,
+                keep.seconds,
+                started_at,
+                self._now,
+                call,
+                history,
             )
             await session.keep_finished((row,))
         return True

@@ -11,6 +11,7 @@ import json
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._ids import channel, digest, new_id, ref_of
+from alkstore_core._schedule_runs import save_endings
 from alkstore_core.errors import NotSupported
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite, Topic
@@ -105,6 +106,7 @@ def fan_outs(ref: str) -> str:
 
 async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
     """Ask workers to check the parents and groups of deleted jobs, and to cancel their children."""
+    await save_endings(session, jobs, "cancelled")
     refs = [ref_of(job) for job in jobs]
     found = await session.scan_prefixes([fan_outs(ref) for ref in refs], 1)
     parents = [JOB + ref for ref, children in zip(refs, found, strict=True) if children]

@@ -9,6 +9,7 @@ from alkstore_core._ids import ref_of
 from alkstore_core._keeping import Cancellation
 from alkstore_core._runtime.claim import claim
 from alkstore_core._runtime.transaction import atomically
+from alkstore_core._schedule_runs import cancel_run, is_open, redrive_run
 from alkstore_core._watches import delete, group_of, redrive
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import InvalidArgument
@@ -194,6 +195,8 @@ class JobSource:
         if job is not None and ref_of(job):
             cancellation = await Cancellation.prepare(self._runtime, (job,))
             return await atomically(self._runtime, lambda tx: delete(tx, job, cancellation))
+        if job is not None and await is_open(self._runtime.session(), job):
+            return await atomically(self._runtime, lambda session: cancel_run(session, job))
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:
@@ -265,6 +268,8 @@ class JobSource:
             await self._runtime.wait_to_write("redrive")
         if job is not None and group_of(job.headers):
             return await atomically(self._runtime, lambda session: redrive(session, job))
+        if job is not None and not ref_of(job) and await is_open(self._runtime.session(), job):
+            return await atomically(self._runtime, lambda session: redrive_run(session, job))
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
     async def purge_dead(self, before: int | datetime | None = None) -> int:

@@ -6,9 +6,10 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._history import CRASHED
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._records import Records
-from alkstore_core._state.statistics.failures import failure_record
+from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
 from alkstore_core.jobs import JobHandle
 from alkstore_core.queues import JobSource
 from alkstore_core.support.decision import Decision, Failure, decide
@@ -70,6 +71,7 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
         return decide(job, retry)._replace(failure=Failure(text, "", False))
 
     async def requeue_all() -> None:
+        executor.now = round(await records.runtime.engine.precise_now(), 3)
         completer = ImmediateCompleter(records, executor.label)
         async for job in claimed_jobs(records, report):
             route = Route(JobSource(records.runtime, job.queue), executor, QueueGroup())
@@ -88,11 +90,17 @@ class _DeadProcess(Executor):
 
     # Leave that to the workers. After a reload, only they know the current `on_dead` tasks.
     reports_deaths = False
+    now = 0.0
 
     def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
         if decision.failure is None:
             return settlement
-        return settlement._replace(records=(failure_record(run.job, decision.failure),))
+        job, error = run.job, decision.failure.error
+        records = [failure_record(job, decision.failure)]
+        if run.ref:
+            state = "crashed" if error.startswith(CRASHED) else "failed"
+            records.append(attempt_record(job, state, (job.claimed_at, self.now), error, KEEP_S))
+        return settlement._replace(records=records)
 
 
 async def claimed_jobs(records: Records, report: Report) -> AsyncIterator[Job]:

@@ -1,5 +1,6 @@
 """Watch and control the workers of a store."""
 
+from alkstore_core._state.last_runs import LastRun
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._search import SearchTimeout
@@ -10,8 +11,10 @@ from alkstore_core.fleet._values import (
     ChildJob,
     HistoryPoint,
     JobDetails,
+    KeptJob,
     PeriodicTask,
     RunningJob,
+    TimelineEvent,
     WorkerInfo,
     WorkerQueue,
     WorkflowDetails,
@@ -26,10 +29,13 @@ __all__ = [
     "JobDetails",
     "JobFilter",
     "JobSummary",
+    "KeptJob",
+    "LastRun",
     "PeriodicTask",
     "RunningJob",
     "SearchTimeout",
     "TaskSummary",
+    "TimelineEvent",
     "WorkerInfo",
     "WorkerQueue",
     "WorkflowDetails",

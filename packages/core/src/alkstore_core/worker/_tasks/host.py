@@ -7,7 +7,6 @@ import math
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._keeping import precise_now
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.shards import active_shard
@@ -47,7 +46,6 @@ class Host:
         self.shard: str | None = active_shard.get()
         self._runtime = store._runtime  # noqa: SLF001 - internal to core.
         self._clock = clock = self._runtime.engine.clock
-        self._ahead = 0.0
         self.clock_due: float = -math.inf
         """The `Store.mark` from which `now` needs another `read_clock`."""
         self.has_real_clock: bool = clock is None or isinstance(clock, SystemClock)
@@ -58,7 +56,7 @@ class Host:
 
     def now(self) -> float:
         """Return the engine's time with its fraction of a second, without a query."""
-        return time.time() + self._ahead if self._clock is None else self._clock.now()
+        return time.time() + self._runtime.clock_ahead if self._clock is None else self._clock.now()
 
     def time_at(self, mark: float) -> float:
         """Return the engine's time at an earlier `Store.mark`."""
@@ -67,7 +65,6 @@ class Host:
     async def read_clock(self) -> None:
         """Measure how far the engine's clock is ahead of this host's."""
         with contextlib.suppress(DatabaseError):
-            before, now, after = time.time(), await precise_now(self._runtime), time.time()
-            # The engine read its clock at some point during the call. Correct only what is certain.
-            self._ahead = min(max(self._ahead, now - after), now - before)
+            if not getattr(self._runtime, "is_joined", False):
+                await self._runtime.measure_clock()
         self.clock_due = self.store.mark() + CLOCK_S

@@ -17,6 +17,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._records import PAGE, Records, new_id, record
+from alkstore_core._requests import SCHEDULES
 from alkstore_core._state.pauses import PAUSE_CHANNEL, read_paused
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
@@ -75,6 +76,7 @@ class Reporter:
         self._id = new_id()
         self._started_at: int | None = None
         self._supported = False
+        self._scheduled: dict[str, set[bytes]] = {}
         self._recheck = asyncio.Event()
         self._presence: dict[str, Any] = {}
         self._reported_mark = store.mark()
@@ -139,17 +141,21 @@ class Reporter:
         workers = tuple(self.workers)
         try:
             paused = await read_paused(self._records)
+            if not self._supported:
+                await self._read_schedules()
         except NotSupported:
             paused = {}
         else:
             if not self._supported:
                 self._supported = True
                 self._start(self._listen, "listen for pauses")
+                self._start(self._follow_schedules, "listen for schedules")
                 self._start(self._tick, "report worker activity")
                 self._start(self._maintain, "maintain the history")
         for worker in workers:
             worker.failures = self._unwritten if self._supported else None
             worker.set_paused(paused)
+        self._apply_schedules()
         await self._records.wait_or_recheck(self._recheck.wait, RECHECK_S)
 
     async def _listen(self) -> None:
@@ -158,6 +164,26 @@ class Reporter:
             while await wakes.wait() is not Fired.CLOSED:
                 self._recheck.set()
         raise Closed("the store was closed")
+
+    async def _follow_schedules(self) -> None:
+        async with self._records.listen(SCHEDULES) as wakes:
+            await self._read_schedules()
+            while await wakes.wait() is not Fired.CLOSED:
+                await self._read_schedules()
+                await asyncio.sleep(REPORT_S)
+        raise Closed("the store was closed")
+
+    async def _read_schedules(self) -> None:
+        """Learn the payloads of queue schedules, by which workers recognize their runs."""
+        scheduled = defaultdict(set)
+        for schedule in await self._records.reader().list_schedules():
+            scheduled[schedule.queue].add(schedule.payload)
+        self._scheduled = scheduled
+        self._apply_schedules()
+
+    def _apply_schedules(self) -> None:
+        for route in (route for worker in self.workers for route in worker.routes):
+            route.scheduled = self._scheduled.get(route.queue, ())
 
     async def _tick(self) -> None:
         async with self._writing:
@@ -197,7 +223,7 @@ class Reporter:
         if engine.clock is not None or engine.single_writer:
             return await store.now()
         if store.mark() - self._clock_read_at >= MINUTE:
-            now, self._clock_read_at = await engine.precise_now(), store.mark()
+            now, self._clock_read_at = await self._records.runtime.measure_clock(), store.mark()
             self._clock_offset = now - self._clock_read_at
         return int(store.mark() + self._clock_offset)
 

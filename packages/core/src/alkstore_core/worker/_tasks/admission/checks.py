@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final, cast
 
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._records import new_id
+from alkstore_core._schedule_runs import RUN_HEADER, replacement
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
     acquire,
@@ -330,6 +331,9 @@ def _adopted(run: Run) -> Settlement:
         headers.pop(keys.KEY_HEADER, None)
         headers.pop(keys.UNIQUE_HEADER, None)
         headers.pop(layout.PARENT_HEADER, None)
+    is_run = not run.ref and run.is_scheduled
+    if is_run:
+        headers[RUN_HEADER] = "1"
     given = headers.pop(keys.SENT_HEADER, "priority").split(",")
     if _task_of(run).hooks.on_enqueue and (not run.ref or keys.NEEDS_HOOKS in given):
         headers = late_headers(_task_of(run), headers)
@@ -344,7 +348,9 @@ def _adopted(run: Run) -> Settlement:
         spec = _task_of(run).resolver.resolve(options)
     except CodecError as error:  # The headers would be too large with the added ref header.
         return _dead(run, storable_error(error))
-    return Settlement(job.queue, claim, "ack", jobs=(FollowUp(job.queue, job.payload, spec),))
+    records = replacement(job, headers[REF_HEADER]) if is_run else ()
+    copy = FollowUp(job.queue, job.payload, spec)
+    return Settlement(job.queue, claim, "ack", records=records, jobs=(copy,))
 
 
 def _dead(run: Run, error: str) -> Settlement:

@@ -8,7 +8,9 @@ import json
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
+from alkstore_core._history import read_history
 from alkstore_core._records import Records, record
+from alkstore_core._schedule_runs import ending
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import lock_of
 from alkstore_core._state.flows import layout
@@ -29,6 +31,7 @@ from alkstore_core.worker._loop.handlers import checked_result, wrapped
 from alkstore_core.worker._loop.state import Executor
 from alkstore_core.worker._tasks.execution.attempt import TaskAttempt, attempt_of
 from alkstore_core.worker._tasks.execution.awaiting import call_and_await
+from alkstore_core.worker._tasks.execution.history import failed_attempt, span_of
 from alkstore_core.worker._tasks.execution.interruption import Interrupter
 from alkstore_core.worker._tasks.execution.keeper import Keeper
 from alkstore_core.worker._tasks.workflows.branches import track
@@ -147,7 +150,7 @@ class TaskExecutor(Executor):
     def only_acks(self, run: Run) -> bool:
         """Return whether a successful job can be acknowledged without any other write.
 
-        That is true if the job has no lock, parent, group or checkpoints, and no outcome to store.
+        That is true if the job has no lock, parent, group, schedule, checkpoints or outcome.
         If the task keeps finished jobs, the job's claim then carries the row to store.
         """
         headers, context = run.job.headers or (), attempt_of(run)
@@ -155,6 +158,7 @@ class TaskExecutor(Executor):
             run.lock is None
             and layout.PARENT_HEADER not in headers
             and layout.GROUP_HEADER not in headers
+            and not (len(headers) > 1 and run.is_scheduled)
             and (context is None or not (context.workflow or self._has_outcome(context)))
             and (self._keeper is None or self._keeper.attach(run))
         )
@@ -175,6 +179,9 @@ class TaskExecutor(Executor):
                 records.append(self._outcome(run, context))
         elif decision.failure is not None:
             records.append(failure_record(job, decision.failure, self.task.status_ttl))
+            # A redriven job does not read this record, so it must last as long as the kept job.
+            ttl = max(self.task.status_ttl, self.task.keep_finished or 0)
+            records.append(failed_attempt(run, decision, self._host, ttl))
         if decision.requested and decision.delay and self._host.has_real_clock:
             # Add a second: the engine counts a delay from the start of the current second, so the
             # job could otherwise run too early.
@@ -186,6 +193,11 @@ class TaskExecutor(Executor):
             settlement = context.workflow.with_writes(decision, settlement)
             context.workflow = None  # Break the reference cycle with the context.
         cancelled = context is not None and context.cancel_seen
+        if not cancelled:
+            settlement = super().with_writes(run, decision, settlement)
+        elif settlement.action == "ack" and run.is_scheduled:
+            ended = ending(job, state="cancelled")
+            settlement = settlement._replace(records=(*settlement.records, ended))
         return with_flow_writes(run, settlement, result, cancelled=cancelled)
 
     def _has_outcome(self, context: TaskAttempt) -> bool:
@@ -204,6 +216,7 @@ class TaskExecutor(Executor):
         name = enqueued_as(self.task.name, context.job.queue)
         named = self._named if name is self.task.name else f'"task":{json.dumps(name)}'
         head = f'{named},"state":"{state}","attempts":{context.job.attempts}'
+        head += f',"run":{json.dumps([*span_of(run, self._host), context.job.worker_id])}'
         value = f'{{{head},"result":{context.result}}}' if self.wake else f"{{{head}}}"
         # Drop the result to free its memory: an abandoned thread or a stray asyncio task can keep
         # the context alive.
@@ -214,6 +227,12 @@ class TaskExecutor(Executor):
     async def _read(self, key: str) -> StoredRecord | None:
         try:
             return await Records(self._host.store).get(key)
+        except DatabaseError as error:
+            raise Snooze(1) from error
+
+    async def _read_history(self, context: TaskAttempt) -> None:
+        try:
+            context.history = await read_history(Records(self._host.store).reader(), context.ref)
         except DatabaseError as error:
             raise Snooze(1) from error
 
@@ -252,6 +271,8 @@ class TaskExecutor(Executor):
         if context.ref in self._host.cancelled and await self._read(keys.CANCELS + context.ref):
             context.cancel_requested = context.cancel_seen = True
             return None
+        if job.attempts > 1 and self._keeper is not None:
+            await self._read_history(context)
         if job.attempts > 1 and self.wake and await self._reuse_result(context):
             return None
         try:

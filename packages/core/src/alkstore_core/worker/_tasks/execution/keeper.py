@@ -12,6 +12,7 @@ from alkstore_core.spi import KeepingClaim
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
+from alkstore_core.worker._tasks.execution.history import timeline_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -80,5 +81,6 @@ class Keeper:
             self._host.time_at(run.began_at),
             self._host.now(),
             task.hooks.call_of(job),
+            timeline_of(context),
         )
         return claim
