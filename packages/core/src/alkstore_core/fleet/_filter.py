@@ -67,16 +67,16 @@ def readings(value: object) -> list[Any]:
 
 
 def _name(value: str | Task[..., Any, Any] | None) -> str | None:
-    name = value.name if isinstance(value, Task) else value
+    name: object = value.name if isinstance(value, Task) else value
     if name is not None and not (isinstance(name, str) and name):
         raise InvalidArgument(f"task and queue must be names, not {quoted(value)}")
-    return name and check_label("key", name)
+    return None if name is None else check_label("key", name)
 
 
 def _states(value: str | Iterable[str] | None) -> tuple[str, ...]:
     given = [*value] if isinstance(value, Iterable) and not isinstance(value, str) else [value]
-    states = {_SYNONYMS.get(name, name) for each in given if (name := str(each).lower())}
-    if value is not None and (len(states) < min(len(given), 1) or states.difference(STATES)):
+    states = {_SYNONYMS.get(name, name) for name in map(str.lower, map(str, given))}
+    if value is not None and states.difference(STATES):
         raise InvalidArgument(f"state must be among {', '.join(STATES)}, not {quoted(value)}")
     return tuple(state for state in STATES if state in states)
 
@@ -100,7 +100,7 @@ def _arguments(given: Mapping[str, object] | None) -> dict[str, Any]:
         raise InvalidArgument(f"cannot search for these arguments: {error}") from None
 
 
-def _headers(given: Mapping[str, str] | None) -> dict[str, str]:
+def _headers(given: object) -> dict[str, str]:
     if given is None:
         return {}
     if isinstance(given, Mapping) and all(isinstance(x, str) for x in (*given, *given.values())):

@@ -69,7 +69,7 @@ class Reruns:
         """Run jobs again in one transaction, and return how many new jobs there are."""
         new = []
         for job in await self._ended(refs):
-            with contextlib.suppress(CodecError, InvalidArgument):
+            with contextlib.suppress(CodecError, InvalidArgument, ValueError):
                 new.append(await self._new_job(job))
         async with self._records.transaction() as session:
             holders = await write_many(session, new)

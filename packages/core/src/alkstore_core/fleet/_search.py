@@ -23,6 +23,7 @@ from alkstore_core.fleet._filter import STATES, JobFilter
 from alkstore_core.fleet._summaries import (
     JobSummary,
     Matcher,
+    names_its_task,
     summarize,
     summarize_finished,
     words_of,
@@ -94,7 +95,7 @@ class Search:
     def __init__(
         self, records: Records, wanted: JobFilter, timeout: float | None, job_id: int | None = None
     ) -> None:
-        if timeout is not None and not (isinstance(timeout, int | float) and timeout >= 0):
+        if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
         self._job_id = job_id
@@ -138,9 +139,15 @@ class Search:
                     var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
         self._matches = matcher = Matcher(wanted, self._now, var_keywords)
         self._scan = Scan(
-            *(wanted.state or STATES, wanted.task, wanted.queue),
-            *(math.floor(matcher.since), math.ceil(matcher.until)),
-            *(matcher.needles(), FIRST_SPAN, limit, self._job_id),
+            states=wanted.state or STATES,
+            task=wanted.task,
+            queue=wanted.queue,
+            since=math.floor(matcher.since),
+            until=math.ceil(matcher.until),
+            needles=matcher.needles(),
+            span=FIRST_SPAN,
+            limit=limit,
+            job_id=self._job_id,
         )
         names = await TaskNames.read(store)
         self._homes: dict[str, tuple[str | None, str | None]] = {
@@ -150,12 +157,19 @@ class Search:
         self._queues = [*names.stored, *map(backing_queue, await store.outboxes())]
         if wanted.queue is not None:
             self._queues = [q for q in self._queues if wanted.queue in {q, self._home(q)[1]}]
-        # Any other name may be that of a `django.tasks` or Celery task, which only payloads have.
-        if wanted.task in {*names.stored, *(task for task, _ in self._homes.values() if task)}:
-            self._queues = [q for q in self._queues if wanted.task in {q, self._home(q)[0]}]
-        self._is_inner_task = wanted.task is not None and not any(
-            wanted.task in {queue, self._home(queue)[0]} for queue in self._queues
-        )
+        self._task_needles: list[str] = []
+        if wanted.task is not None:
+            self._queues = await self._queues_of(
+                wanted.task, is_declared=wanted.task in self._homes
+            )
+
+    async def _queues_of(self, task: str, *, is_declared: bool) -> list[str]:
+        if (own := [q for q in self._queues if task in {q, self._home(q)[0]}]) or is_declared:
+            return own
+        # The name may be that of a `django.tasks` or Celery task, which only payloads have.
+        self._task_needles = words_of(task)
+        samples = await self._records.reader().sample_payloads(self._queues)
+        return [q for q in self._queues if q not in samples or names_its_task(samples[q])]
 
     def _home(self, queue: str) -> tuple[str | None, str | None]:
         return self._homes.get(queue) or (None, outbox_behind(queue))
@@ -175,8 +189,7 @@ class Search:
         scan = self._scan
         if not (at.id and self._queues and {"pending", "running", "failed"} & {*scan.states}):
             return [], Cursor(0, _END)
-        if self._is_inner_task:
-            scan = scan._replace(needles=[*words_of(scan.task), *scan.needles])
+        scan = scan._replace(needles=[*self._task_needles, *scan.needles])
         jobs, floor = await self._records.reader().search_jobs(scan, self._queues, at.id)
         found, position = [], at.position
         for job in jobs:

@@ -75,12 +75,8 @@ def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSum
     ref, standing, arguments = ref_of(job), job.standing(now), _decoded(job.payload)
     if task is None:
         task, queue = (job.queue, None) if ref else (None, outbox_behind(job.queue) or job.queue)
-    match arguments:
-        case {"call": {"task": str(path), "args": args, "kwargs": dict(kwargs), "backend": _}}:
-            # The job of a `django.tasks` backend, whose App task stands for a whole queue.
-            task, queue, arguments = path, job.queue, ({"args": args} if args else {}) | kwargs
-        case {"headers": {"task": str(name)}, "properties": {"delivery_info": _}} if not ref:
-            task = name  # A message of Celery.
+    if call := _inner_call(arguments):
+        queue, (task, arguments) = job.queue, call
     return JobSummary(
         ref=ref or None,
         id=job.id,
@@ -117,6 +113,21 @@ def summarize_finished(job: FinishedJob) -> JobSummary:
         worker=job.worker,
         error=job.error,
     )
+
+
+def names_its_task(payload: bytes) -> bool:
+    """Return whether a payload is of a queue that carries the jobs of many tasks."""
+    return _inner_call(_decoded(payload)) is not None
+
+
+def _inner_call(payload: Any) -> tuple[str, Any] | None:
+    """Return the task and arguments in a job of `django.tasks` or a message of Celery."""
+    match payload:
+        case {"call": {"task": str(path), "args": args, "kwargs": dict(kwargs), "backend": _}}:
+            return path, ({"args": args} if args else {}) | kwargs
+        case {"headers": {"task": str(name)}, "properties": {"delivery_info": _}}:
+            return name, payload
+    return None
 
 
 def _decoded(payload: bytes) -> Any:
@@ -165,7 +176,7 @@ class Matcher:
             starts = [_start_of(value) for value in values]
             start = os.path.commonprefix(starts)  # noqa: RUF071 - these are not paths.
             found.append(f"{name}:{start}" if _PLAIN.fullmatch(name) else start)
-        return sorted((needle.lower() for needle in found if needle), key=len, reverse=True)
+        return sorted(map(_needle, filter(None, found)), key=len, reverse=True)
 
     def _is_recent(self, job: JobSummary) -> bool:
         if job.kept:
@@ -187,18 +198,24 @@ class Matcher:
 
 def words_of(text: str | None) -> list[str]:
     """Return the parts of a text that can be `Scan.needles`, however its JSON was escaped."""
-    return [word.lower() for word in _PLAIN.findall(text or "")]
+    return [_needle(word) for word in _PLAIN.findall(text or "")]
+
+
+def _needle(text: str) -> str:
+    return text.lower().replace(".", ",")
 
 
 def _start_of(value: object) -> str:
-    """Return text with which every JSON form of a value starts, apart from a quote."""
+    """Return the start of every JSON form of a value, with a comma if it ends a word there."""
     if isinstance(value, str):
-        return found[0] if (found := _PLAIN.match(value)) else ""
+        start = found[0] if (found := _PLAIN.match(value)) else ""
+        return f"{start}," if start == value else start
     if value is None or isinstance(value, bool):
-        return json.dumps(value)
+        return f"{json.dumps(value)},"
     # Other numbers may be written with an exponent, or as -0.0.
-    is_plain = isinstance(value, int | float) and 1 <= abs(value) < accelerated.PLAIN_FLOATS[1]
-    return str(int(value)) if is_plain else ""  # type: ignore[call-overload]
+    if isinstance(value, int | float) and 1 <= abs(value) < accelerated.PLAIN_FLOATS[1]:
+        return f"{int(value)},"
+    return ""
 
 
 def _equal(one: Any, other: Any) -> bool:

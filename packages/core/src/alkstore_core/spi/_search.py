@@ -42,7 +42,8 @@ class Scan(NamedTuple):
     needles: Sequence[str]
     """Lower-case ASCII texts, each of which occurs in the job's payload, headers or error.
 
-    Compare them with the stored text in lower case, without its spaces and double quotes.
+    Compare them with the stored text in lower case, without its spaces and double quotes, and with
+    a comma in place of each closing brace and full stop.
     """
     span: int
     """About how many rows to examine."""
@@ -87,6 +88,10 @@ class SearchSession:
                 found |= {job.id: job for job in page}
                 after = page[-1].id
         return [found[id_] for id_ in sorted(found, reverse=True) if id_ < before_id], None
+
+    async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:  # noqa: ARG002
+        """Return the payload of any one job of each queue. Omit a queue if that would be slow."""
+        return {}
 
     async def search_finished(
         self,

@@ -41,3 +41,6 @@ class SqlSearchSession(SearchSession):
         if self.schema_revision < FINISHED_REVISION:
             return []
         return await self._reads.run(Mode.READ, search.finished_tasks)
+
+    async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:
+        return await self._reads.run(Mode.READ, search.sample_payloads, queues)

@@ -71,8 +71,8 @@ def _has_needles(first: ColumnElement[Any], *others: ColumnElement[Any]) -> Colu
     # The C collation is several times faster, and lowers "I" to "i" whatever the locale.
     text = func.lower(by_dialect(first.op("COLLATE")(literal_column('"C"')), sqlite=first))
     bare = text
-    for unwanted in ' "':
-        bare = func.replace(bare, _literal(unwanted), _literal(""))
+    for old, new in ((" ", ""), ('"', ""), ("}", ","), (".", ",")):
+        bare = func.replace(bare, _literal(old), _literal(new))
     # Few rows have the word, and only those pay for the replacements.
     tests = {"word": text} | dict.fromkeys(_NEEDLES, bare)
     return and_(*(_text(name).is_(None) | on.like(_text(name)) for name, on in tests.items()))
@@ -80,7 +80,7 @@ def _has_needles(first: ColumnElement[Any], *others: ColumnElement[Any]) -> Colu
 
 def _patterns(needles: Sequence[str]) -> dict[str, str | None]:
     # "_" needs no escape, because a pattern may match too much.
-    word = max((each.rpartition(":")[2] for each in needles), key=len, default="")
+    word = max(",".join(each.rpartition(":")[2] for each in needles).split(","), key=len)
     texts = zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)
     return {name: f"%{text}%" if text else None for name, text in texts}
 
@@ -94,7 +94,8 @@ def _parameters(scan: Scan) -> dict[str, Any]:
     return scan._asdict() | _patterns(scan.needles) | {s: int(s in scan.states) for s in states}
 
 
-_queues = select(Elements("queues").text)
+_each = Elements("queues")
+_queues = select(_each.text)
 _since, _before_id = argument("since"), argument("before_id")
 
 
@@ -143,9 +144,14 @@ def _in_window(table: Table) -> Select[Any]:
 
 
 def _edge(table: Table) -> Select[Any]:
-    below = select(table.c.created_at, table.c.id).where(table.c.id < _before_id)
-    edge = below.order_by(table.c.id.desc()).limit(ONE).offset(argument("span"))
-    return select(edge.subquery(f"edge_{table.name.removeprefix(PREFIX)}"))
+    below = select(table.c.id).where(table.c.id < _before_id).order_by(table.c.id.desc())
+    edge = below.limit(ONE).offset(argument("span")).correlate(None).scalar_subquery()
+    return select(table.c.created_at, table.c.id).where(table.c.id == edge)
+
+
+def _any_payload(table: Table, *index: ColumnElement[bool]) -> ColumnElement[bytes]:
+    found = select(table.c.payload).where(*index, table.c.queue == _each.text)
+    return found.limit(ONE).offset(ZERO).correlate(_each.table).scalar_subquery()
 
 
 # One statement reads both tables, so that a job that dies meanwhile is found in exactly one.
@@ -156,6 +162,8 @@ OF_QUEUES: CompoundSelect[Any] = union_all(
 )
 EDGES: CompoundSelect[Any] = union_all(_edge(jobs), _edge(dead_jobs))
 IN_WINDOW: CompoundSelect[Any] = union_all(_in_window(jobs), _in_window(dead_jobs))
+_samples = [_any_payload(jobs, jobs.c.state == state) for state in (READY, DELAYED, PROCESSING)]
+SAMPLES = select(_each.text, func.coalesce(*_samples, _any_payload(dead_jobs)))
 
 _f = finished_jobs.c
 _position = tuple_(_f.enqueued_at, _f.job_id)
@@ -229,3 +237,9 @@ def search_finished(
 def finished_tasks() -> Op[list[str]]:
     """Return the names of the tasks that have finished jobs."""
     return [name for (name,) in (yield TASKS, {}).rows]
+
+
+def sample_payloads(queues: Sequence[str]) -> Op[dict[str, bytes]]:
+    """Return the payload of any one job of each queue."""
+    rows = (yield SAMPLES, {"queues": as_json(queues)}).rows
+    return {queue: payload for queue, payload in rows if isinstance(payload, bytes)}
