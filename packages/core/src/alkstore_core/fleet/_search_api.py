@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import sys
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Unpack
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Unpack
 
 from attrs import evolve, fields_dict, frozen
 
 from alkstore_core._finished import as_job
-from alkstore_core.errors import InvalidArgument
+from alkstore_core._records import ref_of
+from alkstore_core._state.statistics.failures import attempt_key
+from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._filter import STATES, JobFilter
 from alkstore_core.fleet._reasons import explain
@@ -250,7 +253,7 @@ class FleetSearch(FleetAccess):
         jobs = [row if isinstance(row, Job) else as_job(row) for _, _, row in page]
         pending = [j for j, f in zip(jobs, page, strict=True) if f.summary.state == "pending"]
         reasons = iter(await explain(self._store, pending) if pending else ())
-        shard = shard_of(self._store)
+        shard, times = shard_of(self._store), await self._times_of_dead(jobs)
         return [
             evolve(
                 summary,
@@ -258,9 +261,22 @@ class FleetSearch(FleetAccess):
                 engine_queue=job.queue,
                 waiting_for=next(reasons) if summary.state == "pending" else None,
                 cursor=str(cursor),
+                **times.get(summary.ref, {}),
             )
             for (cursor, summary, _), job in zip(page, jobs, strict=True)
         ]
+
+    async def _times_of_dead(self, jobs: Sequence[Job]) -> dict[str | None, dict[str, Any]]:
+        """Read the milliseconds of each dead job's last attempt, which its row lacks."""
+        dead = {attempt_key(job): job for job in jobs if job.died_at is not None and ref_of(job)}
+        times: dict[str | None, dict[str, Any]] = {}
+        with contextlib.suppress(NotSupported):
+            async for stored in self._records.get_many(list(dead)):
+                job, run = dead[stored.key], json.loads(stored.value)
+                # A job that expired or lost its worker did not die at the end of this attempt.
+                if run["from"] and abs((run["to"] or 0) - (job.died_at or 0)) <= 1:
+                    times[ref_of(job)] = {"started_at": run["from"], "finished_at": run["to"]}
+        return times
 
 
 def _combined(where: JobFilter | None, filters: Filters) -> JobFilter:

@@ -316,3 +316,17 @@ async def test_refs_name_their_shard(tmp_path):
         await ref.cancel()
         assert await refs(Fleet(eu), ref=ref.id) == [ref.id]
         assert (await app.ref(await Fleet(eu).rerun(ref.id)).status()).state == "pending"
+
+
+async def test_a_dead_job_has_the_times_of_its_timeline():
+    """They have milliseconds, although the table of dead jobs has whole seconds."""
+    async with open_store("mem:") as store:
+        app = App(store, keep_finished=DAY)
+        ref = await app.task(lambda: 1 / 0, name="t", max_attempts=1).enqueue()
+        async with running(app):
+            await reaches(ref, state="failed")
+        (job,), (attempt,) = (
+            await Fleet(store).search(ref=ref.id),
+            await Fleet(store).timeline(ref.id),
+        )
+        assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
