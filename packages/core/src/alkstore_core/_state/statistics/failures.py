@@ -43,11 +43,16 @@ def failure_record(job: Job, failure: Failure, task_ttl: int = keys.STATUS_TTL) 
     return record(f"{failures_of(job)}{job.attempts % KEPT_ERRORS}", value, ttl)
 
 
+def attempt_key(job: Job) -> str:
+    """Return the key of the record of a task's latest attempt, once that has ended."""
+    return f"{layout.steps(ref_of(job))}{ATTEMPT}{job.id}-{job.attempts % KEPT_ERRORS}"
+
+
 def attempt_record(
     job: Job, state: str, span: tuple[float | None, float | None], error: str | None, ttl: int
 ) -> RecordWrite:
     """Build the timeline's record of a task's attempt. `state` is `waiting` if it has not ended."""
     ref, end = ref_of(job), "-start" if state == "waiting" else ""
-    key = f"{layout.steps(ref)}{ATTEMPT}{job.id}-{job.attempts % KEPT_ERRORS}{end}"
+    key = attempt_key(job) + end
     value = {"attempt": job.attempts, "state": state, "from": span[0], "to": span[1]}
     return record(key, {**value, "worker": job.worker_id, "error": short(error)}, ttl, ref)
