@@ -3,6 +3,7 @@
 from alkstore_core._state.last_runs import LastRun
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._fleet import Fleet
+from alkstore_core.fleet._reasons import WaitReason
 from alkstore_core.fleet._search import SearchTimeout
 from alkstore_core.fleet._search_api import BulkResult
 from alkstore_core.fleet._summaries import JobSummary
@@ -36,6 +37,7 @@ __all__ = [
     "SearchTimeout",
     "TaskSummary",
     "TimelineEvent",
+    "WaitReason",
     "WorkerInfo",
     "WorkerQueue",
     "WorkflowDetails",
