@@ -37,6 +37,7 @@ async def redrive(store, ref):
 
 
 async def leftovers(store):
-    """Return the keys of the records of workflows and groups."""
+    """Return the keys of the records of workflows and groups, other than timelines."""
     records = Records(store)
-    return [each.key for prefix in FLOW_PREFIXES async for each in records.scan(prefix)]
+    found = [each.key for prefix in FLOW_PREFIXES async for each in records.scan(prefix)]
+    return [key for key in found if "/attempt-" not in key]

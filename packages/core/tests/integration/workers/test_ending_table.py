@@ -221,14 +221,14 @@ class TestTasks(OnEveryEngine):
 
         @app.task(keep_result=60)
         async def report() -> str:
-            return "x" * 400
+            return "x" * 4000
 
-        monkeypatch.setattr("alkstore_core.worker._loop.jobs.settlements.BATCH_BYTES", 1000)
+        monkeypatch.setattr("alkstore_core.worker._loop.jobs.settlements.BATCH_BYTES", 10_000)
         monkeypatch.setattr(session, "settle", measured)
         refs = [await report.enqueue() for _ in range(10)]
         async with running(app):
-            assert {await ref.result() for ref in refs} == {"x" * 400}
-        assert 800 < max(sizes) <= 1000
+            assert {await ref.result() for ref in refs} == {"x" * 4000}
+        assert 8000 < max(sizes) <= 10_000
 
 
 @pytest.mark.parametrize("error", [Snooze(1), Retry("busy", 1)])
