@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
-from alkstore_contract.suite._direct import EXTREME, direct, ref
-from alkstore_core.spi import FinishedJob, KeepingClaim, Settlement
+from alkstore_contract.suite._direct import EXTREME, direct, ref, with_ref
+from alkstore_core.spi import FinishedJob, KeepingClaim, PlainFinish, Settlement
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -66,9 +66,18 @@ async def settle(case: Case, mode: str) -> None:
         claims.append(claim)
     acks = [Settlement(on.name, claim, "ack") for claim in claims]
     expect_equal(await on.session.settle(acks[:2]), 1, "live claims among acks")
-    mixed = [*acks[2:4], acks[4]._replace(action="retry")]
+    mixed = [*acks[2:4], acks[4]._replace(action="dead", error="e")]
     expect_equal(await on.session.settle(mixed), 2, "live claims among other outcomes")
-    kept = [claims[0].finished, claims[2].finished]
+    plain = []
+    for number in (5, 6, 7):
+        (job,) = await on.running(headers=with_ref(number))
+        plain.append(claim := KeepingClaim(job.id, job.attempts))
+        shared = (on.other, None, case.clock.now() + 9, "[]")
+        claim.plain = PlainFinish(ref(number), job, number + 0.001, number + 0.999, shared)
+    await on.session.release(on.name, plain[1:2])
+    acks = [Settlement(on.name, claim, "ack") for claim in reversed(plain)]
+    expect_equal(await on.session.settle(acks), 2, "live claims among plain jobs")
+    kept = [claim.finished for claim in (claims[0], claims[2], plain[0], plain[2])]
     expect_equal(await on.session.scan_finished("", 9, 2**30), kept, "finished jobs")
 
 

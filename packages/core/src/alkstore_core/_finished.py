@@ -9,14 +9,15 @@ from __future__ import annotations
 import base64
 import functools
 import json
+from math import ceil
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from alkstore_core._codec import accelerated
 from alkstore_core.errors import CodecError
 from alkstore_core.headers import REF_HEADER
-from alkstore_core.integers import saturating_add
+from alkstore_core.integers import I64_MAX
 from alkstore_core.payload import decode_payload, encode_payload
-from alkstore_core.spi import FinishedJob
+from alkstore_core.spi import FinishedJob, PlainFinish
 from alkstore_core.values import Job, JobState
 
 if TYPE_CHECKING:
@@ -31,6 +32,7 @@ MAX_BYTES: Final = 64 * 2**20
 
 _SHORT: Final = 1000
 """The most bytes of a short argument."""
+_OWN_HEADERS: Final = 2
 _MAX_DEPTH: Final = 500
 _BACKSLASH, _BRACKET, _BRACE = b"\\[{"
 _NUL: Final = b"\\u0000"
@@ -85,10 +87,36 @@ def finished_job(
         job.created_at,
         None if started_at is None else round(started_at * 1000) / 1000,
         round(finished_at * 1000) / 1000,
-        saturating_add(-int(-finished_at // 1), retention),
+        min(ceil(finished_at) + retention, I64_MAX),
         details,
     )
     return tuple.__new__(FinishedJob, row)  # Faster than the named tuple's own constructor.
+
+
+def plain_finish(
+    job: Job, task: str, queue: str | None, retention: int, started_at: float, finished_at: float
+) -> PlainFinish | None:
+    """Describe a successful job more cheaply than `finished_job`. Return `None` if it is unusual.
+
+    The job's payload must have been decoded without an error.
+    """
+    headers, payload = job.headers or {}, job.payload
+    # Only a producer sets `KEEP_HEADER`, and its JSON is harmless unless it has an escaped NUL.
+    is_plain = len(headers) == _OWN_HEADERS and KEEP_HEADER in headers
+    if not is_plain or (_BACKSLASH in payload and b"\\u" in payload):
+        return None
+    shared = _shared(
+        task,
+        queue,
+        ceil(finished_at) + retention,
+        job.queue,
+        job.max_attempts,
+        job.visibility_timeout_s,
+        job.backoff_base_s,
+        job.dead_letter_retention_s,
+    )
+    started_at, finished_at = round(started_at * 1000) / 1000, round(finished_at * 1000) / 1000
+    return tuple.__new__(PlainFinish, (headers[REF_HEADER], job, started_at, finished_at, shared))
 
 
 def as_job(finished: FinishedJob) -> Job:
@@ -126,6 +154,13 @@ def as_job(finished: FinishedJob) -> Job:
         last_error=finished.error,
         died_at=None,
     )
+
+
+@functools.lru_cache(maxsize=1024)
+def _shared(
+    task: str, queue: str | None, keep_until: int, *options: object
+) -> tuple[str, str | None, int, str]:
+    return task, queue, min(keep_until, I64_MAX), _details(*options)
 
 
 @functools.lru_cache(maxsize=4096)

@@ -15,7 +15,7 @@ Engines can reuse `hub.Hub` (in-process `Signals`), `slot.WriterSlot` (a fair wr
 from alkstore_core.spi import _claims
 from alkstore_core.spi._claims import CLAIM_BYTES, Claimed, Settlement, Share
 from alkstore_core.spi._engine import Engine
-from alkstore_core.spi._finished import FinishedJob, KeepingClaim
+from alkstore_core.spi._finished import FinishedJob, KeepingClaim, PlainFinish
 from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._jobs import FollowUp
 from alkstore_core.spi._records import (
@@ -50,6 +50,7 @@ __all__ = [
     "FollowUp",
     "KeepingClaim",
     "NameKind",
+    "PlainFinish",
     "Position",
     "Progress",
     "Record",

@@ -3,13 +3,16 @@
 # ruff: noqa: ARG002 - the defaults ignore their arguments.
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Literal, NamedTuple
+import functools
+from typing import TYPE_CHECKING, Literal, NamedTuple, cast
 
 from alkstore_core.errors import NotSupported
 from alkstore_core.spi._job_control import Claim
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
+
+    from alkstore_core.values import Job
 
 
 class FinishedJob(NamedTuple):
@@ -43,6 +46,20 @@ class FinishedJob(NamedTuple):
     """The job's options and timeline. Only core reads them."""
 
 
+class PlainFinish(NamedTuple):
+    """A job that succeeded, whose `arguments` are its payload, and that has no `headers` to keep.
+
+    Most jobs are like this. An engine can then copy the other columns from the job's own row.
+    """
+
+    ref: str
+    job: Job
+    started_at: float
+    finished_at: float
+    shared: tuple[str, str | None, int, str]
+    """The `task`, `queue`, `keep_until` and `details`. They are often the same in a whole batch."""
+
+
 class KeepingClaim(Claim):
     """A claim whose job is kept if `settle` acknowledges it.
 
@@ -51,7 +68,18 @@ class KeepingClaim(Claim):
     """
 
     claimed_at: int | None = None
-    finished: FinishedJob
+    plain: PlainFinish | None = None
+    """A cheaper description of `finished`, if there is one. An engine may ignore it."""
+
+    @functools.cached_property
+    def finished(self) -> FinishedJob:
+        """The row to store. Core assigns it, unless it has set `plain`."""
+        ref, job, *times, (task, queue, keep_until, details) = cast("PlainFinish", self.plain)
+        return FinishedJob(
+            *(ref, job.id, task, queue, "succeeded", job.payload.decode(), "{}", job.priority),
+            *(job.attempts, job.worker_id, job.last_error, job.created_at, times[0], times[1]),
+            *(keep_until, details),
+        )
 
 
 class FinishedSession:

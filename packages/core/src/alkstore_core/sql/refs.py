@@ -15,7 +15,7 @@ from alkstore_core.headers import REF_HEADER
 from alkstore_core.sql.dialect import by_dialect, in_rows, unindexed
 
 if TYPE_CHECKING:
-    from sqlalchemy import Table
+    from sqlalchemy import FromClause, Table
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.dialect import Elements
@@ -30,11 +30,11 @@ def _literal(text: str) -> ColumnElement[str]:
     return literal_column(f"'{text}'", Text)
 
 
-def _part(table: Table, start: int, length: int) -> ColumnElement[str]:
+def _part(table: FromClause, start: int, length: int) -> ColumnElement[str]:
     return func.substr(table.c.headers, literal_column(str(start)), literal_column(str(length)))
 
 
-def ref_in(table: Table) -> ColumnElement[str]:
+def ref_in(table: FromClause) -> ColumnElement[str]:
     """Return the ref of a job that has one."""
     return _part(table, len(_START) + 1, 32)
 

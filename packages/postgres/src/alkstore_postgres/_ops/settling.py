@@ -49,12 +49,12 @@ from alkstore_core.sql.ops.settling import (
     wait_of,
 )
 from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.refs import ref_in
 from alkstore_core.sql.tables import (
     DELAYED,
     PROCESSING,
     READY,
     dead_jobs,
-    finished_jobs,
     jobs,
     records,
     waiting_jobs,
@@ -68,11 +68,12 @@ from alkstore_postgres._ops.queues import ack as ack_in_queue
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from sqlalchemy import CTE, Delete, Select, Subquery, Update
+    from sqlalchemy import CTE, Delete, Insert, Select, Subquery, Update
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.spi import Claim, Settlement
     from alkstore_core.sql.op import Op
+    from alkstore_core.sql.ops.settling import Acks
     from alkstore_postgres._notify.gate import Wake
 
 _TEXTS = (
@@ -218,9 +219,8 @@ class _Builder:
 
     def finished(self) -> CTE:
         given = self.rows("finished", FinishedJob._fields).c
-        row = finished.as_row(given)
-        rows = select(*row.values()).where(among(given.job_id, self.live))
-        return finished.replacing(upsert(finished_jobs).from_select(list(row), rows)).cte("kept")
+        rows = select(*finished.as_row(given).values()).where(among(given.job_id, self.live))
+        return finished.keep_rows(rows).cte("kept")
 
 
 @functools.cache
@@ -256,7 +256,15 @@ def _extend() -> Update:
     return chosen.values(queues.extended).returning(jobs.c.id)
 
 
+def _keep_alike() -> Insert:
+    build = _Builder(alike=True)
+    gone = delete(jobs).where(build.is_live).returning(*jobs.c).cte("acked")
+    times = (build.item("plain", field, gone.c.id) for field in ("started_at", "finished_at"))
+    return finished.keep_rows(finished.from_jobs(gone.c, ref_in(gone), times))
+
+
 EXTEND = _extend()
+KEEP_ALIKE = _keep_alike()
 ACK_ALIKE = delete(jobs).where(_Builder(alike=True).is_live)
 
 # The common variants of the statement, and one with every optional part. They are named here for
@@ -281,10 +289,7 @@ def settle(
     ordered = sorted(settlements, key=itemgetter(1))
     channels, defer = wake
     if not (channels or as_text) and (acks := plain_acks(ordered)) and acks.alike:
-        if len(ordered) == 1:
-            return (yield from ack_in_queue(ordered[0].queue, (ordered[0].claim,)))
-        row = {**acks.alike, "claim_id": acks.ids, "claim_queue": acks.queues}
-        return (yield ACK_ALIKE, row).count
+        return (yield from _ack_alike(acks, ordered[0]))
     given = _claims(ordered)
     if endings := any(each.action != "ack" for each in ordered):
         given |= _arrays("ending", _ENDING, [_ending(each) for each in ordered])
@@ -320,6 +325,16 @@ def settle(
     if xid and channels and defer is not None:
         defer(xid, channels)
     return int(count)
+
+
+def _ack_alike(acks: Acks, first: Settlement) -> Op[int]:
+    row = {**(acks.alike or {}), "claim_id": acks.ids, "claim_queue": acks.queues}
+    if kept := acks.kept:
+        times = {"plain_started_at": kept.started_at, "plain_finished_at": kept.finished_at}
+        return (yield KEEP_ALIKE, row | times | kept.shared).count
+    if len(acks.ids) == 1:
+        return (yield from ack_in_queue(first.queue, (first.claim,)))
+    return (yield ACK_ALIKE, row).count
 
 
 def extend_many(claims: Sequence[tuple[str, Claim]], seconds: int) -> Op[list[bool]]:

@@ -27,6 +27,7 @@ from alkstore_core.sql.tables import finished_jobs
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
+    from sqlalchemy import ColumnCollection, Select
     from sqlalchemy.dialects.postgresql import Insert
     from sqlalchemy.sql.elements import ColumnElement
 
@@ -34,6 +35,9 @@ if TYPE_CHECKING:
 
 MAX_ROWS: Final = 64
 """The most jobs that one statement stores. Each power of two up to this has a statement."""
+
+SHARED: Final = ("kept_task", "kept_queue", "kept_until", "kept_details")
+"""The parameters for `PlainFinish.shared`."""
 
 _c = finished_jobs.c
 _JSON: Final = ("arguments", "headers", "details")
@@ -59,6 +63,28 @@ def replacing(new: Insert) -> Insert:
     """Make an insert replace the stored jobs that have the same refs."""
     changed = {c.name: new.excluded[c.name] for c in _c if c is not _c.ref}
     return new.on_conflict_do_update(index_elements=[_c.ref], set_=changed)
+
+
+def from_jobs(
+    job: ColumnCollection[str, Any], ref: ColumnElement[str], times: Iterable[ColumnElement[float]]
+) -> Select[Any]:
+    """Select the rows of `PlainFinish` jobs. The parameters in `SHARED` are the same for all."""
+    task, queue, keep_until, details = (
+        bindparam(name, type_=BigInteger if name == "kept_until" else Text) for name in SHARED
+    )
+    text = func.convert_from(job.payload, literal_column("'UTF8'"))
+    given = (
+        *(ref, job.id, task, queue, literal_column("'succeeded'", Text)),
+        *(by_dialect(text, sqlite=cast(job.payload, Text)), literal_column("'{}'", Text)),
+        *(job.priority, job.attempts, job.worker_id, job.last_error, job.created_at),
+        *(*times, keep_until, details),
+    )
+    return select(*as_row(given).values())
+
+
+def keep_rows(rows: Select[Any]) -> Insert:
+    """Build the statement that stores the selected rows."""
+    return replacing(upsert(finished_jobs).from_select(list(_c), rows))
 
 
 @functools.cache

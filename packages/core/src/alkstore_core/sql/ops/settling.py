@@ -25,6 +25,7 @@ from alkstore_core.sql.expressions import ONE, argument, as_json, unclaimed, unl
 from alkstore_core.sql.ops import dead_letters, finished, queues
 from alkstore_core.sql.ops.records import put_records
 from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.refs import ref_in
 from alkstore_core.sql.tables import DELAYED, PROCESSING, jobs, records, waiting_jobs
 
 if TYPE_CHECKING:
@@ -74,6 +75,18 @@ ACK_ALIKE = delete(jobs).where(
     jobs.c.claimed_at == func.coalesce(argument("time"), jobs.c.claimed_at),
     or_(unindexed(jobs.c.queue) == argument("queue"), _fence(jobs.c.queue)),
 )
+_times = Elements("times")
+# With an outer join, SQLite has to read the array first and look each job up by its id.
+KEEP_ALIKE = finished.keep_rows(
+    finished.from_jobs(jobs.c, ref_in(jobs), map(_times.text_at, (1, 2)))
+    .select_from(_times.table.outerjoin(jobs, jobs.c.id == _times.integer_at(0)))
+    .where(
+        *_claimed[1:],
+        jobs.c.attempts == argument("attempt"),
+        jobs.c.claimed_at == func.coalesce(argument("time"), jobs.c.claimed_at),
+        unindexed(jobs.c.queue) == argument("queue"),
+    )
+)
 ACK_EACH = ACK.returning(jobs.c.id)
 LIVE = select(jobs.c.id).where(*_live)
 EXTEND = update(jobs).where(*_live).values(queues.extended).returning(jobs.c.id)
@@ -114,6 +127,15 @@ DELETE_RECORDS = delete(records).where(
 )
 
 
+class Kept(NamedTuple):
+    """Jobs to keep that are all a `PlainFinish` with the same shared columns."""
+
+    started_at: Sequence[float]
+    finished_at: Sequence[float]
+    shared: dict[str, Any]
+    """The values of the parameters in `finished.SHARED`."""
+
+
 class Acks(NamedTuple):
     """Jobs to acknowledge with no other writes. Job `ids[i]` is in queue `queues[i]`."""
 
@@ -121,19 +143,28 @@ class Acks(NamedTuple):
     ids: Sequence[int]
     alike: dict[str, int | None] | None
     """The attempt number and claim time if all the claims share them, otherwise `None`."""
+    kept: Kept | None = None
 
 
 def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
-    """Convert the outcomes to `Acks`. Return `None` if any does more than acknowledge its job."""
+    """Convert the outcomes to `Acks`. Return `None` if they do more than that can describe."""
     names, claims, actions, _, _, *writes = zip(*settlements, strict=True)
     if actions.count("ack") < len(actions) or any(map(any, writes)):
-        return None
-    if KeepingClaim in map(type, claims):
         return None
     ids, attempts = zip(*claims, strict=True)
     times = {getattr(claim, "claimed_at", None) for claim in claims}
     alike = len(times) == 1 and attempts.count(attempts[0]) == len(attempts)
-    return Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
+    acks = Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
+    if KeepingClaim not in map(type, claims):
+        return acks
+    plain: list[Any] = [getattr(claim, "plain", None) for claim in claims]
+    if not (alike and all(plain) and names.count(names[0]) == len(names)):
+        return None
+    refs, _, started_at, finished_at, shared = zip(*plain, strict=True)
+    if shared.count(shared[0]) < len(shared) or len(set(refs)) < len(refs):
+        return None
+    parameters = dict(zip(finished.SHARED, shared[0], strict=True))
+    return acks._replace(kept=Kept(started_at, finished_at, parameters))
 
 
 def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
@@ -161,12 +192,15 @@ def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[
     An outcome is skipped if the job's claim is no longer live.
     """
     if acks := plain_acks(settlements):
-        names, chosen, alike = acks
+        names, chosen, alike, copied = acks
         if alike is None:
             return (yield ACK, _fences(settlements)).count
         row = {**alike, "ids": as_json(chosen), "queue": names[0], "fences": "[]"}
         if names.count(names[0]) < len(names):
             row["fences"] = as_json([f"{i} {name}" for i, name in zip(chosen, names, strict=True)])
+        if copied:
+            times = as_json(zip(chosen, copied.started_at, copied.finished_at, strict=True))
+            yield KEEP_ALIKE, {**row, **copied.shared, "times": times}
         return (yield ACK_ALIKE, row).count
     fences = _fences(settlements)
     all_acks = all(each.action == "ack" for each in settlements)

@@ -8,6 +8,7 @@ import json
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, cast
 
+from alkstore_core._finished import KEEP_HEADER
 from alkstore_core._history import read_history
 from alkstore_core._records import Records, record
 from alkstore_core._schedule_runs import ending
@@ -158,7 +159,7 @@ class TaskExecutor(Executor):
             run.lock is None
             and layout.PARENT_HEADER not in headers
             and layout.GROUP_HEADER not in headers
-            and not (len(headers) > 1 and run.is_scheduled)
+            and not (len(headers) > 1 + (KEEP_HEADER in headers) and run.is_scheduled)
             and (context is None or not (context.workflow or self._has_outcome(context)))
             and (self._keeper is None or self._keeper.attach(run))
         )
@@ -311,7 +312,7 @@ class TaskExecutor(Executor):
             context.interruptible = None
         if type(value) not in _DATA:
             checked_result(value, "task")
-        if self.wake or len(job.headers or ()) > 1:
+        if self.wake or layout.PARENT_HEADER in (job.headers or ()):
             self._keep_result(context, value)
         return value
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._finished import KEEP_HEADER, NEVER, finished_job
+from alkstore_core._finished import KEEP_HEADER, NEVER, finished_job, plain_finish
 from alkstore_core.errors import NotSupported
 from alkstore_core.spi import KeepingClaim
 from alkstore_core.support.names import split_task_queue
@@ -45,9 +45,15 @@ class Keeper:
         self._host = host
         self._retention = retention
         self._runtime = host.store._runtime
+        self._names: dict[str, tuple[str, str | None]] = {}
 
-    async def call(self, call: Callable[[Run], Awaitable[object]], run: Run) -> object:
+    def call(self, call: Callable[[Run], Awaitable[object]], run: Run) -> Awaitable[object]:
         """Run an attempt. Its job is also kept if a middleware acknowledges it."""
+        if run.route.executor.has_middlewares or self._host.clock_due <= run.began_at:
+            return self._call(call, run)
+        return call(run)
+
+    async def _call(self, call: Callable[[Run], Awaitable[object]], run: Run) -> object:
         if self._host.clock_due <= run.began_at:
             await self._host.read_clock()
         run.handle._keeping = partial(self.claim, run)
@@ -60,27 +66,36 @@ class Keeper:
         """Make a plain acknowledgement keep the job. Return false if that is not possible."""
         if run.size > SMALL or not self._runtime.engine.auto.settles_atomically:
             return False
-        run.handle._claim = self.claim(run)
+        run.handle._claim = self.claim(run, is_plain=run.context is not None)
         return True
 
-    def claim(self, run: Run) -> Claim:
-        """Return the claim with which to acknowledge a job now."""
-        job, task, context = run.job, self._task, attempt_of(run)
+    def claim(self, run: Run, *, is_plain: bool = False) -> Claim:
+        """Return the claim with which to acknowledge a job now.
+
+        Pass `is_plain` if the task's function has returned, and the job has no history to keep.
+        """
+        job, task, host = run.job, self._task, self._host
         is_secret = not run.ref or (job.headers or {}).get(KEEP_HEADER) == NEVER
         if is_secret or not self._runtime.engine.keeps_finished:
             return run.handle.claim
-        name = enqueued_as(task.name, job.queue)
+        name, queue = self._names.get(job.queue) or self._name(job.queue)
+        now = host.now()
+        began = now - (self._runtime.mark() - run.began_at)
         claim = tuple.__new__(KeepingClaim, (job.id, job.attempts))
         claim.claimed_at = job.claimed_at
-        claim.finished = finished_job(
-            job,
-            "cancelled" if context and context.cancel_seen else "succeeded",
-            name,
-            task.queue if job.queue == name else split_task_queue(job.queue)[1],
-            self._retention,
-            self._host.time_at(run.began_at),
-            self._host.now(),
-            task.hooks.call_of(job),
-            timeline_of(context),
-        )
+        call = task.hooks.call_of(job)
+        if is_plain and call is None:
+            claim.plain = plain_finish(job, name, queue, self._retention, began, now)
+        if claim.plain is None:
+            context = attempt_of(run)
+            state: Final = "cancelled" if context and context.cancel_seen else "succeeded"
+            claim.finished = finished_job(
+                job, state, name, queue, self._retention, began, now, call, timeline_of(context)
+            )
         return claim
+
+    def _name(self, stored: str) -> tuple[str, str | None]:
+        """Return the task and the named queue to record for the jobs of a stored queue."""
+        name = enqueued_as(self._task.name, stored)
+        queue = self._task.queue if stored == name else split_task_queue(stored)[1]
+        return self._names.setdefault(stored, (name, queue))
