@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
+import re
+
 import chromium
 import pytest
 from chromium import GIVEN, REFRESH_S, TOKEN
@@ -106,6 +109,7 @@ PAGES = (
     "retries",
     "errors",
     "search?q=m",
+    "jobs?queue=mail&action=cancel",
     "job?queue=mail&id=999",
 )
 
@@ -129,7 +133,7 @@ def test_no_complaints(served, visit):
     served.do(fill(served.store))
     browser = visit()
     browser.get_log("browser")
-    for page in PAGES[:-2]:  # Search results and error pages do not refresh.
+    for page in PAGES[:-3]:  # Search results and error pages do not refresh.
         browser.get(served.url + page)
         wait(browser, lambda b: text(b, "#live-state") == "Live")
     assert [] == browser.get_log("browser")
@@ -532,6 +536,57 @@ def test_sections_come_and_go(served, visit):
     wait(browser, lambda b: "Locks" not in text(b, "main"))
 
 
+def test_overview_leads_with_problems(served, visit):
+    """On a phone, dead jobs are on the first screen, and idle tasks take one line."""
+    app, stop = App(served.store), StopToken()
+    for n in range(30):
+        app.task(lambda: None, name=f"shop.task_{n}")
+    served.do(bury(served.store))
+    running = asyncio.run_coroutine_threadsafe(app.run(stop=stop, signals=False), served.loop)
+    try:
+        browser = visit()
+        metrics = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True}
+        browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
+        wait(browser, lambda b: text(b, "#idle") == "30 tasks without jobs")
+        assert browser.execute_script("return document.documentElement.scrollHeight") < 1600
+        assert browser.find_element(By.CSS_SELECTOR, "#attention li").location["y"] < 400
+        press(browser, "#attention a")
+        assert browser.current_url.endswith("queue?state=dead&queue=mail")
+    finally:
+        served.loop.call_soon_threadsafe(stop.stop)
+        running.result(20)
+
+
+def test_find_and_rerun(served, visit):
+    """An operator finds a finished job by an argument, reruns it, and cancels the new job."""
+    app = App(served.store, keep_finished=600)
+    task = app.task(lambda note: note, name="invoice")
+
+    async def finish():
+        await app.enqueue_many([task.bind(NASTY), task.bind("other")])
+        await drain(app)
+
+    served.do(finish())
+    browser = visit()
+    press(browser, "nav a[href=jobs]")
+    browser.find_element(By.NAME, "arg").send_keys(f"note={NASTY}")
+    press(browser, ".filters button")
+    assert NASTY in text(browser, "#jobs")
+    found = browser.current_url
+    press(browser, "#jobs a")
+    browser.find_element(By.CSS_SELECTOR, "[data-key=rerun] summary").click()
+    press(browser, "[data-key=rerun] button")
+    press(browser, "#done a")
+    assert "waiting for" in text(browser, "#reason")
+    browser.get(found)
+    press(browser, "#bulk a")
+    assert "Cancel 1 job?" == text(browser, "#confirm h2")
+    press(browser, "#confirm button")
+    assert "1 job was cancelled." == text(browser, "#done")
+    assert f"note={NASTY}" == browser.find_element(By.NAME, "arg").get_attribute("value")
+    assert browser.execute_script("return window.hacked") is None
+
+
 def test_behind_a_proxy(served, browser):
     """The page works below a prefix that it does not know, and keeps the proxy's password."""
     served.do(bury(served.store))
@@ -577,7 +632,8 @@ def test_a_workflow(visit, served):
 
     ref = served.do(start())
     browser = visit(f"job?ref={ref.id}")
-    assert "signal 'approval', times out in" in text(browser, "#fields")
+    assert re.search(r"signal 'approval'.*\(times out in", text(browser, "#reason"))
+    assert NASTY in text(browser, "#timeline")
     assert text(browser, "#steps tbody th") == NASTY
     assert "Run now" not in text(browser, "#control")
     served.do(approve())

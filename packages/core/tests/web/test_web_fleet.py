@@ -1,8 +1,12 @@
 """Access to the fleet pages and forms, and how they behave on an engine without records."""
 
+import html
+import re
+
 import pytest
 
 from alkstore_core import DatabaseError
+from alkstore_core.fleet import Fleet, SearchTimeout
 from alkstore_core.web._error_groups import error_groups
 
 
@@ -19,6 +23,8 @@ from alkstore_core.web._error_groups import error_groups
         "pause-schedule",
         "resume-schedule",
         "unschedule",
+        "act-on-jobs",
+        "rerun",
     ],
 )
 async def test_actions_are_protected(client, logged_in, action):
@@ -44,6 +50,8 @@ async def test_actions_are_protected(client, logged_in, action):
         ("/retries", "No retries"),
         ("/errors", "boom"),
         ("/search?q=OOM", "boom"),
+        ("/jobs?state=dead&action=redrive", "boom"),
+        ("/metrics", "alkstore_"),
     ],
 )
 async def test_pages_without_records(client, dies, url, text):
@@ -63,11 +71,40 @@ async def test_pause_without_records(client):
 
 
 @pytest.mark.parametrize(
-    "url", ["/?period=x", "/search?q=%00", "/retries?after=x", "/errors?queue="]
+    "url", ["/?period=x", "/search?q=%00", "/retries?after=x", "/errors?queue=", "/jobs?action=x"]
 )
 async def test_bad_parameters(look, url):
     """Malformed parameters get 400."""
     assert (await look(url)).status_code == 400
+
+
+@pytest.mark.parametrize("name", ["since", "arg", "header", "ref", "state"])
+async def test_a_bad_filter_stays_in_the_form(look, name):
+    """The message names the mistake, and nothing that was typed is lost."""
+    page = await look("/jobs", **{name: "<oops>", "text": "kept"}, action="cancel")
+    assert page.status_code == 400
+    assert re.search(r'id="problem">[^<]*&lt;oops&gt;', page.text)
+    assert {"&lt;oops&gt;", "kept"} <= set(re.findall(r'value="([^"]*)"', page.text))
+    assert 'method="post"' not in page.text
+
+
+async def test_a_search_that_stops_can_be_continued(look, dies, monkeypatch):
+    """The page shows what was found so far, and a link that goes on from there."""
+    await dies("q", 2)
+    search = Fleet.search
+
+    async def slow(fleet, *arguments, **options):
+        error = SearchTimeout("stopped; add a task")
+        error.found = (await search(fleet, *arguments, **options))[:1]
+        error.cursor = error.found[0].cursor
+        raise error
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Fleet, "search", slow)
+        page = (await look("/jobs", text="boom")).raise_for_status().text
+    assert "Stopped; add a task" in page
+    rest = await look(html.unescape(re.search(r'href="([^"]+)" id="next"', page)[1]))
+    assert re.findall(r'data-key="job:(\d+)"', page + rest.text) == ["2", "1"]
 
 
 async def test_interrupted_group_redrive(client, store, engine, dies):

@@ -47,7 +47,7 @@ async def test_overview(look, store, dies, clock):
         "images 0 – 0 0 0 0 1",
         "mail 3 1 min 5 s 0 0 0 0 0",
         "hooks outbox 1 1 min 5 s 0 0 0 0 0",
-        "digest @every 15m mail in 13 min 55 s Run now",
+        "digest for mail @every 15m none recorded in 13 min 55 s Run now",
         "orders 5 1 5 billing 2 3",
         "import host-1 1 1 h",
     ] == rows((await look("/")).text)
@@ -57,7 +57,7 @@ async def test_overdue_schedule(look, store, clock):
     """A schedule that nobody has fired in time is told from one that waits."""
     await store.schedule("digest", "@every 15m", "mail", None)
     await clock.advance(1000)
-    assert ["digest @every 15m mail overdue, 1 min 40 s ago Run now"] == rows(
+    assert ["digest for mail @every 15m none recorded overdue, 1 min 40 s ago Run now"] == rows(
         (await look("/")).text
     )
 
@@ -79,15 +79,15 @@ async def test_jobs_by_state(look, store, clock):
     await clock.advance(10)
     assert [
         '1 processing, 4 min 50 s left worker-1 1 of 3 0 {"n":1}',
-        '2 delayed, in 1 min 20 s 0 of 3 7 "due"',
+        '2 waiting for the end of its delay (due in 1 min 20 s ) 0 of 3 7 "due"',
         '3 expired , 5 s ago 0 of 3 0 "old"'.replace(" ,", ","),
     ] == [row.replace(" ,", ",") for row in rows((await look("/queue", queue="q")).text)]
     pending = rows((await look("/queue", queue="q", state="pending")).text)
     assert ["2", "3"] == [row.split()[0] for row in pending]
     await clock.advance(300)
     page = (await look("/queue", queue="q", state="processing")).text
-    assert ["1 lease expired, 10 s ago worker-1"] == [
-        row.replace(" ,", ",")[:34] for row in rows(page)
+    assert ["1 lease expired, waiting for a claim"] == [
+        row.replace(" ,", ",")[:36] for row in rows(page)
     ]
 
 
@@ -150,7 +150,7 @@ async def test_names(look, store, dies, name):
     page = (await look("/")).text
     assert NASTY not in page
     found = [link for link in links(page) if "?" in link]
-    assert 4 == len(found)  # the queue, its dead jobs, the outbox, the stream
+    assert 5 == len(found)  # the queue, its dead jobs twice, the outbox, the stream
     for link in found:
         shown = await look("/" + link)
         assert 200 == shown.status_code

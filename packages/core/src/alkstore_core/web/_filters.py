@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import codecs
 import html
+import json
 import re
 from datetime import UTC, datetime
 from typing import Final, Literal
@@ -19,7 +20,6 @@ EXCERPT: Final = 160
 
 _UNITS: Final = ((86_400, "d"), (3_600, "h"), (60, "min"), (1, "s"))
 _BIDI_CONTROL: Final = re.compile(r"[\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]")
-_FORMAT: Final = "%Y-%m-%d %H:%M:%S"
 _LATEST: Final = 253_402_300_799
 """The last second of the year 9999, the latest time that `datetime` supports."""
 
@@ -47,19 +47,25 @@ def duration(seconds: int) -> str:
     return " ".join(parts[:2]) or "0 s"
 
 
-def distance(moment: int, now: int) -> str:
+def distance(moment: float, now: int) -> str:
     """Format a time relative to now: `3 min ago`, `in 2 h 5 min`, `now`."""
-    if moment == now:
+    ahead = int(moment) - now
+    if not ahead:
         return "now"
-    away = duration(moment - now)
-    return f"in {away}" if moment > now else f"{away} ago"
+    return f"in {duration(ahead)}" if ahead > 0 else f"{duration(ahead)} ago"
 
 
-def calendar(moment: int) -> str:
-    """Format a Unix time in UTC, or as a number if it is out of range."""
+def calendar(moment: float) -> str:
+    """Format a Unix time in UTC, with any milliseconds, or as a number if it is out of range."""
     if 0 <= moment <= _LATEST:
-        return datetime.fromtimestamp(moment, UTC).strftime(_FORMAT)
+        text = datetime.fromtimestamp(moment, UTC).isoformat(" ", "milliseconds")
+        return text.removesuffix("+00:00").removesuffix(".000")
     return f"unix {moment}"
+
+
+def as_json(value: object) -> bytes:
+    """Encode a JSON value, so that it can be shown like a payload."""
+    return json.dumps(value, ensure_ascii=False).encode(errors="backslashreplace")
 
 
 def excerpt(payload: bytes) -> str:
@@ -71,6 +77,11 @@ def shortened(text: str) -> str:
     """The beginning of a text, on one line."""
     line = " ".join(text[: 4 * EXCERPT].split())
     return line if len(line) <= EXCERPT else line[: EXCERPT - 1] + "…"
+
+
+def sentence(text: str) -> str:
+    """Capitalize the first letter of a message, and leave the others as they are."""
+    return text[:1].upper() + text[1:]
 
 
 def body(payload: bytes) -> Body:
@@ -119,6 +130,8 @@ def kind_and_name(stored: str) -> tuple[Literal["queue", "outbox"], str]:
 def url(page: str, **parameters: object) -> str:
     """Build a relative link to a page, which works wherever the application is mounted."""
     query = urlencode(
-        {name: value for name, value in parameters.items() if value is not None}, quote_via=quote
+        {name: value for name, value in parameters.items() if value is not None},
+        doseq=True,
+        quote_via=quote,
     )
     return f"{page}?{query}" if query else page

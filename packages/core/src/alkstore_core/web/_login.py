@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 _ALLOWED_TARGET: Final = re.compile(
     r"(shards/\w[\w.-]*/)?"
-    r"(queue|job|stream|event|tasks|schedules|workers|retries|errors|search)?(\?[!-\[\]-~]*)?",
+    r"(queue|jobs?|stream|event|tasks|schedules|workers|retries|errors|search)?(\?[!-\[\]-~]*)?",
     re.ASCII,
 )
 """The allowed redirect targets after a login. This prevents an open redirect."""

@@ -12,7 +12,7 @@ from attrs import frozen
 
 from alkstore_core.support.shards import MAIN, public_id, split_id
 
-_ID_PARAMETERS: Final = {"search": "q", "job": "ref"}
+_ID_PARAMETERS: Final = {"search": "q", "job": "ref", "jobs": "ref"}
 
 
 def directory(shard: str | None) -> str:

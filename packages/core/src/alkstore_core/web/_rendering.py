@@ -12,7 +12,8 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core.fleet._waits import event_of, ready_time, waits_of
+from alkstore_core._ids import new_id
+from alkstore_core.fleet._reasons import due_time
 from alkstore_core.support.formatting import percent, run_time, since
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
@@ -126,6 +127,7 @@ def _environment() -> Environment:
         lstrip_blocks=True,
     )
     environment.filters.update(
+        as_json=shown.as_json,
         calendar=shown.calendar,
         duration=shown.duration,
         excerpt=shown.excerpt,
@@ -133,6 +135,7 @@ def _environment() -> Environment:
         kind_and_name=shown.kind_and_name,
         percent=percent,
         run_time=run_time,
+        sentence=shown.sentence,
         shortened=shown.shortened,
         since=since,
     )
@@ -140,9 +143,8 @@ def _environment() -> Environment:
         distance=shown.distance,
         url=shown.url,
         version=__version__,
-        event_of=event_of,
-        ready_time=ready_time,
-        waits_of=waits_of,
+        due_time=due_time,
+        new_id=new_id,
     )
     return environment
 

@@ -8,30 +8,34 @@ from typing import TYPE_CHECKING, Any, Final
 
 from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
+from starlette.responses import Response
 from starlette.routing import Route
 
+from alkstore_core._metrics_page import MetricsPage
 from alkstore_core._runtime.singleflight import SingleFlight
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, NotSupported
 from alkstore_core.web._login import LoginPages
-from alkstore_core.web._rendering import ASSETS, Pages
+from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
 from alkstore_core.web._views.control import Controls
 from alkstore_core.web._views.failures import FailurePages
 from alkstore_core.web._views.jobs import JobPages
 from alkstore_core.web._views.schedules import SchedulePages
+from alkstore_core.web._views.search import SearchPages
 from alkstore_core.web._views.store import StorePages
 from alkstore_core.web._views.tasks import TaskPages
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Coroutine, Mapping
 
     from starlette.requests import Request
-    from starlette.responses import Response
 
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
 
     Endpoint = Callable[[Request, Visit], Awaitable[Response]]
+    Openers = Mapping[str | None, Callable[[], Coroutine[Any, Any, Store]]]
+    """For each shard, a function that returns its open store. `None` is the main store."""
 
 DATABASE_TIMEOUT_S: Final = 20.0
 """How long a page waits for the database, in seconds."""
@@ -57,6 +61,11 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     jobs = JobPages(store, pages, single_flight)
     failures = FailurePages(store, pages, single_flight)
     schedules = SchedulePages(store, pages, access)
+    found = SearchPages(store, pages, access)
+
+    async def opened() -> Store:
+        return store
+
     routes = [
         get("/", seen.overview),
         get("/tasks", TaskPages(store, pages, single_flight).tasks),
@@ -64,13 +73,15 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         get("/workers", seen.workers),
         get("/retries", failures.retries),
         get("/errors", failures.errors),
-        get("/search", failures.search),
+        get("/jobs", found.jobs),
+        get("/search", found.search),
         get("/stream", seen.stream),
         get("/event", seen.event),
         get("/event-payload", seen.event_payload),
         get("/queue", jobs.queue),
         get("/job", jobs.job),
         get("/job-payload", jobs.payload),
+        metrics_route(access, login_pages, {None: opened}),
         Route("/login", login_pages.login, methods=["POST"]),
         post("/logout", login_pages.logout),
         *(Route(f"/{name}", pages.asset) for name in ASSETS),
@@ -81,6 +92,8 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
         routes += [
             post("/redrive", doing.redrive),
             post("/redrive-group", doing.redrive_group),
+            post("/act-on-jobs", found.act),
+            post("/rerun", found.rerun),
             post("/purge", doing.purge),
             post("/pause", controls.pause),
             post("/resume", controls.resume),
@@ -96,6 +109,17 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
     # Answer a trailing slash with 404 instead of a redirect.
     app.router.redirect_slashes = False
     return app
+
+
+def metrics_route(access: Access, login_pages: LoginPages, openers: Openers) -> Route:
+    """Create the route that serves the metrics of these stores to Prometheus."""
+    page = MetricsPage(openers)
+
+    async def metrics(_: Request, __: Visit) -> Response:
+        status, content_type, text = await page.answer()
+        return Response(text, status, HEADERS, content_type)
+
+    return Route("/metrics", guarded(access, login_pages, metrics, None), methods=["GET"])
 
 
 def guarded(

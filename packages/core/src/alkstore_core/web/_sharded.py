@@ -28,17 +28,12 @@ from alkstore_core.web._rendering import ASSETS, Pages, see_other
 from alkstore_core.web._secret import shared_secret
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Mapping
-    from typing import Any
-
     from starlette.requests import Request
 
     from alkstore_core.store import Store
     from alkstore_core.web._access import Visit
     from alkstore_core.web._embedded import Answer
-
-    Openers = Mapping[str | None, Callable[[], Coroutine[Any, Any, Store]]]
-    """For each shard, a function that returns its open store. `None` is the main store."""
+    from alkstore_core.web._routes import Openers
 
 
 def sharded_app(openers: Openers, token: str | None, title: str, *, actions: bool) -> Starlette:
@@ -46,7 +41,8 @@ def sharded_app(openers: Openers, token: str | None, title: str, *, actions: boo
     access = Access(token, SystemClock())
     pages = Pages(access, title, actions=actions)
     login = LoginPages(access, pages)
-    answer = _Shards(openers, token, pages, title, actions=actions).answer
+    shards = _Shards(openers, token, pages, title, actions=actions)
+    shared = {shard: functools.partial(shards.open, shard) for shard in openers}
     methods = ["GET", "POST"] if actions else ["GET"]
     app = Starlette(
         routes=[
@@ -55,9 +51,10 @@ def sharded_app(openers: Openers, token: str | None, title: str, *, actions: boo
             Route("/login", login.login, methods=["POST"]),
             Route("/logout", _routes.guarded(access, login, login.logout, None), methods=["POST"]),
             *(Route(f"/{name}", pages.asset) for name in ASSETS),
+            _routes.metrics_route(access, login, shared),
             Route("/shards/{shard}", _add_slash),
             *(
-                Route(path, answer, methods=methods)
+                Route(path, shards.answer, methods=methods)
                 for path in ("/", "/{page}", "/shards/{shard}/", "/shards/{shard}/{page}")
             ),
         ],
@@ -121,7 +118,7 @@ class _Shards:
         if (other := detour(self._title, place, page, query)) is not None:
             return other
         async with asyncio.timeout(_routes.DATABASE_TIMEOUT_S):
-            store = await self._open(place.shard)
+            store = await self.open(place.shard)
         embedded = self._page_of(store, access.sign("outcomes"), place, self._title)
         # A non-empty session makes the page show a logout button. Hide it if there is no login.
         session = "" if access.open_to_all else visit.session
@@ -129,11 +126,12 @@ class _Shards:
         form = urlencode(fields, doseq=True)
         return await call(store, lambda _: embedded.answer(visit, method, page, query, form))
 
-    async def _open(self, shard: str | None) -> Store:
+    async def open(self, shard: str | None) -> Store:
+        """Return a shard's open store."""
         # Concurrent requests share one attempt to open a shard. Otherwise attempts on a hung shard
         # would use up the threads that are needed to open the other shards.
         return await self._opening.run(shard, self._openers[shard])
 
     async def _secret(self, shard: str | None) -> bytes:
-        store = await self._open(shard)
+        store = await self.open(shard)
         return await call(store, lambda _: shared_secret(store))

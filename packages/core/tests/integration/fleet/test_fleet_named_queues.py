@@ -349,7 +349,7 @@ async def test_pages(page, jobs):
     assert "Queue send@urgent" in await page(f"/job?{job}")
     assert "text" in await page(f"/job-payload?queue=mail&id={jobs['send@mail']}")
     assert "was cancelled" in await page(f"/cancel?{job}", x="")
-    assert "Tasks and queues idle" in await page("/search?q=idl")
+    assert "with this name: idle" in await page("/search?q=idl")
 
 
 async def test_dead_pages(store, page, dead):

@@ -20,6 +20,7 @@ from alkstore_core.web import status_app
 from alkstore_core.web._views import schedules
 from alkstore_core.worker import App, current_job
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
+from alkstore_mem.testing import drain
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 TOKEN = "a-token-of-sixteen-characters"
@@ -56,9 +57,14 @@ class Page:
         """Load a page."""
         return self._text((await self.client.get(url)).raise_for_status())
 
-    async def post(self, url):
+    async def post(self, url, **fields):
         """Submit a form."""
-        return self._text(await self.client.post(url, data={"x": ""}, follow_redirects=True))
+        data = {"x": "", **fields}
+        return self._text(await self.client.post(url, data=data, follow_redirects=True))
+
+    def once(self):
+        """Return the field by which the current page's form is recognized if it is sent twice."""
+        return {"once": re.search(r'name="once" value="([^"]+)"', self.html)[1]}
 
     async def until(self, url, text):
         """Reload a page until it has the text."""
@@ -139,28 +145,70 @@ async def test_redrive_a_group(store, page):
 
 
 async def test_search_and_retries(store, page, monkeypatch):
-    """Search finds ids, names and errors; following Continue reaches every retry once."""
+    """Search finds ids, names, payloads and errors; the pages reach every job once."""
     monkeypatch.setattr("alkstore_core.web._views.failures.SCAN", 4)
     monkeypatch.setattr("alkstore_core.web._views.failures.PAGE", 2)
+    monkeypatch.setattr("alkstore_core.web._views.search.PAGE", 2)
     queue = store.queue("mail")
     await queue.enqueue_many(range(5), EnqueueOpts(delay=600))
     ids = await fail(queue, ["<b>timeout"] * 5, 600)
-    for start in ("/retries", "/search?q=<b>TIME"):
+    for start, expected in (("/retries", ids), ("/search?q=<b>TIME&queue=mail", ids[::-1])):
         found, following = [], [start]
         while following:
             await page.get(following[0])
             found += page.urls(r"^job\?")
             following = page.urls("after=")
-        assert found == [f"job?queue=mail&id={n}" for n in ids]
+        assert found == [f"job?queue=mail&id={n}" for n in expected]
     (dead,) = await fail(queue, ["refused"])
-    hook = await store.outbox("hooks").enqueue(1)
+    hook = await store.outbox("hooks").enqueue({"order": "A-4711"})
     for text, url in (
         ("fuse", f"job?queue=mail&id={dead}"),
         (hook, f"job?outbox=hooks&id={hook}"),
+        ("a-4711&outbox=hooks", f"job?outbox=hooks&id={hook}"),
         ("HOOK", "queue?outbox=hooks"),
     ):
         await page.get(f"/search?q={text}")
         assert url in page.urls("")
+
+
+async def test_rerunning_kept_jobs(store, page):
+    """Filters find a kept job, its page has the details, and each form reruns it only once."""
+    app, fleet = App(store, keep_finished=600), Fleet(store)
+    task = app.task(name="shop.invoice")(lambda order, note: (order, note))
+    ref = await task.using(headers={"tenant": "<b>&"}).enqueue(4711, "<b>")
+    await task.enqueue(4712, "")
+    assert "keep_finished=" in await page.get("/jobs")
+    await drain(app)
+    await page.get("/jobs?task=invoice&arg=order=4711&header=tenant=<b>%26&since=1d&state=")
+    assert "keep_finished=" not in await page.get(*page.urls(r"task=shop\.invoice"))
+    assert page.urls(r"^job\?") == [f"job?ref={ref.id}"]
+    assert "Rerun 1 job?" in await page.get(*page.urls("action=rerun"))
+    forms = [(*page.urls("^act-on-jobs"), page.once(), "1 job was rerun")]
+    await page.get("/search?q=1")
+    shown = await page.get(page.urls(r"^job\?")[0])
+    for fact in ('"note": "<b>"', "tenant <b>&", "Finished", "attempt 1 succeeded"):
+        assert fact in shown
+    assert (await page.client.get(*page.urls("^job-payload"))).json()["order"] == 4711
+    forms.append((*page.urls("^rerun"), page.once(), "The call is enqueued"))
+    for url, once, outcome in forms:
+        assert outcome in await page.post(url, **once)
+        assert "already sent" in await page.post(url, **once)
+    assert [job.arguments["order"] for job in await fleet.search(state="pending")] == [4711] * 2
+
+
+async def test_acting_on_no_more_than_was_counted(store, page):
+    """A confirmation is rejected if more jobs match than it showed."""
+    queue = store.queue("q")
+    await fail(queue, ["boom", "other"])
+    await queue.enqueue_many(["boom"] * 2)
+    assert "Redrive 1 job?" in await page.get("/jobs?text=boom&action=redrive")
+    (redrive,) = page.urls("^act-on-jobs")
+    await (await queue.claim_one("w")).fail("boom")
+    assert "More jobs match now" in await page.post(redrive)
+    for action, outcome in (("redrive", "2 jobs were redriven"), ("cancel", "3 jobs were cancel")):
+        await page.get(f"/jobs?text=boom&action={action}")
+        assert outcome in await page.post(*page.urls("^act-on-jobs"))
+    assert [job.error for job in await Fleet(store).search()] == ["other"]
 
 
 async def test_controls(store, page):
@@ -185,7 +233,10 @@ async def test_controls(store, page):
     await store.schedule("digest", "@every 1h", "mail", None)
     await page.get("/")
     await page.post(*page.urls("^run-periodic"))
-    assert (await store.queue("mail").stats()).ready == 1
+    (job,) = await store.queue("mail").jobs()
+    await (await store.queue("mail").claim_one("w")).fail("<b>no digest")
+    assert re.search(r"mail' has 1 dead job.* failed , [^<]* <b>no digest", await page.get("/"))
+    assert page.urls(r"^job\?") == [f"job?queue=mail&id={job.id}"]
     for name, status in (("none", 404), ("%00", 400), ("", 400)):
         response = await page.client.post(f"/run-periodic?task={name}", data={"x": ""})
         assert response.status_code == status

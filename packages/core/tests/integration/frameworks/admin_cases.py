@@ -1,5 +1,6 @@
 """The status page in `admin_project`, under Django's test runner."""
 
+import html
 import io
 import re
 import sys
@@ -92,6 +93,21 @@ class Page(TransactionTestCase):
         assert {} == SyncFleet(app.store).paused()
         self.assertContains(operator.post(PAUSE, form, follow=True), "Resume queue")
         assert ["mäil"] == list(SyncFleet(app.store).paused())
+
+    def test_acting_on_matches(self):
+        """A viewer can search, but only an operator can cancel the matches."""
+        queue, url = app.store.queue("bulk"), "/admin/jobs/jobs?arg=a=1&arg=b=2&action=cancel"
+        queue.enqueue_many([{"a": 1, "b": 2}, {"a": 0, "b": 2}])
+        viewer = logged_in(staff("viewer", "view_job"))
+        operator = logged_in(staff("operator", "view_job", "change_job"))
+        self.assertNotContains(viewer.get(url), "Cancel")
+        page = operator.get(url)
+        target = "/admin/jobs/" + html.unescape(re.search(r'act-on-jobs[^"]+', page.text)[0])
+        refused = viewer.post(target, {"form_token": viewer.cookies["csrftoken"].value})
+        assert [403, 403] == [refused.status_code, operator.post(target).status_code]
+        done = operator.post(target, form_of(page), follow=True)
+        self.assertContains(done, "1 job was cancelled")
+        assert 1 == queue.stats().ready
 
     def test_without_the_middleware(self):
         """Forms are protected in a project without `CsrfViewMiddleware` too."""

@@ -30,7 +30,7 @@ def test_admin_cases(engine, request, tmp_path):
         check=False,
     )
     assert 0 == done.returncode, done.stderr
-    assert "Ran 7 tests" in done.stderr
+    assert "Ran 8 tests" in done.stderr
 
 
 @pytest.mark.slow

@@ -84,6 +84,16 @@ async def test_read_only_applies_to_shards(app):
         assert (refused.status_code, (await ref.status()).finished) == (405, False)
 
 
+async def test_one_scrape_covers_all_shards(app):
+    """`/metrics` takes a bearer token, and works while a shard is down."""
+    await app.send("send", shard="eu")
+    async with visitor(status_app(app, token=TOKEN)) as client:
+        assert (await client.get("metrics")).status_code == 401
+        scrape = await client.get("metrics", headers={"authorization": f"Bearer {TOKEN}"})
+    assert scrape.raise_for_status().headers["content-type"].startswith("text/plain; version=")
+    assert re.search(r'queue="send".*shard="eu"', scrape.text)
+
+
 async def test_an_id_leads_to_its_shard(app):
     """It does so even from a shard that is down, whose error page links to the others."""
     ref = await app.send("send", shard="eu")

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from starlette.exceptions import HTTPException
 
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import why_not_now
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
@@ -56,8 +56,10 @@ class Controls:
         source = await self._source(request, visit)
         job_id = reading.required("id", request.query_params.get("id"))
         job = await (await source.select(self._store)).get_job(job_id)
-        if waits := await why_not_now(self._store, job):
-            raise HTTPException(409, f"Job {job_id} cannot run now: it is waiting for {waits}.")
+        if job and job.standing(await self._store.now()) == "delayed":
+            (why,) = await explain(self._store, (job,))
+            if why and not why.can_run_now:
+                raise HTTPException(409, f"Job {job_id} cannot run now: it is waiting for {why}.")
         if not await Fleet(self._store).run_now(source.target, job_id):
             raise HTTPException(409, f"Job {job_id} is no longer delayed.")
         return self._report(source, f"ready:{job_id}")

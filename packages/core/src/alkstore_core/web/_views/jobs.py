@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import contextlib
-import json
 from typing import TYPE_CHECKING, Final
 
-from attrs import evolve
 from starlette.exceptions import HTTPException
 
 from alkstore_core._selection import Selection, total
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
-from alkstore_core.fleet._waits import with_waits, workflow_of
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
     from starlette.responses import Response
 
     from alkstore_core._runtime.singleflight import SingleFlight
+    from alkstore_core.fleet import JobDetails
     from alkstore_core.store import Store
     from alkstore_core.values import QueueStats
     from alkstore_core.web._access import Visit
@@ -31,6 +31,8 @@ if TYPE_CHECKING:
     from alkstore_core.web._rendering import Pages
 
 PAGE: Final = 50
+
+_GONE: Final = "Finished jobs are deleted unless their task has keep_finished"
 
 
 class JobPages:
@@ -80,7 +82,9 @@ class JobPages:
             pauses=paused or {},
             paused=None if paused is None else selection.name in paused,
             history=await history(self._store, source.target, query.get("period", "hour")),
-            jobs=await with_waits(self._store, jobs[:PAGE], now),
+            jobs=jobs[:PAGE],
+            reasons=await explain(self._store, jobs[:PAGE]),
+            is_task=source.name in (await TaskNames.read(self._store)).defaults,
             following=ids[PAGE - 1] if len(ids) > PAGE else None,
             done=self._pages.outcome(request),
         )
@@ -88,56 +92,57 @@ class JobPages:
     async def job(self, request: Request, visit: Visit) -> Response:
         """Show a job, found by its queue and id or by its task ref."""
         fleet, query = Fleet(self._store), request.query_params
-        if "ref" in query and "id" not in query:
-            details = await fleet.task_job(query["ref"])
-            if details is None:
-                raise HTTPException(
-                    404, "No job has this ref. It may have finished without keeping a result."
-                )
-            source = reading.stored_source(self._store, details.queue)
-        else:
-            source, job_id = self._asked(request)
-            details = await fleet.job(source.target, job_id)
-            if details is None:
-                raise _missing(source, job_id)
+        source, details = await self._details(request)
         after = reading.number("after", query.get("after")) or 0
-        result = json.dumps(details.result, ensure_ascii=False).encode(errors="backslashreplace")
-        now = await self._store.now()
-        if details.job is not None:
-            details = evolve(details, job=(await with_waits(self._store, (details.job,), now))[0])
+        flow, timeline = None, []
+        with contextlib.suppress(NotSupported):
+            flow = await fleet.workflow(details.ref or "", offset=after)
+            timeline = await fleet.timeline(details.ref) if details.ref else []
+        payload = _payload_of(details)
         return self._pages.page(
             "job.html",
             visit,
-            now=now,
+            now=await self._store.now(),
             source=source,
             details=details,
-            flow=await workflow_of(self._store, details.ref, after),
+            flow=flow,
+            timeline=timeline,
             after=after,
-            body=shown.body(details.job.payload) if details.job else None,
-            result=shown.body(result) if details.has_result else None,
+            body=None if payload is None else shown.body(payload),
+            result=shown.body(shown.as_json(details.result)) if details.has_result else None,
             done=self._pages.outcome(request),
         )
 
     async def payload(self, request: Request, _: Visit) -> Response:
-        """Download a job's raw payload."""
-        source, job_id = self._asked(request)
-        job = await (await source.select(self._store)).get_job(job_id)
-        if job is None:
-            raise _missing(source, job_id)
-        return download(job.payload, f"job-{job.id}-payload")
+        """Download a job's raw payload, or the arguments of a kept job."""
+        _source, details = await self._details(request)
+        job, payload = details.job or details.kept, _payload_of(details)
+        if job is None or payload is None:
+            raise HTTPException(404, "This job has finished, and its arguments were not kept.")
+        return download(payload, f"job-{job.id}-payload")
 
-    def _asked(self, request: Request) -> tuple[Source, int]:
-        query = request.query_params
-        return reading.asked_source(self._store, query), reading.required("id", query.get("id"))
+    async def _details(self, request: Request) -> tuple[Source, JobDetails]:
+        fleet, query = Fleet(self._store), request.query_params
+        if "ref" in query and "id" not in query:
+            if details := await fleet.task_job(query["ref"]):
+                return reading.stored_source(self._store, details.queue), details
+            raise HTTPException(404, f"No job has this ref. {_GONE}.")
+        source = reading.asked_source(self._store, query)
+        job_id = reading.required("id", query.get("id"))
+        if details := await fleet.job(source.target, job_id):
+            return source, details
+        raise HTTPException(
+            404,
+            f"The {source.kind} {source.name!r} has no job {job_id}. {_GONE}, and redriven jobs "
+            "get a new id.",
+        )
 
 
 async def _counts(selection: Selection) -> dict[str, QueueStats]:
     return {source.name: await source.stats() for source in selection.sources}
 
 
-def _missing(source: Source, job_id: int) -> HTTPException:
-    return HTTPException(
-        404,
-        f"The {source.kind} {source.name!r} has no job {job_id}. Finished jobs are deleted, and "
-        "redriven jobs get a new id.",
-    )
+def _payload_of(details: JobDetails) -> bytes | None:
+    if details.job:
+        return details.job.payload
+    return shown.as_json(details.kept.arguments) if details.kept else None

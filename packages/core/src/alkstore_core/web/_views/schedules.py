@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._records import Records
+from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
@@ -15,11 +17,12 @@ from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
 
     from starlette.requests import Request
     from starlette.responses import Response
 
+    from alkstore_core._state.last_runs import LastRun
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._rendering import Pages
@@ -32,6 +35,19 @@ async def undeclared_tasks(store: Store, schedules: Sequence[TaskSchedule]) -> s
     """Return the tasks of these schedules that no worker declares."""
     tasks = [each.task for each in schedules]
     return await (await TaskNames.read(store)).undeclared(tasks) if tasks else set()
+
+
+async def stored_refs(store: Store, runs: Iterable[LastRun | None]) -> set[str]:
+    """Return the refs of those runs whose job has a page: it exists, is kept or has a result."""
+    refs = {run.ref: run.id for run in runs if run and run.ref}
+    gone = {keys.job(ref, "outcome"): ref for ref, job_id in refs.items() if job_id is None}
+    found = {ref for ref, job_id in refs.items() if job_id is not None}
+    if gone:
+        records = Records(store)
+        kept = await records.reader().get_finished([*gone.values()], brief=True)
+        found |= {job.ref for job in kept}
+        found |= {gone[outcome.key] async for outcome in records.get_many([*gone])}
+    return found
 
 
 class SchedulePages:
@@ -55,6 +71,7 @@ class SchedulePages:
             now=await self._store.now(),
             schedules=found[:PAGE],
             undeclared=await undeclared_tasks(self._store, found),
+            stored=await stored_refs(self._store, [each.last_run for each in found]),
             following=found[PAGE - 1].name if len(found) > PAGE else None,
             prefix=prefix,
             after=after,

@@ -7,14 +7,16 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._selection import total
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
 from alkstore_core.web._rendering import download
-from alkstore_core.web._views.schedules import undeclared_tasks
+from alkstore_core.web._views.schedules import stored_refs, undeclared_tasks
 
 if TYPE_CHECKING:
     from starlette.requests import Request
@@ -42,23 +44,34 @@ class StorePages:
         self._single_flight = single_flight
 
     async def overview(self, request: Request, visit: Visit) -> Response:
-        """Show the counts and charts for the whole store."""
+        """Show what needs attention, then the charts and counts for the whole store."""
         seen = await self._single_flight.run(
             "overview", lambda: overview(self._store, idle_tasks=True)
+        )
+        attention = await self._single_flight.run(
+            "attention", lambda: needs_attention(self._store, seen)
         )
         period = request.query_params.get("period", "hour")
         charts = await self._single_flight.run(
             ("history", period), lambda: history(self._store, None, period)
         )
-        periodic, saved = [], []
+        periodic, saved, runs = [], [], {}
         with contextlib.suppress(NotSupported):
             periodic = await Fleet(self._store).periodic()
             saved = await Fleet(self._store).task_schedules(limit=_FIRST_SCHEDULES)
+            runs = await Fleet(self._store).last_runs()
+        last = [*runs.values(), *(t.last_run for t in periodic), *(s.last_run for s in saved)]
+        idle = [q for q in seen.queues if q.stats == total(()) and not q.paused_by]
         return self._pages.page(
             "overview.html",
             visit,
             now=seen.at,
             seen=seen,
+            attention=attention,
+            busy=[q for q in seen.queues if q.stats != total(()) or q.paused_by],
+            idle=idle,
+            runs=runs,
+            stored=await stored_refs(self._store, last),
             history=charts,
             periodic=periodic,
             saved=saved,

@@ -15,6 +15,8 @@
 
   // Update `old` to match `fresh` with as few DOM changes as possible.
   function morph(old, fresh) {
+    // The server recognizes a form that is sent twice by this field, so it must keep its value.
+    if (old.name === "once" && fresh.name === "once") return;
     if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName) {
       old.replaceWith(document.importNode(fresh, true));
     } else if (old.nodeType === Node.TEXT_NODE) {
