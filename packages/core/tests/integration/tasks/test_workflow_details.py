@@ -127,12 +127,13 @@ class TestDetails(OnEveryEngine):
                 return " ".join(html.unescape(re.sub("<[^>]+>", " ", page)).split())
 
             shown = await text(f"/job?ref={first.id}")
-            assert "Waiting for the children of '<b>all' Group <b>g" in shown
+            assert "waiting for the children of '<b>all'" in shown
+            assert "Group <b>g" in shown
             assert "1 dead , 1 delayed" in shown
             assert "its turn in group '<b>g'" in await text(f"/job?ref={second.id}")
             shown = await text("/queue?queue=parent")
-            assert "waiting for its group" in shown
-            assert "waiting for its children" in shown
+            assert "waiting for its turn in group" in shown
+            assert "waiting for the children of" in shown
             assert "parent" in await text("/")
             number = (await stored_job(store, second)).id
             refused = await client.post(f"/run-now?queue=parent&id={number}", data={"x": ""})
