@@ -6,6 +6,8 @@ import json
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Final, Literal
 
+import attrs
+
 from alkstore_core._records import PAGE, ref_of
 from alkstore_core._schedule_runs import LAST, job_keys
 
@@ -22,7 +24,12 @@ _STATES: Final[dict[str, _State]] = {"processing": "running", "expired": "expire
 _BATCH: Final = PAGE // 3
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+# `PeriodicTask` is an attrs class and `TaskSchedule` a dataclass. Programs turn them into JSON with
+# the `asdict` of either library, so both must recognize this class.
+@attrs.define(
+    init=False, repr=False, eq=False, slots=False, kw_only=True, on_setattr=attrs.setters.NO_OP
+)
+@dataclass(frozen=True, kw_only=True)
 class LastRun:
     """The latest job that a schedule has enqueued. Times are Unix seconds."""
 

@@ -1,7 +1,9 @@
 """Each kind of schedule shows its last run, without `keep_finished`."""
 
 import asyncio
+import dataclasses
 
+import attrs
 import pytest
 from task_rig import running
 from waiting import until
@@ -46,6 +48,7 @@ async def test_a_periodic_task(store, clock):
         "broken",
         ["running"],
     )
+    assert attrs.asdict((await fleet.periodic())[0])["last_run"] == dataclasses.asdict(dead)
     await store.queue("tick").redrive(dead.id)
     assert (await last()).state == "pending"
     await drain(app)

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from alkstore_core import App, open_store
+from alkstore_core.fleet import Fleet
 
 
 @pytest.mark.slow
@@ -23,7 +24,7 @@ async def test_one_error_and_one_alert(url, name, timeout, error):  # noqa: ASYN
     """That holds for a crash, and for a job that outlives its own timeout and an interruption."""
     async with open_store(url) as store:
         task = App(store).task(lambda: None, name=name, max_attempts=1)
-        await task.using(timeout=timeout).enqueue()
+        ref = await task.using(timeout=timeout).enqueue()
     main = "from alkstore_core.cli._entry import main; main()"
     worker = await asyncio.create_subprocess_exec(
         *(sys.executable, "-c", main, "worker", "dying_app:app", "--processes", "1", "--burst"),
@@ -38,3 +39,8 @@ async def test_one_error_and_one_alert(url, name, timeout, error):  # noqa: ASYN
             worker.kill()
             await worker.wait()
     assert sorted(output.decode().splitlines()) == [f"alert {name}: {error}", f"error {name}"]
+    async with open_store(url) as store:
+        (attempt,) = await Fleet(store).timeline(ref.id)
+    assert (attempt.state, attempt.error) == ("failed" if timeout else "crashed", error)
+    assert attempt.worker
+    assert attempt.started_at <= attempt.finished_at
