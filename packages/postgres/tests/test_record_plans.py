@@ -7,7 +7,14 @@ import pytest
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core.sql.drivers.compile import Compiler
-from alkstore_core.sql.ops import job_control, record_previews, record_pruning, records, waits
+from alkstore_core.sql.ops import (
+    finished,
+    job_control,
+    record_previews,
+    record_pruning,
+    records,
+    waits,
+)
 from alkstore_postgres._ops import (
     dead_letters,
     hot_records,
@@ -19,7 +26,9 @@ from alkstore_postgres._ops import (
 
 pytestmark = pytest.mark.once
 
-TABLES = [f"alkstore.__alkstore_{name}" for name in ("jobs", "dead_jobs", "records")]
+TABLES = [
+    f"alkstore.__alkstore_{name}" for name in ("jobs", "dead_jobs", "records", "finished_jobs")
+]
 ANALYZE = f"ANALYZE {', '.join(TABLES)}"
 ROWS = 5_000
 REF = "7".zfill(32)
@@ -42,6 +51,7 @@ ARGUMENTS = {
     "record_owner": REF,
     "value": "1",
     "version": "v",
+    "after": REF,
     "first": "k",
     "end": "l",
     "limit": 10,
@@ -77,6 +87,7 @@ SETTLING = {
 STATEMENTS = {
     **SETTLING,
     **{name: vars(key_records)[name] for name in ("ADD_ONE", "LOCK", "PEEK", "DISCARD")},
+    **{f"{n}_FINISHED": vars(finished)[n] for n in ("GET", "SCAN", "FORGET", "PRUNE")},
     "GET_NEWEST": hot_records.GET,
     "SWAP_NEWEST": hot_records.SWAP,
     "LOCATE_LATEST": latest_jobs.LOCATE,
@@ -122,6 +133,8 @@ async def fill(sql, first, last):
         f"INSERT INTO {TABLES[0]} ({columns}) SELECT {job} {series};"
         f"INSERT INTO {TABLES[1]} ({columns}, died_at) SELECT -{job}, 0 {series};"
         f"INSERT INTO {TABLES[2]} SELECT 'k' || g, '1', 'v', g, {ref} {series};"
+        f"INSERT INTO {TABLES[3]} SELECT {ref}, g, 't', NULL, 'succeeded', '1', '1', 0, 1, NULL, "
+        f"NULL, 0, 0, 0, g % 2 * {2**62} {series};"
         f"UPDATE {TABLES[0]} SET state = 'processing', attempts = 1, claimed_at = 0, "
         f"claim_expires_at = {2**62} WHERE id IN (7, 8) OR id > {ROWS // 2}"
     )

@@ -72,6 +72,11 @@ def test_backend_under_the_test_runner(run):
     assert "Ran 22 tests" in run("django", "test", "shop.backend_cases")
 
 
+def test_keep_finished(run):
+    """The setting applies to `django.tasks`, whose jobs are kept under their real names."""
+    assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
+
+
 def test_settings(run):
     """The hooks and the time zone apply to every kind of task, and bad values are reported."""
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")

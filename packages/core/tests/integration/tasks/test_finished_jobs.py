@@ -1,12 +1,15 @@
 """A job that succeeds or is cancelled is kept once, in the commit that removes it."""
 
 import asyncio
+import contextlib
 import json
 import time
 
 import attrs
 import pytest
-from task_rig import running
+from join_clients import DRIVERS, connect
+from old_schemas import old_sqlite
+from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, CopyRefused, Fail, NotSupported, copy_store, current_job, open_store
@@ -16,6 +19,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ResultUnavailable, TaskCancelled
 from alkstore_core.worker._tasks.coordinator import CLEAN_S
 from alkstore_mem.testing import drain
+from alkstore_sqlite import SqliteOpts, SqliteStore
 
 DAY = 86_400
 
@@ -175,16 +179,6 @@ class TestWorkers:
             await until(is_pruned)
         assert max(pruned) < 40
 
-    async def test_store_without_the_table(self, app, store):
-        """A worker does not start if it could keep nothing."""
-
-        @app.task(name="nothing")
-        async def nothing() -> None: ...
-
-        store._runtime.engine.keeps_finished = False
-        with pytest.raises(NotSupported, match="'nothing' has keep_finished"):
-            await app.run(store, signals=False)
-
 
 class TestCancelling:
     """Jobs that are cancelled."""
@@ -312,3 +306,112 @@ async def test_copying(app, store, clock):
         await Records(store).reader().forget_finished(list(rows))
         await copy_store(other, store)
     assert await kept(store) == rows
+
+
+@pytest.mark.parametrize("driver", DRIVERS)
+async def test_in_the_callers_transaction(driver, request, tmp_path):
+    """What is cancelled or drained in the application's transaction is kept only if it commits."""
+    is_sqlite = "sqlite" in driver
+    address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
+    async with (
+        open_store(f"sqlite:///{address}" if is_sqlite else address) as store,
+        connect(f"raw-{driver}", address) as client,
+    ):
+        app = App(store, keep_finished=DAY)
+
+        @app.task(name="echo")
+        async def echo(text: str) -> None: ...
+
+        ran, waits = await echo.enqueue('{"\\é'), await echo.using(delay=99).enqueue("")
+        for commits in (False, True):
+            with contextlib.suppress(InterruptedError):
+                async with client.transaction():
+                    with app.use_store(store.join(client.subject)):
+                        assert await app.ref(waits.id).cancel()
+                        await drain(app)
+                        assert (await app.ref(ran.id).status()).state == "succeeded"
+                    if not commits:
+                        raise InterruptedError
+            assert len(await kept(store)) == 2 * commits
+        assert await states(store) == {ran.id: "succeeded", waits.id: "cancelled"}
+        assert json.loads((await kept(store))[ran.id].arguments) == {"text": '{"\\é'}
+
+
+@pytest.mark.parametrize("driver", ["sqlite3", "psycopg"])
+async def test_plain_sql(driver, request, tmp_path):
+    """The guide's queries work, whatever the other jobs' arguments are."""
+    is_sqlite = "sqlite" in driver
+    address = str(tmp_path / "a.db") if is_sqlite else request.getfixturevalue("postgres_url")
+    async with (
+        open_store(f"sqlite:///{address}" if is_sqlite else address) as store,
+        connect(f"raw-{driver}", address) as client,
+    ):
+        app = App(store, keep_finished=DAY)
+
+        @app.task(name="shop.invoice")
+        async def invoice(order: object) -> None: ...
+
+        orders = (4711, "\0", 1e308, 10**4000, "x" * 2**20)
+        for order in orders:
+            await invoice.enqueue(order)
+            async with running(app):
+                await until_kept(store, orders.index(order) + 1)
+        payloads = [json.loads(as_job(row).payload) for row in (await kept(store)).values()]
+        assert payloads == [{"order": order} for order in orders]
+        query = "FROM alkstore.__alkstore_finished_jobs WHERE arguments ->> 'order' = '4711' "
+        query += """OR arguments::jsonb @> '{"order": 1}' OR details::jsonb ? 'x'"""
+        if is_sqlite:
+            query = "FROM __alkstore_finished_jobs WHERE json_extract(arguments, '$.order') = 4711"
+        assert client.subject.execute(f"SELECT state {query}").fetchall() == [("succeeded",)]
+
+
+async def test_schema_of_the_last_release(tmp_path):
+    """Without the table, a worker starts only if it has no finished jobs to keep."""
+    path = await old_sqlite(tmp_path / "a.db", 2)
+
+    async def nothing() -> None: ...
+
+    async with SqliteStore(path, opts=SqliteOpts(migrate=False)) as store:
+        on, off = App(store, keep_finished=DAY), App(store)
+        on.task(nothing, name="nothing")
+        ref = await off.task(nothing, name="nothing").enqueue()
+        with pytest.raises(NotSupported, match="'nothing' has keep_finished"):
+            await on.run(signals=False)
+        async with running(off):
+            await reaches(ref, state="unknown")
+
+
+async def test_restarted_child(app, store):
+    """A cancelled child is no longer kept once its redriven parent has started it again."""
+    seen = []
+
+    @app.task(name="child")
+    async def child() -> None:
+        seen.append(await states(store))
+
+    @app.task(name="parent", max_attempts=1)
+    async def parent() -> None:
+        await current_job().call("one", child.bind())
+
+    ref = await parent.enqueue()
+    await drain(parent)
+    await Fleet(store).cancel(store.queue("child"), (await store.queue("child").jobs())[0].id)
+    await drain(app, collect_errors=True)
+    assert list((await states(store)).values()) == ["cancelled"]
+    await store.queue("parent").redrive((await job_of(store, ref)).id)
+    await drain(app)
+    assert (seen, list((await states(store)).values())) == ([{}], ["succeeded"] * 2)
+
+
+async def test_shards():
+    """Each shard keeps its own jobs."""
+    async with open_store("mem:") as main, open_store("mem:") as east:
+        app = App(main, shards={"east": east}, keep_finished=DAY)
+
+        @app.task(name="nothing")
+        async def nothing() -> None: ...
+
+        ref = await nothing.using(shard="east").enqueue()
+        async with running(app):
+            await reaches(ref, state="succeeded")
+        assert (len(await kept(main)), len(await kept(east))) == (0, 1)

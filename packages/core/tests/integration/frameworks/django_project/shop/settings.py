@@ -7,7 +7,7 @@ SECRET_KEY = "test"
 INSTALLED_APPS = ["alkstore_core.django", "shop"]
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 DATABASES = {"default": json.loads(os.environ["SHOP_DATABASE"])}
-ALKSTORE = {"QUEUES": {"urgent": 2}}
+ALKSTORE = {"QUEUES": {"urgent": 2}, "KEEP_FINISHED": os.environ.get("SHOP_KEEP")}
 BACKEND = "alkstore_core.django.AlkstoreBackend"
 TASKS = {
     "default": {"BACKEND": BACKEND, "QUEUES": ["default", "mail"]},
