@@ -78,13 +78,14 @@ async def test_bad_parameters(look, url):
     assert (await look(url)).status_code == 400
 
 
-@pytest.mark.parametrize("name", ["since", "arg", "header", "ref", "state"])
+@pytest.mark.parametrize("name", ["since", "arg", "header", "ref", "state", "task"])
 async def test_a_bad_filter_stays_in_the_form(look, name):
     """The message names the mistake, and nothing that was typed is lost."""
-    page = await look("/jobs", **{name: "<oops>", "text": "kept"}, action="cancel")
+    value = "<oops>" * (999 if name == "task" else 1)
+    page = await look("/jobs", **{name: value, "text": "kept"}, action="cancel")
     assert page.status_code == 400
     assert re.search(r'id="problem">[^<]*&lt;oops&gt;', page.text)
-    assert {"&lt;oops&gt;", "kept"} <= set(re.findall(r'value="([^"]*)"', page.text))
+    assert {html.escape(value), "kept"} <= set(re.findall(r'value="([^"]*)"', page.text))
     assert 'method="post"' not in page.text
 
 

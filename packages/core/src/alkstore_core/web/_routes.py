@@ -13,7 +13,7 @@ from starlette.routing import Route
 
 from alkstore_core._metrics_page import MetricsPage
 from alkstore_core._runtime.singleflight import SingleFlight
-from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, NotSupported
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, InvalidArgument, NotSupported
 from alkstore_core.web._login import LoginPages
 from alkstore_core.web._rendering import ASSETS, HEADERS, Pages
 from alkstore_core.web._views.actions import Actions, PartlyDone
@@ -172,6 +172,7 @@ def error_handlers(pages: Pages) -> dict[Any, Any]:
         HTTPException: refused,
         PartlyDone: partly,
         DatabaseError: down,
+        InvalidArgument: wrong,
         Closed: down,
         NotSupported: unsupported,
         AlkstoreError: wrong,

@@ -193,6 +193,8 @@ async def test_rerunning_kept_jobs(store, page):
     for url, once, outcome in forms:
         assert outcome in await page.post(url, **once)
         assert "already sent" in await page.post(url, **once)
+    gone = await page.client.post(f"/rerun?ref={'0' * 32}", data={"x": ""})
+    assert (gone.status_code, "keep_finished" in gone.text) == (400, True)
     assert [job.arguments["order"] for job in await fleet.search(state="pending")] == [4711] * 2
 
 
@@ -206,7 +208,7 @@ async def test_acting_on_no_more_than_was_counted(store, page):
     await (await queue.claim_one("w")).fail("boom")
     assert "More jobs match now" in await page.post(redrive)
     for action, outcome in (("redrive", "2 jobs were redriven"), ("cancel", "3 jobs were cancel")):
-        await page.get(f"/jobs?text=boom&action={action}")
+        await page.get(f"/jobs?text=boom&since=30000d&action={action}")
         assert outcome in await page.post(*page.urls("^act-on-jobs"))
     assert [job.error for job in await Fleet(store).search()] == ["other"]
 

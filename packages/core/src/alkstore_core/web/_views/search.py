@@ -11,7 +11,7 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._records import Records, record, segment
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
+from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._reasons import explain
@@ -123,12 +123,13 @@ class SearchPages:
             jobs = await self._fleet.search(wanted, limit=PAGE + 1, after=after)
         except SearchTimeout as error:
             jobs, following, problem = list(error.found), error.cursor, str(error)
-        except InvalidArgument as error:
+        except (InvalidArgument, InvalidName) as error:
             problem, status = str(error), 400
         if action and status == 200:  # noqa: PLR2004
             wanted = wanted.pinned(now)
-            times = {"since": wanted.since, "until": wanted.until}
-            pinned = fields | {name: [str(at)] for name, at in times.items() if at is not None}
+            # The filter accepts Unix seconds only with nine digits or more.
+            since, until = (f"{max(at, 0):016.6f}" for at in wanted.period(now))
+            pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
             try:
                 count = await self._fleet.count_matching(wanted, action=action, timeout=COUNT_S)
             except SearchTimeout as error:
@@ -178,6 +179,8 @@ def _fields(query: QueryParams) -> Form:
 
 def _filter(fields: Form) -> JobFilter:
     single = ("task", "queue", "text", "since", "until", "ref")
+    if repeated := [name for name in single if fields.get(name, [])[1:]]:
+        raise InvalidArgument(f"{repeated[0]} is given more than once; clear all but one")
     return JobFilter.parse(
         state=fields.get("state", ()),
         arguments=fields.get("arg", ()),
