@@ -83,7 +83,7 @@ async def read_status(
     job = await records.locate_job(ref)
     parts = await _read_parts(records, ref, with_result=with_result and task is None)
     outcome = parts.get("outcome", {})
-    kept = None if job else next(iter(await _kept(records, (ref,))), None)
+    kept = None if job or outcome else next(iter(await _kept(records, (ref,))), None)
     summary = outcome or (_summary(kept) if kept else {})
     if task is not None and not is_queue_of(task, job.queue if job else summary.get("task", "")):
         return TaskStatus(state="unknown"), {}

@@ -11,7 +11,7 @@ FROM json_each(:fences) AS fences));
 
 -- KEEP_ALIKE
 INSERT INTO __alkstore_finished_jobs (ref, job_id, task, queue, state, arguments, headers, priority, attempts, worker, error, enqueued_at, started_at, finished_at, keep_until, details) SELECT substr(__alkstore_jobs.headers, 18, 32) AS substr_1, __alkstore_jobs.id, :kept_task AS anon_1, :kept_queue AS anon_2, 'succeeded', ((CAST(__alkstore_jobs.payload AS TEXT))) AS anon_3, ('{}') AS anon_4, __alkstore_jobs.priority, __alkstore_jobs.attempts, __alkstore_jobs.worker_id, __alkstore_jobs.last_error, __alkstore_jobs.created_at, json_extract(times.value, '$[1]') AS json_extract_1, json_extract(times.value, '$[2]') AS json_extract_2, :kept_until AS anon_5, (:kept_details) AS anon_6
-FROM json_each(:times) AS times LEFT OUTER JOIN __alkstore_jobs ON __alkstore_jobs.id = json_extract(times.value, '$[0]')
+FROM json_each(:times) AS times JOIN __alkstore_jobs ON __alkstore_jobs.id = json_extract(times.value, '$[0]')
 WHERE +__alkstore_jobs.state = 'processing' AND __alkstore_jobs.claim_expires_at >= :now AND __alkstore_jobs.attempts = :attempt AND __alkstore_jobs.claimed_at = coalesce(:time, __alkstore_jobs.claimed_at) AND +__alkstore_jobs.queue = :queue ON CONFLICT (ref) DO UPDATE SET job_id = excluded.job_id, task = excluded.task, queue = excluded.queue, state = excluded.state, arguments = excluded.arguments, headers = excluded.headers, priority = excluded.priority, attempts = excluded.attempts, worker = excluded.worker, error = excluded.error, enqueued_at = excluded.enqueued_at, started_at = excluded.started_at, finished_at = excluded.finished_at, keep_until = excluded.keep_until, details = excluded.details;
 
 -- ACK_EACH

@@ -16,7 +16,7 @@ from alkstore_core import App, CopyRefused, Fail, NotSupported, copy_store, curr
 from alkstore_core._finished import as_job, finished_job
 from alkstore_core._records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker import ResultUnavailable, TaskCancelled
+from alkstore_core.worker import DeadJob, ResultUnavailable, TaskCancelled
 from alkstore_core.worker._tasks.coordinator import CLEAN_S
 from alkstore_mem.testing import drain
 from alkstore_sqlite import SqliteOpts, SqliteStore
@@ -401,6 +401,24 @@ async def test_restarted_child(app, store):
     await store.queue("parent").redrive((await job_of(store, ref)).id)
     await drain(app)
     assert (seen, list((await states(store)).values())) == ([{}], ["succeeded"] * 2)
+
+
+async def test_alert_of_a_secret_job():
+    """An `on_dead` job is not kept if it carries secret arguments."""
+    async with open_store("mem:") as store:
+        app = App(store, keep_finished=DAY, on_dead="alert")
+
+        @app.task(name="alert")
+        async def alert(dead: DeadJob) -> None: ...
+
+        async def fail(token: str) -> None:
+            raise Fail("no")
+
+        await app.task(fail, name="public").enqueue("shown")
+        await app.task(fail, name="secret", keep_finished=None).enqueue("hidden")
+        await drain(app)
+        (row,) = (await kept(store)).values()
+        assert "shown" in row.arguments
 
 
 async def test_shards():

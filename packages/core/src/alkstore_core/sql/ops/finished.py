@@ -66,7 +66,7 @@ def replacing(new: Insert) -> Insert:
 
 
 def from_jobs(
-    job: ColumnCollection[str, Any], ref: ColumnElement[str], times: Iterable[ColumnElement[float]]
+    job: ColumnCollection[str, Any], ref: ColumnElement[str], times: Iterable[ColumnElement[Any]]
 ) -> Select[Any]:
     """Select the rows of `PlainFinish` jobs. The parameters in `SHARED` are the same for all."""
     task, queue, keep_until, details = (

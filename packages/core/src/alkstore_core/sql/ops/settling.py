@@ -76,10 +76,9 @@ ACK_ALIKE = delete(jobs).where(
     or_(unindexed(jobs.c.queue) == argument("queue"), _fence(jobs.c.queue)),
 )
 _times = Elements("times")
-# With an outer join, SQLite has to read the array first and look each job up by its id.
 KEEP_ALIKE = finished.keep_rows(
     finished.from_jobs(jobs.c, ref_in(jobs), map(_times.text_at, (1, 2)))
-    .select_from(_times.table.outerjoin(jobs, jobs.c.id == _times.integer_at(0)))
+    .select_from(_times.table.join(jobs, jobs.c.id == _times.integer_at(0)))
     .where(
         *_claimed[1:],
         jobs.c.attempts == argument("attempt"),

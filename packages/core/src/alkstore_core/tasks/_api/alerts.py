@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 
+from alkstore_core._finished import KEEP_HEADER, NEVER
 from alkstore_core._records import new_id, ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import REF_HEADER
@@ -44,6 +45,7 @@ class Alert:
                 "name is 'module.function'"
             )
         self._subject, self._hooks = subject.name, subject.hooks
+        self._is_secret = subject.keep_finished == 0
         self._options: CallOptions = {}
         if isinstance(on_dead, str):
             self.task: Definition = subject.siblings[on_dead]
@@ -55,7 +57,7 @@ class Alert:
                 "transaction of the death, in the dead job's shard"
             )
         self._queue = self.task.engine_queue(self._options.get("queue"))
-        self._spec({})
+        self._spec({}, None)
         example = DeadJob(task="", id="", arguments={}, error="")
         with contextlib.suppress(CodecError):
             args, kwargs = self.task.signature.decode(self._payload(example))
@@ -76,21 +78,26 @@ class Alert:
         name, arguments = self._hooks.call_of(job) or (self._subject, None)
         id_ = public_id(active_shard.get(), ref) if (ref := ref_of(job)) else str(job.id)
         dead = DeadJob(task=name, id=id_, arguments={}, error=error)
-        payload, spec = self._payload(dead), self._spec({})
+        # The alert has the dead job's arguments, so it must not be kept if they are secret.
+        is_secret = self._is_secret or (job.headers or {}).get(KEEP_HEADER) == NEVER
+        keep = 0 if is_secret else self.task.keep_finished
+        payload, spec = self._payload(dead), self._spec({}, keep)
         # If arguments or headers are unreadable or too large, send the alert without them.
         with contextlib.suppress(CodecError, InvalidArgument):
             arguments = decode_payload(job.payload) if arguments is None else arguments
             if type(arguments) is dict:
                 payload = self._payload(evolve(dead, arguments=arguments))
         with contextlib.suppress(CodecError):
-            spec = self._spec(own_headers(job))
+            spec = self._spec(own_headers(job), keep)
         return (FollowUp(self._queue, payload, spec),)
 
     def _payload(self, dead: DeadJob) -> bytes:
         return encode_stored(self.task.signature.encode((dead,), {}))
 
-    def _spec(self, inherited: dict[str, str]) -> JobSpec:
+    def _spec(self, inherited: dict[str, str], keep: int | None) -> JobSpec:
         options, ours = self._options, {REF_HEADER: new_id(), ALERT_HEADER: "1"}
+        if keep is not None:
+            ours[KEEP_HEADER] = str(keep)
         return self.task.resolver.resolve(
             EnqueueOpts(
                 priority=options.get("priority", self.task.priority),
