@@ -43,7 +43,9 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
         if run.kept is None and not outcome:
             return []
     saved = sorted(_saved_attempts(run.history), key=lambda each: each["to"] or each["from"])
-    events = list(_attempts([*saved, *_latest(run, outcome, saved)]))
+    # Unless a finished job is kept, the records of its attempts may expire before its outcome.
+    lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
+    events = list(_attempts([*saved, *_latest(run, outcome, saved)], lost))
     if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
@@ -100,18 +102,18 @@ def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iter
     yield following
 
 
-def _attempts(attempts: list[_Attempt]) -> Iterator[TimelineEvent]:
+def _attempts(attempts: list[_Attempt], lost: _Attempt) -> Iterator[TimelineEvent]:
     """Join the starts of a workflow's attempts to their ends, and add those that left no record."""
     oldest = max(each["attempt"] for each in attempts) - KEPT_ERRORS
     expected, begun = 1, None
     for each in attempts:
         number, is_start = each["attempt"], each["state"] == "waiting" and "is_next" not in each
         if begun and begun["attempt"] != number:
-            yield _attempt({**begun, "state": "crashed", "error": _LOST})
+            yield _attempt(begun | lost)
             expected, begun = begun["attempt"] + 1, None
         # A redrive starts again at 1. Beyond `KEPT_ERRORS`, a record may have been overwritten.
         for missing in range(max(expected if number >= expected else 1, oldest + 1), number):
-            yield _attempt({"attempt": missing, "state": "crashed", "error": _LOST})
+            yield _attempt({"attempt": missing} | lost)
         if is_start:
             expected, begun = number, begun or each
             continue

@@ -120,7 +120,8 @@ class TimelineEvent:
     state: str
     """As in `WorkflowStep` and `ChildJob`, or `cancelled` for a wait that a cancellation ended.
 
-    An attempt is `running`, `waiting`, `succeeded`, `cancelled`, `failed` or `crashed`.
+    An attempt is `running`, `waiting`, `succeeded`, `cancelled`, `failed` or `crashed`, or
+    `unknown` if its record has expired.
     """
     started_at: float | None = None
     finished_at: float | None = None

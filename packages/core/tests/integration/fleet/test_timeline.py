@@ -75,6 +75,24 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
     assert ("busy" in found[0].error, "declined" in found[2].error) == (True, True)
 
 
+async def test_an_expired_record_is_no_crash(store, clock):
+    """Without `keep_finished`, a result can outlast the record of a failed attempt."""
+    app = App(store)
+
+    @app.task(name="pay", keep_result=3 * DAY)
+    async def pay() -> None:
+        if current_job().attempt == 1:
+            raise Retry("busy", 2 * DAY)
+
+    ref = await pay.enqueue()
+    await drain(app, advance=True, collect_errors=True)
+    await days_later(store, clock)
+    assert await events(store, ref) == [
+        ("attempt 1", "unknown", None, None),
+        ("attempt 2", "succeeded", 2 * DAY, 2 * DAY),
+    ]
+
+
 async def test_a_kept_workflow(app, store, clock):
     """A kept workflow has its steps, waits and children, but not their values."""
     errors, fleet = [Retry("busy", 5)], Fleet(store)

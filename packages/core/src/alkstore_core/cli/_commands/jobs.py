@@ -233,7 +233,8 @@ def _show_job(
     bodies = {title: json.dumps(value).encode() for title, value in values.items()}
     for title, body in ({"payload": job.payload} | bodies if job else bodies).items():
         text, cut = payload_text(body)
-        show(Text(title, style="dim"), Text(text))
+        show(Text(title, style="dim"))
+        show(Text(text))
         if cut:
             say(f"{title} truncated; use --json to see all of it")
     for sheet in workflow_sheets(flow) if flow else ():
