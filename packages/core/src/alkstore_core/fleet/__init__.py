@@ -1,11 +1,11 @@
 """Watch and control the workers of a store."""
 
 from alkstore_core._state.last_runs import LastRun
+from alkstore_core.fleet._bulk import BulkResult
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._reasons import WaitReason
 from alkstore_core.fleet._search import SearchTimeout
-from alkstore_core.fleet._search_api import BulkResult
 from alkstore_core.fleet._summaries import JobSummary
 from alkstore_core.fleet._task_summaries import TaskSummary
 from alkstore_core.fleet._values import (

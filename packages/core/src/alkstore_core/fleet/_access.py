@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from alkstore_core._records import Records
 from alkstore_core._selection import Selection, select
 from alkstore_core.errors import InvalidArgument
@@ -20,6 +22,10 @@ class FleetAccess:
             )
         self._store = store
         self._records = Records(store)
+
+    if TYPE_CHECKING:
+
+        async def cancel(self, queue: str | JobSource, job_id: int) -> bool: ...
 
     async def _select(self, queue: str | JobSource) -> Selection:
         source = self._source(queue)

@@ -270,9 +270,7 @@ class Fleet(FleetSearch, FleetAccess):
     async def job(self, queue: str | JobSource, job_id: int) -> JobDetails | None:
         """Return a live, dead or kept job with its progress and tracebacks, or `None`.
 
-        Raises:
-            SearchTimeout: Too many jobs are kept to find one by its number. Use `task_job`.
-
+        This covers the newest 100,000 kept jobs of a task or store. `task_job` finds any of them.
         """
         selection = await self._select(queue)
         if (job := await selection.get_job(job_id)) is None:
@@ -280,7 +278,7 @@ class Fleet(FleetSearch, FleetAccess):
             kept = await find_kept(
                 self._records, job_id, None if selection.is_named_queue else task
             )
-            details = await self.task_job(kept.ref) if kept and kept.ref else None
+            details = await self.task_job(kept) if kept else None
             return details if details and reading.is_selected(details, selection) else None
         if ref := ref_of(job):
             with contextlib.suppress(NotSupported):

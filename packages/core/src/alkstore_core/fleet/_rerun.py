@@ -6,11 +6,10 @@ import contextlib
 import re
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from alkstore_core._finished import KEEP_HEADER, as_job
+from alkstore_core._finished import KEEP_HEADER, NEVER, as_job
 from alkstore_core._records import ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.status import is_sent
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload, encode_stored
@@ -92,16 +91,20 @@ class Reruns:
         task, options = self._tasks[name].stand_in(_options_of(job, queue))
         if queue is not None:
             task.named_queues = (queue,)
+        if (job.headers or {}).get(KEEP_HEADER) == NEVER:
+            task.keep_finished = 0
         # This process has no App, so the worker that claims the job calls the `on_enqueue` hooks.
-        given = keys.NEEDS_HOOKS + (",priority" if _has_priority(job) else "")
+        given = ",".join((keys.NEEDS_HOOKS, *_own_options(job)))
         options["headers"] = {**(options["headers"] or {}), keys.SENT_HEADER: given}
         clock = self._records.runtime.engine.clock
         return NewJob(task, _payload_of(job, self._now), options, clock, hooks="skip")
 
 
-def _has_priority(job: Job) -> bool:
-    """Return false if a job was sent by name and ended before it got its task's priority."""
-    return not is_sent(job) or "priority" in (job.headers or {})[keys.SENT_HEADER]
+def _own_options(job: Job) -> dict[str, int]:
+    """Return the options in a job's row, except those that a job sent by name had yet to get."""
+    options = {"priority": job.priority, "max_attempts": job.max_attempts}
+    sent = (job.headers or {}).get(keys.SENT_HEADER)
+    return {name: value for name, value in options.items() if sent is None or name in sent}
 
 
 def _options_of(job: Job, queue: str | None) -> CallOptions:
@@ -112,14 +115,11 @@ def _options_of(job: Job, queue: str | None) -> CallOptions:
     options["headers"] = {
         name: value
         for name, value in headers.items()
-        if name in {ALERT_HEADER, KEEP_HEADER}
-        or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
+        if name == ALERT_HEADER or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
     }
     if keys.UNIQUE_HEADER in headers:
         options["unique_until"] = "started"
-    if _has_priority(job):
-        options["priority"] = job.priority
-    return cast("CallOptions", options | {"queue": queue})
+    return cast("CallOptions", options | _own_options(job) | {"queue": queue})
 
 
 def _payload_of(job: Job, now: int) -> bytes:

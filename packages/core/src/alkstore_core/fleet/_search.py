@@ -45,6 +45,7 @@ MAX_SPAN: Final = 128_000
 MAX_LIMIT: Final = 1000
 STEP_S: Final = 0.05
 """A step examines more rows than the one before if that took less than this, or else fewer."""
+BY_ID_SPAN: Final = 100_000
 
 _FAR: Final = 2**63 - 1
 _END: Final = Position(-_FAR, 0)
@@ -92,13 +93,10 @@ class Found(NamedTuple):
 class Search:
     """One pass over the jobs that match a filter. It holds no snapshot between its steps."""
 
-    def __init__(
-        self, records: Records, wanted: JobFilter, timeout: float | None, job_id: int | None = None
-    ) -> None:
+    def __init__(self, records: Records, wanted: JobFilter, timeout: float | None) -> None:
         if timeout is not None and not (type(timeout) in {int, float} and timeout >= 0):
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
-        self._job_id = job_id
         self._stepped_at = self._began_at = time.monotonic()
 
     async def run(self, at: Cursor, batch: int = MAX_LIMIT) -> AsyncGenerator[Found]:
@@ -147,7 +145,6 @@ class Search:
             needles=matcher.needles(),
             span=FIRST_SPAN,
             limit=limit,
-            job_id=self._job_id,
         )
         names = await TaskNames.read(store)
         self._homes: dict[str, tuple[str | None, str | None]] = {
@@ -228,11 +225,8 @@ class Search:
             raise error
 
 
-async def find_kept(records: Records, job_id: int, task: str | None) -> JobSummary | None:
-    """Return the finished job with this id, or raise `SearchTimeout`. No index has the ids."""
-    wanted = JobFilter(task=task, state=("succeeded", "cancelled"))
-    async with contextlib.aclosing(Search(records, wanted, TIMEOUT_S, job_id).run(Cursor())) as run:
-        async for found in run:
-            if found.summary.id == job_id:
-                return found.summary
-    return None
+async def find_kept(records: Records, job_id: int, task: str | None) -> str | None:
+    """Return the ref of the kept job with this id. Ids have no index, so look among the newest."""
+    scan = Scan(STATES, task, None, 0, _FAR, (), BY_ID_SPAN, MAX_LIMIT, job_id)
+    jobs, _ = await records.reader().search_finished(scan, Cursor().position, _END)
+    return next((job.ref for job in jobs if job.job_id == job_id), None)

@@ -1,72 +1,45 @@
 """The part of `Fleet` that searches jobs, runs them again, and acts on all matches."""
 
+# ruff: noqa: A002 - `all` is named like the command's flag.
 from __future__ import annotations
 
 import contextlib
 import json
-import sys
-from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Unpack
+from typing import TYPE_CHECKING, Any, Final, Unpack
 
-from attrs import evolve, fields_dict, frozen
+from attrs import evolve, fields_dict
 
 from alkstore_core._finished import as_job
 from alkstore_core._records import ref_of
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet._access import FleetAccess, stored_ref
-from alkstore_core.fleet._filter import STATES, JobFilter
+from alkstore_core.fleet._bulk import Action, BulkResult, Plan
+from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, SearchTimeout
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_i64
-from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import public_id, split_id
 from alkstore_core.tasks._stores.directory import shard_of
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Sequence
 
     from alkstore_core.fleet._filter import Filters
     from alkstore_core.fleet._summaries import JobSummary
-    from alkstore_core.queues import JobSource
-
-Action = Literal["cancel", "redrive", "rerun", "delete"]
 
 MAX_RESULTS: Final = 10_000
-BATCH: Final = 200
-
-_STATES: Final = {
-    "cancel": ("pending", "running"),
-    "redrive": ("failed",),
-    "rerun": ("succeeded", "failed", "cancelled"),
-    "delete": ("succeeded", "cancelled"),
-}
-
-
-@frozen
-class BulkResult:
-    """What an action on all matching jobs has done."""
-
-    done: int
-    skipped: int
-    """The matches that the action does not apply to, or that had changed by their turn."""
-
-
-class _Target(NamedTuple):
-    queue: str
-    id: int
-    ref: str
 
 
 class FleetSearch(FleetAccess):
-    """The methods of `Fleet` that take filters: a `JobFilter`, its fields as keywords, or both."""
+    """The methods of `Fleet` that take filters: a `JobFilter`, its fields as keywords, or both.
 
-    if TYPE_CHECKING:
-
-        async def cancel(self, queue: str | JobSource, job_id: int) -> bool: ...
+    An action raises `InvalidArgument` if it has no filter, unless `all` is true.
+    """
 
     async def search(
         self,
@@ -109,9 +82,9 @@ class FleetSearch(FleetAccess):
     async def rerun(self, ref: str) -> str:
         """Enqueue a new job with the call of a finished or dead job, and return its `TaskRef.id`.
 
-        The new job has the same arguments, headers, queue, priority, timeout, lock, group and
-        unique key. If another job holds that key, nothing is enqueued and that job's id is
-        returned. The old job stays as it is.
+        The new job has the same arguments, headers, queue, priority, `max_attempts`, timeout, lock,
+        group and unique key. If another job holds that key, nothing is enqueued and that job's id
+        is returned. The old job stays as it is.
 
         Raises:
             InvalidArgument: The job is unknown, is no longer kept, or has not finished.
@@ -128,7 +101,6 @@ class FleetSearch(FleetAccess):
         /,
         *,
         action: Action | None = None,
-        limit: int | None = None,
         timeout: float | None = None,  # noqa: ASYNC109
         **filters: Unpack[Filters],
     ) -> int:
@@ -137,116 +109,49 @@ class FleetSearch(FleetAccess):
         Args:
             where: The filters as one value.
             action: Count only the jobs that this action applies to.
-            limit: Stop counting at this number.
             timeout: The seconds after which to raise `SearchTimeout`.
             filters: The fields of `JobFilter`.
 
         """
         wanted, count = _combined(where, filters), 0
         if action is not None:
-            if action not in _STATES:
-                raise InvalidArgument(f"action must be one of {[*_STATES]}, not {quoted(action)}")
-            if not (states := set(wanted.state or STATES).intersection(_STATES[action])):
-                return 0
-            wanted = evolve(wanted, state=states)
-        if limit is not None and check_i64("limit", limit) < 1:
-            raise InvalidArgument(f"limit must be at least 1, not {limit}")
-        async with contextlib.aclosing(Search(self._records, wanted, timeout).run(Cursor())) as run:
-            async for found in run:
-                count += action is None or _applies(action, found)
-                if count == limit:
-                    break
+            return (await Plan.read(self, action, wanted, timeout)).count
+        async for _ in Search(self._records, wanted, timeout).run(Cursor()):
+            count += 1
         return count
 
     async def cancel_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
         """Cancel each matching job that is waiting or running, as `cancel` does."""
-
-        async def cancel(targets: Sequence[_Target]) -> int:
-            (target,) = targets
-            # A job's id changes if a worker applies its task's options, but its ref does not.
-            job = await self._records.locate_job(target.ref) if target.ref else None
-            return await self.cancel(self._queue(target.queue), (job or target).id)
-
-        return await self._act("cancel", _combined(where, filters), cancel, 1)
+        return await self._act("cancel", _combined(where, filters), every=all)
 
     async def redrive_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
         """Redrive each matching dead job, oldest first."""
-
-        async def redrive(targets: Sequence[_Target]) -> int:
-            return await self._queue(targets[0].queue).redrive(targets[0].id) is not None
-
-        return await self._act("redrive", _combined(where, filters), redrive, 1)
+        return await self._act("redrive", _combined(where, filters), every=all)
 
     async def rerun_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
         """Call `rerun` for each matching finished or dead job of a task, oldest first.
 
-        A job whose unique key is held counts as skipped.
+        A job whose unique key is held counts as skipped. The descendants of a matching workflow
+        are left out, because it starts them again.
         """
-        reruns = await Reruns.read(self._records)
-
-        async def rerun(targets: Sequence[_Target]) -> int:
-            return await reruns.many([target.ref for target in targets])
-
-        return await self._act("rerun", _combined(where, filters), rerun, BATCH)
+        return await self._act("rerun", _combined(where, filters), every=all)
 
     async def delete_finished(
-        self,
-        where: JobFilter | None = None,
-        /,
-        *,
-        all: bool = False,  # noqa: A002 - like the command's flag.
-        **filters: Unpack[Filters],
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Delete the matching entries of succeeded and cancelled jobs. Dead jobs stay.
+        """Delete the matching kept jobs with their errors and results. Dead jobs stay."""
+        return await self._act("delete", _combined(where, filters), every=all)
 
-        Raises:
-            InvalidArgument: There is no filter, and `all` is not true.
-
-        """
-        if (wanted := _combined(where, filters)).is_empty and not all:
-            raise InvalidArgument("pass a filter, or all=True to delete every finished job")
-
-        async def delete(targets: Sequence[_Target]) -> int:
-            session = await self._records.writer()
-            return await session.forget_finished([target.ref for target in targets])
-
-        return await self._act("delete", wanted, delete, BATCH)
-
-    async def _act(
-        self,
-        action: Action,
-        wanted: JobFilter,
-        apply: Callable[[Sequence[_Target]], Awaitable[int]],
-        batch: int,
-    ) -> BulkResult:
-        # List the jobs before changing any, so that the action cannot reach the jobs it creates.
-        targets, matched, done = [], 0, 0
-        async for found in Search(self._records, wanted, None).run(Cursor()):
-            matched += 1
-            if _applies(action, found):
-                job = found.summary
-                targets.append(_Target(sys.intern(job.engine_queue), job.id, job.ref or ""))
-        # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
-        # because cancelling the first job of a group lets the next one start.
-        if action != "cancel":
-            targets.reverse()
-        try:
-            for start in range(0, len(targets), batch):
-                done += await apply(targets[start : start + batch])
-        except BaseException as error:
-            error.add_note(f"The {action} had been done for {done} of {len(targets)} jobs.")
-            raise
-        return BulkResult(done, matched - done)
-
-    def _queue(self, name: str) -> JobSource:
-        outbox = outbox_behind(name)
-        return self._store.queue(name) if outbox is None else self._store.outbox(outbox).backing
+    async def _act(self, action: Action, wanted: JobFilter, *, every: bool) -> BulkResult:
+        if wanted.is_empty and not every:
+            raise InvalidArgument(f"pass a filter, or all=True to {action} every job")
+        return await (await Plan.read(self, action, wanted)).apply()
 
     async def _completed(self, page: Sequence[Found]) -> list[JobSummary]:
         """Add the fields that cost too much to compute for every candidate."""
@@ -285,9 +190,3 @@ def _combined(where: JobFilter | None, filters: Filters) -> JobFilter:
     if unknown := filters.keys() - (known := fields_dict(JobFilter)):
         raise TypeError(f"there is no filter {min(unknown)!r}; use {', '.join(known)}")
     return evolve(where or JobFilter(), **filters)
-
-
-def _applies(action: Action, found: Found) -> bool:
-    if action == "redrive":  # An expired job has failed, but is not dead until it is swept.
-        return isinstance(found.row, Job) and found.row.died_at is not None
-    return found.summary.state in _STATES[action] and bool(action != "rerun" or found.summary.ref)

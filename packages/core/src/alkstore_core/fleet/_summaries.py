@@ -15,7 +15,7 @@ from alkstore_core._records import ref_of
 from alkstore_core._state import keys
 from alkstore_core.errors import CodecError
 from alkstore_core.fleet._filter import readings
-from alkstore_core.payload import decode_payload, encode_payload
+from alkstore_core.payload import decode_payload
 from alkstore_core.support.names import outbox_behind, task_queue
 from alkstore_core.tasks._definition.signature import CALL_KEY
 
@@ -242,4 +242,4 @@ def _texts(values: list[Any]) -> Iterator[str]:
         elif isinstance(value, list):
             values += value
         else:
-            yield value if isinstance(value, str) else encode_payload(value).decode()
+            yield value if isinstance(value, str) else json.dumps(value)

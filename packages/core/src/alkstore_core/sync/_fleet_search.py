@@ -1,5 +1,6 @@
 """The part of `SyncFleet` that searches jobs, runs them again, and acts on all matches."""
 
+# ruff: noqa: A002 - `all` is named like the command's flag.
 from __future__ import annotations
 
 from functools import partial
@@ -10,8 +11,8 @@ from alkstore_core.sync._fleet_access import SyncFleetAccess
 
 if TYPE_CHECKING:
     from alkstore_core.fleet import BulkResult, JobFilter, JobSummary
+    from alkstore_core.fleet._bulk import Action
     from alkstore_core.fleet._filter import Filters
-    from alkstore_core.fleet._search_api import Action
 
 
 class SyncFleetSearch(SyncFleetAccess):
@@ -41,39 +42,33 @@ class SyncFleetSearch(SyncFleetAccess):
         /,
         *,
         action: Action | None = None,
-        limit: int | None = None,
         timeout: float | None = None,
         **filters: Unpack[Filters],
     ) -> int:
         """Count the matching jobs, or those of them that an action applies to."""
-        call = partial(self._fleet.count_matching, action=action, limit=limit, timeout=timeout)
-        return self._store.call(partial(call, **filters), where)
+        call = partial(self._fleet.count_matching, action=action, timeout=timeout, **filters)
+        return self._store.call(call, where)
 
     def cancel_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Cancel each matching job that is waiting or running."""
-        return self._store.call(partial(self._fleet.cancel_matching, **filters), where)
+        """Cancel each matching job that is waiting or running, as `cancel` does."""
+        return self._store.call(partial(self._fleet.cancel_matching, all=all, **filters), where)
 
     def redrive_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
         """Redrive each matching dead job, oldest first."""
-        return self._store.call(partial(self._fleet.redrive_matching, **filters), where)
+        return self._store.call(partial(self._fleet.redrive_matching, all=all, **filters), where)
 
     def rerun_matching(
-        self, where: JobFilter | None = None, /, **filters: Unpack[Filters]
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
         """Call `rerun` for each matching finished or dead job of a task, oldest first."""
-        return self._store.call(partial(self._fleet.rerun_matching, **filters), where)
+        return self._store.call(partial(self._fleet.rerun_matching, all=all, **filters), where)
 
     def delete_finished(
-        self,
-        where: JobFilter | None = None,
-        /,
-        *,
-        all: bool = False,  # noqa: A002 - like the command's flag.
-        **filters: Unpack[Filters],
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Delete the matching entries of succeeded and cancelled jobs. Dead jobs stay."""
+        """Delete the matching kept jobs with their errors and results. Dead jobs stay."""
         return self._store.call(partial(self._fleet.delete_finished, all=all, **filters), where)

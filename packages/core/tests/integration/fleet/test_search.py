@@ -16,7 +16,8 @@ from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout, _se
 from alkstore_core.spi import SearchSession
 from alkstore_core.sql.ops import search as search_sql
 from alkstore_core.sql.session import SqlSession
-from alkstore_core.worker import App, Fail, current_job
+from alkstore_core.worker import App, DeadJob, Fail, current_job
+from alkstore_mem.testing import drain
 
 DAY = 86_400
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
@@ -212,6 +213,9 @@ async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
     assert await refs(fleet, task="shop.tasks.mail", arguments={"to": "ada"}) == ["a" * 32]
     assert await fleet.redrive_matching(task="proj.add", text="oom") == BulkResult(1, 0)
     assert await fleet.cancel_matching(queue="hooks") == BulkResult(1, 0)
+    spec = store.queue("huge")._spec
+    await (await Records(store).writer()).insert_jobs("huge", (b"[1e999]",), spec)
+    assert await refs(fleet, text="ü") == []
 
 
 @in_memory
@@ -237,8 +241,9 @@ async def test_bad_input_is_rejected(fleet):
     ]:
         with pytest.raises(InvalidArgument):
             await fleet.search(**filters)
-    with pytest.raises(InvalidArgument, match="all=True"):
-        await fleet.delete_finished(arguments={})
+    for name in ("cancel_matching", "redrive_matching", "rerun_matching", "delete_finished"):
+        with pytest.raises(InvalidArgument, match="all=True"):
+            await getattr(fleet, name)(arguments={}, state=[], ref=None)
 
 
 async def test_rerun_repeats_the_call(store, fleet):
@@ -254,6 +259,7 @@ async def test_rerun_repeats_the_call(store, fleet):
     old = await pay.using(
         queue="mail",
         priority=7,
+        max_attempts=1,
         lock="l",
         group="g",
         unique_key="k",
@@ -272,6 +278,7 @@ async def test_rerun_repeats_the_call(store, fleet):
         await reaches(app.ref(new), state="succeeded")
     (_, first), (order, second) = seen
     assert (order, second.queue, second.priority, second.expires_at) == (1, "pay@mail", 7, None)
+    assert second.max_attempts == 1
     del first.headers["traceparent"]
     assert second.headers == first.headers | {"alkstore-ref": new, "hooked": "yes"}
     with pytest.raises(InvalidArgument, match="there is no job"):
@@ -280,7 +287,7 @@ async def test_rerun_repeats_the_call(store, fleet):
 
 @pytest.mark.usefixtures("short_steps")
 async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
-    """Each action counts what it skips, and new jobs keep the order of their group."""
+    """Each action takes only its own states, and new jobs keep the order of their group."""
     ran = []
 
     @app.task(name="pay")
@@ -294,18 +301,81 @@ async def test_actions_cover_all_matches_that_they_apply_to(app, store, fleet):
         await reaches(jobs[-1], state="succeeded")
         await pay.using(delay=DAY).enqueue(9)
         assert await fleet.count_matching(task=pay, action="rerun") == 4
-        assert await fleet.rerun_matching(task=pay) == BulkResult(done=4, skipped=1)
+        assert await fleet.rerun_matching(task=pay) == BulkResult(done=4, skipped=0)
 
         async def all_ran():
             return await fleet.count_matching(state=["succeeded", "failed"]) == 8
 
         await until(all_ran)
     assert ran == [0, 1, 2, 3] * 2
-    assert await fleet.redrive_matching(task=pay) == BulkResult(done=2, skipped=7)
+    assert await fleet.redrive_matching(task=pay) == BulkResult(done=2, skipped=0)
     assert await fleet.cancel_matching(arguments={"order": 0}) == BulkResult(done=2, skipped=0)
     assert await fleet.delete_finished(state="cancelled") == BulkResult(done=2, skipped=0)
-    assert await fleet.delete_finished(all=True) == BulkResult(done=6, skipped=1)
+    assert await fleet.delete_finished(all=True) == BulkResult(done=6, skipped=0)
     assert await fleet.count_matching() == 1
+
+
+@in_memory
+async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
+    """A matching descendant is left to the workflow, even if the job between does not match."""
+    charged = []
+
+    @app.task(name="charge")
+    async def charge(order: int) -> None:
+        charged.append(order)
+
+    @app.task(name="pay")
+    async def pay(number: int) -> None:
+        await current_job().call("charge", charge.bind(number))
+
+    @app.task(name="checkout")
+    async def checkout(order: int) -> None:
+        await current_job().call("pay", pay.bind(order))
+
+    await checkout.enqueue(1)
+    await drain(app)
+    assert await fleet.count_matching(action="rerun") == 1
+    assert await fleet.count_matching(task=charge, action="rerun") == 1
+    assert await fleet.rerun_matching(arguments={"order": 1}) == BulkResult(1, 0)
+    await drain(app)
+    assert charged == [1, 1]
+
+
+@in_memory
+async def test_rerunning_a_secret_alert_keeps_nothing(store, fleet):
+    """The copy of a job that must not be kept is not kept either."""
+    app, errors = App(store, keep_finished=DAY, on_dead="alert"), ["no mail"]
+
+    @app.task(name="alert")
+    async def alert(_: DeadJob) -> None:
+        if errors:
+            raise Fail(errors.pop())
+
+    await app.task(lambda _: 1 / 0, name="t", keep_finished=None, max_attempts=1).enqueue("secret")
+    async with running(app):
+        await until(lambda: refs(fleet, task="alert", state="failed"))
+    assert (await fleet.rerun_matching(task="alert")).done == 1
+    await drain(app)
+    assert await refs(fleet, state=["pending", "succeeded"]) == []
+
+
+async def test_deleting_a_kept_job_leaves_nothing_of_it(app, store, fleet):
+    """Its errors, saved values and result go with it."""
+
+    @app.task(name="mail", keep_result=DAY, backoff=0)
+    async def mail(to: str) -> str:
+        await current_job().step("look up", lambda: to)
+        if current_job().job.attempts == 1:
+            raise ValueError(to)
+        return to
+
+    ada, bob = await mail.enqueue("ada@x"), await mail.enqueue("bob@x")
+    async with running(app):
+        await reaches(ada, state="succeeded")
+        await reaches(bob, state="succeeded")
+    assert await fleet.delete_finished(text="ada@x") == BulkResult(1, 0)
+    assert [each.key async for each in Records(store).scan("") if "ada@x" in each.value] == []
+    assert (await fleet.task_job(ada.id), await bob.result()) == (None, "bob@x")
 
 
 async def test_refs_name_their_shard(tmp_path):

@@ -199,15 +199,16 @@ async def test_rerunning_kept_jobs(store, page):
 
 
 async def test_acting_on_no_more_than_was_counted(store, page):
-    """A confirmation is rejected if more jobs match than it showed."""
+    """Jobs that match after the count are left alone."""
     queue = store.queue("q")
     await fail(queue, ["boom", "other"])
     await queue.enqueue_many(["boom"] * 2)
     assert "Redrive 1 job?" in await page.get("/jobs?text=boom&action=redrive")
     (redrive,) = page.urls("^act-on-jobs")
     await (await queue.claim_one("w")).fail("boom")
-    assert "More jobs match now" in await page.post(redrive)
-    for action, outcome in (("redrive", "2 jobs were redriven"), ("cancel", "3 jobs were cancel")):
+    assert "More jobs match now" in await page.post(redrive.replace("last_", "no_"))
+    assert "1 job was redriven" in await page.post(redrive)
+    for action, outcome in (("redrive", "1 job was redriven"), ("cancel", "3 jobs were cancel")):
         await page.get(f"/jobs?text=boom&since=30000d&action={action}")
         assert outcome in await page.post(*page.urls("^act-on-jobs"))
     assert [job.error for job in await Fleet(store).search()] == ["other"]

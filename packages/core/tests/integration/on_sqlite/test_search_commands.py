@@ -1,11 +1,13 @@
 """The `search` and `rerun` commands."""
 
 import json
+import os
 
 import pytest
 from click.testing import CliRunner
 
 from alkstore_core import open_store
+from alkstore_core.cli._commands import search
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App
@@ -57,7 +59,19 @@ def test_actions(refs):
     new = printed(f"rerun {refs[2]}")[0]["new_ref"]
     assert "has not finished" in cli(f"rerun {new}", 1)
     assert printed(f"search --ref {new}")[0]["waiting_for"]["kind"] == "no_worker"
-    assert printed("search --delete --all --yes") == [{"action": "delete", "done": 3, "skipped": 3}]
+    assert printed("search --delete --all --yes") == [{"action": "delete", "done": 3, "skipped": 0}]
+
+
+def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
+    """A job that finishes while the question is open does not run again."""
+    cli(f"rerun {refs[0]}")
+
+    def ask(*_, **__):
+        with SyncStore(open_store(os.environ["ALKSTORE_URL"])) as store:
+            SyncFleet(store).cancel_matching(all=True)
+
+    monkeypatch.setattr(search, "ask", ask)
+    assert "3 jobs enqueued again" in cli("search --all --rerun")
 
 
 def test_mistakes_change_nothing(refs):

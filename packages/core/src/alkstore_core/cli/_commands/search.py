@@ -20,13 +20,13 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import mention_shards, ref_id
 from alkstore_core.cli._task_names import full_name
-from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout
+from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
+from alkstore_core.fleet._bulk import Action, Plan
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core.fleet import JobSummary
-    from alkstore_core.fleet._search_api import Action
 
 _PAGE: Final = 50
 _ACTIONS: Final[dict[Action, tuple[str, str]]] = {
@@ -115,7 +115,6 @@ def search(
             mention_shards()
             fleet = Fleet(store)
             if actions:
-                where = where.pinned(await store.now())
                 await _act(fleet, where, actions[0], yes=yes, as_json=as_json)
             elif count:
                 number = await fleet.count_matching(where)
@@ -200,17 +199,10 @@ def _row(job: JobSummary) -> list[str]:
 
 async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_json: bool) -> None:
     question, verb = _ACTIONS[action]
-    if number := await fleet.count_matching(where, action=action):
-        ask(question.format(some(number, "job")), yes=yes)
-        calls = {
-            "cancel": fleet.cancel_matching,
-            "redrive": fleet.redrive_matching,
-            "rerun": fleet.rerun_matching,
-            "delete": fleet.delete_finished,
-        }
-        result = await calls[action](where)
-    else:
-        result = BulkResult(0, await fleet.count_matching(where))
+    plan = await Plan.read(fleet, action, where)
+    if plan.count:
+        ask(question.format(some(plan.count, "job")), yes=yes)
+    result = await plan.apply()
     if as_json:
         emit({"action": action, **attrs.asdict(result)})
     else:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 from typing import TYPE_CHECKING, Any, Final
 
@@ -10,12 +11,14 @@ from starlette.datastructures import QueryParams
 from starlette.exceptions import HTTPException
 
 from alkstore_core._records import Records, record, segment
+from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
+from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.fleet._search import find_kept
+from alkstore_core.fleet._search import TIMEOUT_S, find_kept
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
@@ -28,7 +31,6 @@ if TYPE_CHECKING:
     from starlette.requests import Request
     from starlette.responses import Response
 
-    from alkstore_core.fleet._search_api import Action
     from alkstore_core.store import Store
     from alkstore_core.web._access import Access, Visit
     from alkstore_core.web._params import Form
@@ -39,6 +41,8 @@ ACTIONS: Final[dict[Action, str]] = {"cancel": "cancelled", "redrive": "redriven
 
 COUNT_S: Final = 10.0
 """How long the count before an action may take, in seconds."""
+BOX_S: Final = 0.7
+"""How long the search box looks before it offers to continue, in seconds."""
 _FORM_TTL: Final = 7 * 86_400
 _MAX_QUERY: Final = 500
 
@@ -70,11 +74,10 @@ class SearchPages:
                 for source in sources
                 if (job := await source.jobs.get_job(int(text)))
             ]
-            with contextlib.suppress(SearchTimeout):
-                kept = None if by_id else await find_kept(Records(store), int(text), None)
+            kept = None if by_id else await find_kept(Records(store), int(text), None)
         queues = {source.jobs.name for source in sources}
         with contextlib.suppress(NotSupported):
-            by_ref = await self._fleet.task_job(kept.ref or "" if kept else text)
+            by_ref = await self._fleet.task_job(kept or text)
             queues |= {queue.name for each in await self._fleet.workers() for queue in each.queues}
         name = "ref" if by_ref and not kept else "text"
         given = {name: text, "queue": query.get("outbox", "")}
@@ -88,18 +91,23 @@ class SearchPages:
         form, query = await own_form(request, self._access, visit), request.query_params
         action, wanted = _action(query), _filter(_fields(query))
         confirmed = reading.required("count", query.get("count"))
+        try:
+            bound = Bound(*(float(query.get(name, "inf")) for name in Bound._fields))
+        except ValueError:
+            raise HTTPException(400, "last_id and last_end must be numbers.") from None
         await self._use_once(form)
-        if (count := await self._fleet.count_matching(wanted, action=action)) > confirmed:
+        plan = await Plan.read(self._fleet, action, wanted, bound=bound)
+        if plan.count > confirmed:
             raise HTTPException(
                 409, "More jobs match now than were counted. Go back and reload to count again."
             )
         try:
-            result = await getattr(self._fleet, f"{action}_matching")(wanted)
+            result = await plan.apply()
         except AlkstoreError as error:
             if notes := " ".join(getattr(error, "__notes__", ())):
                 raise PartlyDone(f"{notes} Then it failed: {error}") from error
             raise
-        skipped = max(count - result.done, 0)
+        skipped = confirmed - result.done
         done = self._access.sign(f"matching:{ACTIONS[action]}:{result.done}:{skipped}")
         # Return to the filters as they were typed, without the times that the count has fixed.
         back = _fields(QueryParams(query.get("back", request.url.query)))
@@ -118,9 +126,10 @@ class SearchPages:
         now, query = await self._store.now(), request.query_params
         action = _action(query) if "action" in query and visit.may_act else None
         jobs, following, problem, status, pinned, count = [], None, None, 200, fields, None
+        seconds = BOX_S if "query" in more else TIMEOUT_S
         try:
             wanted = _filter(fields)
-            jobs = await self._fleet.search(wanted, limit=PAGE + 1, after=after)
+            jobs = await self._fleet.search(wanted, limit=PAGE + 1, after=after, timeout=seconds)
         except SearchTimeout as error:
             jobs, following, problem = list(error.found), error.cursor, str(error)
         except (InvalidArgument, InvalidName) as error:
@@ -131,7 +140,9 @@ class SearchPages:
             since, until = (f"{max(at, 0):016.6f}" for at in wanted.period(now))
             pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
             try:
-                count = await self._fleet.count_matching(wanted, action=action, timeout=COUNT_S)
+                plan = await Plan.read(self._fleet, action, wanted, COUNT_S)
+                count = plan.count
+                pinned |= {name: [str(value)] for name, value in plan.bound._asdict().items()}
             except SearchTimeout as error:
                 problem = str(error)
         kept = await Records(self._store).reader().finished_tasks()
@@ -151,10 +162,17 @@ class SearchPages:
             action=action,
             count=count,
             pinned=pinned,
-            keeps=bool(kept),
+            keeps=bool(kept) or await self._is_keeping(),
             done=self._pages.outcome(request),
             **more,
         )
+
+    async def _is_keeping(self) -> bool:
+        """Return whether a worker has declared a task that keeps finished jobs."""
+        with contextlib.suppress(NotSupported):
+            options = [each.value async for each in Records(self._store).scan(keys.OPTIONS)]
+            return any(json.loads(each).get("keep") for each in options)
+        return False
 
     async def _use_once(self, form: Form) -> None:
         """Reject a form that was sent before, so that a double click does not rerun jobs twice."""

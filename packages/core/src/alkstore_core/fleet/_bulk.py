@@ -1,0 +1,194 @@
+"""List the jobs that an action applies to, and then apply it to exactly those."""
+
+from __future__ import annotations
+
+import math
+import sys
+from itertools import chain
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
+
+from attrs import evolve, frozen
+
+from alkstore_core._finished import as_job
+from alkstore_core._history import ATTEMPT, ERROR
+from alkstore_core._records import PAGE, ref_of
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.fleet._filter import STATES
+from alkstore_core.fleet._rerun import Reruns
+from alkstore_core.fleet._search import Cursor, Search
+from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.quoting import quoted
+from alkstore_core.values import Job
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator, Sequence
+
+    from alkstore_core._records import Records
+    from alkstore_core.fleet._access import FleetAccess
+    from alkstore_core.fleet._filter import JobFilter
+    from alkstore_core.fleet._search import Found
+    from alkstore_core.spi import FinishedJob
+
+Action = Literal["cancel", "redrive", "rerun", "delete"]
+T = TypeVar("T")
+
+BATCH: Final = 200
+
+_STATES: Final = {
+    "cancel": {"pending", "running"},
+    "redrive": {"failed"},
+    "rerun": {"succeeded", "failed", "cancelled"},
+    "delete": {"succeeded", "cancelled"},
+}
+
+
+@frozen
+class BulkResult:
+    """What an action on all matching jobs has done."""
+
+    done: int
+    skipped: int
+    """The jobs that had changed by their turn, or could not run again."""
+
+
+class Bound(NamedTuple):
+    """The highest id and latest end among a plan's jobs. Jobs beyond them have matched later."""
+
+    last_id: float = math.inf
+    last_end: float = math.inf
+
+
+class _Target(NamedTuple):
+    queue: str
+    id: int
+    ref: str
+    state: str
+    ended_at: float
+    parent: str | None
+
+
+@frozen
+class Plan:
+    """An action and its jobs, newest first. Jobs that match later, as its own do, are not added."""
+
+    _fleet: FleetAccess
+    _action: Action
+    _targets: Sequence[_Target]
+
+    @classmethod
+    async def read(
+        cls,
+        fleet: FleetAccess,
+        action: Action,
+        wanted: JobFilter,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends the search between steps.
+        bound: Bound = Bound(),  # noqa: B008 - it is immutable.
+    ) -> Self:
+        """List the matching jobs that the action applies to."""
+        if action not in _STATES:
+            raise InvalidArgument(f"action must be one of {[*_STATES]}, not {quoted(action)}")
+        if not (states := _STATES[action].intersection(wanted.state or STATES)):
+            return cls(fleet, action, ())
+        records, targets = fleet._records, dict[str | int, _Target]()  # noqa: SLF001
+        async for found in Search(records, evolve(wanted, state=states), timeout).run(Cursor()):
+            job, ended_at = found.summary, found.summary.finished_at or 0
+            if _applies(action, found) and job.id <= bound.last_id and ended_at <= bound.last_end:
+                queue, parent = sys.intern(job.engine_queue), _parent(found.row)
+                target = _Target(queue, job.id, job.ref or "", job.state, ended_at, parent)
+                targets[job.ref or job.id] = target
+        if action == "rerun":  # A workflow starts its children again itself.
+            for ref in await _descendants(records, {t.ref: t.parent for t in targets.values()}):
+                del targets[ref]
+        return cls(fleet, action, list(targets.values()))
+
+    @property
+    def count(self) -> int:
+        """The number of jobs."""
+        return len(self._targets)
+
+    @property
+    def bound(self) -> Bound:
+        """What a later `read` needs to leave out the jobs that have matched since."""
+        return Bound(
+            max((each.id for each in self._targets), default=0),
+            max((each.ended_at for each in self._targets), default=0),
+        )
+
+    async def apply(self) -> BulkResult:
+        """Act on each job, committing in small batches."""
+        # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
+        # because cancelling the first job of a group lets the next one start.
+        targets = self._targets if self._action == "cancel" else self._targets[::-1]
+        records, done = self._fleet._records, 0  # noqa: SLF001
+        try:
+            if self._action == "rerun":
+                reruns = await Reruns.read(records)
+                for batch in _batches([each.ref for each in targets]):
+                    done += await reruns.many(batch)
+            elif self._action == "delete":
+                for some in _batches(targets):
+                    done += await _erase(records, some)
+            else:
+                for target in targets:
+                    done += await self._change(records, target)
+        except BaseException as error:
+            error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
+            raise
+        return BulkResult(done, self.count - done)
+
+    async def _change(self, records: Records, target: _Target) -> bool:
+        store, outbox = records.store, outbox_behind(target.queue)
+        queue = store.queue(target.queue) if outbox is None else store.outbox(outbox).backing
+        if self._action == "redrive":
+            return await queue.redrive(target.id) is not None
+        # A job's id changes if a worker applies its task's options, but its ref does not.
+        job = await records.locate_job(target.ref) if target.ref else None
+        return await self._fleet.cancel(queue, (job or target).id)
+
+
+def _batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
+    return (items[start : start + BATCH] for start in range(0, len(items), BATCH))
+
+
+def _applies(action: Action, found: Found) -> bool:
+    if action == "redrive":  # An expired job has failed, but is not dead until it is swept.
+        return isinstance(found.row, Job) and found.row.died_at is not None
+    return action != "rerun" or bool(found.summary.ref)
+
+
+def _parent(row: Job | FinishedJob) -> str | None:
+    return ((row if isinstance(row, Job) else as_job(row)).headers or {}).get(layout.PARENT_HEADER)
+
+
+async def _descendants(records: Records, parents: dict[str, str | None]) -> list[str]:
+    """Return those of the jobs that descend from another of them. `parents` has each one's."""
+    found, reader = [], records.reader()
+    above = {ref: parent for ref, parent in parents.items() if parent}
+    while above:
+        found += [ref for ref, ancestor in above.items() if ancestor in parents]
+        higher: dict[str, str | None] = {}
+        for refs in _batches(sorted(set(above.values()).difference(parents))):
+            higher |= {ref_of(job): _parent(job) for job in await reader.locate_jobs(refs)}
+            higher |= {job.ref: _parent(job) for job in await reader.get_finished(refs)}
+        above = {ref: next_ for ref, ancestor in above.items() if (next_ := higher.get(ancestor))}
+    return found
+
+
+async def _erase(records: Records, targets: Sequence[_Target]) -> int:
+    """Delete kept jobs, and first their errors, results and saved values."""
+    session, prefixes = await records.writer(), list(chain(*map(_prefixes, targets)))
+    for prefix, first in zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True):
+        after = ""
+        while first and (page := await session.scan_previews(prefix, after, PAGE, 1)):
+            await session.discard_records([(each.record.key, each.record.version) for each in page])
+            after = page[-1].record.key
+    return await session.forget_finished([each.ref for each in targets])
+
+
+def _prefixes(job: _Target) -> tuple[str, str]:
+    if job.state == "cancelled" and job.parent:
+        # Redriving its parent resumes it, and must not repeat the steps that it has done.
+        return keys.job(job.ref, ERROR), layout.steps(job.ref) + ATTEMPT
+    return keys.job(job.ref), layout.steps(job.ref)
