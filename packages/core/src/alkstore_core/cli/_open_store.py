@@ -16,7 +16,7 @@ from alkstore_core import JobSource, Store, open_store
 from alkstore_core._selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._render.escaping import safe
-from alkstore_core.cli._task_names import full_name as full_name  # noqa: PLC0414 - used through this module
+from alkstore_core.cli._task_names import full_name, mention_full_name
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Coroutine
@@ -135,14 +135,16 @@ def source_of(store: Store, name: str, *, outbox: bool) -> JobSource:
     return store.outbox(name).backing if outbox else store.queue(name)
 
 
-async def selected(store: Store, name: str, *, outbox: bool) -> Selection:
+async def selected(store: Store, name: str, *, outbox: bool, exact: bool = False) -> Selection:
     """Return the jobs of an outbox, or of a queue, task or named queue.
 
-    A task's name may be short. The selection then has the full name.
+    A task's name may be short, unless `exact` is true. The selection then has the full name.
     """
     if outbox:
         return await select(store, store.outbox(name).backing)
-    return await select(store, await full_name(store, name))
+    if exact:
+        await mention_full_name(store, name)
+    return await select(store, name if exact else await full_name(store, name))
 
 
 def _has_tables(path: Path) -> bool:

@@ -27,6 +27,20 @@ async def full_name(store: Store, name: str, more_tasks: Collection[str] = ()) -
         Refused: It abbreviates several tasks.
 
     """
+    return _only(name, await _full_names(store, name, more_tasks))
+
+
+async def mention_full_name(store: Store, name: str) -> None:
+    """Point out the tasks that `name` abbreviates, for a command that takes it literally.
+
+    An empty queue leaves no trace in a store, so a script may well mean a queue of this name.
+    """
+    if found := await _full_names(store, name):
+        tasks = " or ".join(map(repr, found))
+        say(f"using queue {name!r}; this command needs a task's full name, such as {tasks}")
+
+
+async def _full_names(store: Store, name: str, more_tasks: Collection[str] = ()) -> list[str]:
     names = await TaskNames.read(store)
     short, named = split_task_queue(name)
     tasks = {*names.defaults, *more_tasks}
@@ -34,9 +48,9 @@ async def full_name(store: Store, name: str, more_tasks: Collection[str] = ()) -
         # A task that no worker has declared yet is known only by its jobs.
         if f".{short}" in queue and await names.has_task_job(queue):
             tasks.add(split_task_queue(queue)[0])
-    if short in tasks or not _matches(short, tasks) or await _is_in_use(store, name):
-        return name
-    return task_queue(choose_task(short, tasks), named)
+    if not (found := _matches(short, tasks)) or await _is_in_use(store, name):
+        return []
+    return [task_queue(task, named) for task in found]
 
 
 async def full_schedule_name(store: Store, name: str) -> str:
@@ -49,12 +63,16 @@ async def full_schedule_name(store: Store, name: str) -> str:
 
 
 def _matches(short: str, tasks: Collection[str]) -> list[str]:
-    return sorted(task for task in tasks if task.endswith(f".{short}"))
+    return [] if short in tasks else sorted(task for task in tasks if task.endswith(f".{short}"))
 
 
 def choose_task(short: str, tasks: Collection[str]) -> str:
     """Return the one of `tasks` that `short` abbreviates, as `full_name` does."""
-    if short in tasks or not (found := _matches(short, tasks)):
+    return _only(short, _matches(short, tasks))
+
+
+def _only(short: str, found: list[str]) -> str:
+    if not found:
         return short
     if found[1:]:
         raise Refused(f"{short!r} is ambiguous; use one of: {', '.join(map(repr, found))}")

@@ -47,15 +47,23 @@ def test_pause_stored_under_the_short_name(store):
 
 def test_other_commands(store):
     """Each says which task it used."""
-    for line in ("enqueue invoice@urgent {} --delay 99", "jobs invoice", "run-now invoice 1"):
+    cli("enqueue shop.invoice@urgent {} --delay 99")
+    for line in ("jobs invoice", "run-now invoice 1", "cancel invoice 1", "dead list invoice"):
         assert "using task 'shop.invoice'" in cli(line)
-    assert store.queues() == ["shop.invoice@urgent"]
-    for line in ("cancel invoice 1", "dead list invoice", "dead purge invoice", "sweep invoice"):
-        assert "using task 'shop.invoice'" in cli(line)
+
+
+def test_scripts_for_an_empty_queue(store):
+    """They add no job to a task with a similar name, and leave its dead jobs alone."""
+    task = store.queue("shop.invoice")
+    task.enqueue({})
+    task.claim_one("worker").fail()
+    for line in ("dead purge invoice --yes", "dead redrive invoice --all", "enqueue invoice 1"):
+        assert "full name, such as 'shop.invoice'" in cli(line)
+    cli("schedules add nightly '@every 1h' send 1")
+    assert (task.stats().dead, task.stats().ready, store.schedules()[0].queue) == (1, 0, "send")
 
 
 def test_queue_with_the_exact_name(store):
     """It takes precedence, also while it is empty and its workers are down."""
     store.call(Deaths(store._store, "emails").unreported)
-    cli("enqueue emails 1")
-    assert store.queues() == ["emails"]
+    assert "queue 'emails' paused" in cli("pause emails")

@@ -125,7 +125,7 @@ async def _redrive(
     missing = []
     done = 0
     async with opened(url) as store:
-        jobs = await selected(store, name, outbox=outbox)
+        jobs = await selected(store, name, outbox=outbox, exact=not given)
         name = name if outbox else jobs.name
         numbers = [await job_number(store, jobs, each) for each in given]
         async for number, new in _redriven_in(jobs, numbers):
@@ -194,8 +194,7 @@ async def _purge(
         before = None if cutoff is None else cutoff.at(now)
         if before is not None and before > now:
             raise click.UsageError(f"--before {iso_time(before)} is in the future")
-        source = await _certain(await selected(store, name, outbox=outbox))
-        name = name if outbox else source.name
+        source = await _certain(await selected(store, name, outbox=outbox, exact=True))
         dead_now = (await source.stats()).dead
         purged = 0
         if dead_now:

@@ -16,7 +16,7 @@ from alkstore_core import (
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
-from alkstore_core.cli._open_store import full_name, opened, run
+from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     I64,
     LIMIT,
@@ -32,6 +32,7 @@ from alkstore_core.cli._render.escaping import safe, shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._shutdown import interrupted_at_once
 from alkstore_core.cli._target import suggested
+from alkstore_core.cli._task_names import mention_full_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.names import split_task_queue
 
@@ -188,12 +189,7 @@ async def _enqueue(
             put = (
                 _into_outbox(store, name, opts)
                 if outbox
-                else _into_queue(
-                    store,
-                    await destination(store, await full_name(store, name)),
-                    opts,
-                    queue_options,
-                )
+                else _into_queue(store, await destination(store, name), opts, queue_options)
             )
             rest = iter(payloads)
             while chunk := [*itertools.islice(rest, batch)]:
@@ -229,6 +225,7 @@ async def destination(store: Store, name: str) -> str:
             raise click.UsageError(
                 f"{name!r} is a named queue; pass the name of a task, or TASK@{shown(name)}"
             )
+    await mention_full_name(store, name)
     task, named = split_task_queue(name)
     if named and task in names.defaults and name not in {*names.declared, *names.defaults}:
         known = ", ".join(map(repr, sorted(names.named_queues))) or "none"

@@ -252,10 +252,9 @@ async def _sweep(
     async with opened(url) as store:
         chosen = [("queue", name) for name in queues] + [("outbox", name) for name in outboxes]
         sources: list[Selection | JobSource] = []
-        for place, (kind, given) in enumerate(chosen):
-            sources.append(await selected(store, given, outbox=kind == "outbox"))
-            chosen[place] = kind, given if kind == "outbox" else sources[-1].name
-            await mention_absence(store, *chosen[place])
+        for kind, name in chosen:
+            sources.append(await selected(store, name, outbox=kind == "outbox", exact=True))
+            await mention_absence(store, kind, name)
         if not chosen:
             known = {"queue": await store.queues(), "outbox": await store.outboxes()}
             chosen = [(kind, name) for kind, names in known.items() for name in names]

@@ -28,7 +28,7 @@ from alkstore_core.cli._render.numbers import iso_time, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
-from alkstore_core.cli._task_names import full_name, full_schedule_name
+from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 
 if TYPE_CHECKING:
@@ -261,7 +261,6 @@ async def _add(
     as_json: bool,
 ) -> None:
     async with opened(url, create=create) as store:
-        queue = await full_name(store, queue)
         await destination(store, queue)
         stored = await store.schedule(name, spec, queue, value, opts)
         names = await TaskNames.read(store)
@@ -277,7 +276,6 @@ async def _add(
 
 async def _remove(url: str | None, name: str) -> None:
     async with opened(url) as store:
-        name = await full_schedule_name(store, name)
         if not await store.unschedule(name):
             with contextlib.suppress(NotSupported):
                 if await Fleet(store).delete_task_schedule(name):
