@@ -47,6 +47,8 @@ class Server:
     excluded: Collection[str] = ()
     limits: dict[str, list[Any]] = Factory(dict)
     """The rate limit and the global concurrency of each task that has either."""
+    slots: dict[str, int] = Factory(dict)
+    """For each of those tasks, the most jobs that it would run at once without these limits."""
     busy: int | None = None
     """Its concurrency, if all its slots are in use."""
     full: dict[str, list[Any]] = Factory(dict)

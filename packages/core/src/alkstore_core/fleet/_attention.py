@@ -13,7 +13,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._blocked import longest_blocked
-from alkstore_core.fleet._causes import Causes
+from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.formatting import age, some
@@ -73,7 +73,12 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
     """Report the problems of queues and outboxes. Jobs may wait for `max_age` seconds."""
     parts = [(backing_queue(q.name) if q.kind == "outbox" else q.name, q) for q in parts_of(seen)]
     causes = await Causes.read(Records(store), [name for name, q in parts if q.stats.ready])
-    found = [each for name, queue in parts for each in _check_queue(queue, name, causes, max_age)]
+    found: list[Attention] = []
+    for name, queue in parts:
+        # A task that no worker has declared yet is known only by its jobs.
+        is_task = causes.takers.get(name) == [] and await causes.names.has_task_job(name)
+        own = causes.of(name, is_task=is_task) if queue.stats.ready else []
+        found += _check_queue(queue, own, max_age, has_reports=causes.servers is not None)
     active = {name for name, queue in parts if not queue.paused}
     blocked = (await longest_blocked(store)).values()
     stuck = [(job, waited) for job, waited in blocked if waited > max_age and job.queue in active]
@@ -90,7 +95,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
 
 
 def _check_queue(
-    queue: QueueOverview, stored: str, causes: Causes, max_age: int
+    queue: QueueOverview, causes: list[Cause], max_age: int, *, has_reports: bool
 ) -> Iterator[Attention]:
     def finding(
         code: str, text: str, advice: str = "", *commands: str, is_minor: bool = False
@@ -113,16 +118,16 @@ def _check_queue(
     elif stats.lapsed:
         text = f"has {some(stats.lapsed, 'expired claim')} that no worker has taken over"
         yield finding("lapsed", text, "check its workers")
-    for cause in causes.of(stored) if stats.ready else ():
+    for cause in causes:
         if cause.kind == "no_worker":
             text = f"has {ready} and no live worker"
             yield finding("unserved", text, cause.advice, is_minor=is_late)
-        elif cause.kind == "unreported" and causes.servers is not None and not stats.processing:
+        elif cause.kind == "unreported" and has_reports and not stats.processing:
             advice = "start one, unless Celery, a 0.1 worker or your own claim loop serves it"
             text = f"has {ready} and no live worker that reports itself"
             yield finding("unserved", text, advice, is_minor=True)
-    if is_late and stats.ready:
-        cause = causes.of(stored)[0]
+    if is_late and causes:
+        cause = causes[0]
         text = f"has a job that has been ready for {age(stats.oldest_ready_age_s)}"
         yield finding("waiting", f"{text} and waits for {cause.text}", cause.advice)
     if stats.expired:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Literal, NamedTuple
+import math
+from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from attrs import frozen
 
@@ -22,6 +23,9 @@ if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core._state.serving import Server
     from alkstore_core.spi import StoredRecord
+
+NEARLY: Final = 0.8
+"""A rate limit is taken to hold up a task only if at least this share of it is used."""
 
 CauseKind = Literal[
     "paused", "no_worker", "unreported", "rate_limit", "global_concurrency", "concurrency",
@@ -113,21 +117,22 @@ class Causes:
         return [Cause("turn", "a worker to claim it, after any jobs ahead of it")]
 
     def _limits(self, task: str, takers: list[Server]) -> list[tuple[Cause, bool]]:
+        """Return the limits that may hold up a task, each with whether it is reached right now."""
         stored, found = self.usage.get(task_key(task)), []
         declared = [each.limits[task] for each in takers if task in each.limits]
         rate, most = declared[0] if declared else (None, None)
         value = json.loads(stored.value) if stored else {}
         advice = "more workers cannot help, so raise the limit or enqueue less"
-        if rate:
+        if rate and next_start(stored, Rate(math.ceil(rate[0] * NEARLY), rate[1])):
             until = next_start(stored, Rate(*rate))
             text = f"the rate limit of task {task!r} ({Rate(*rate)})"
             found.append((Cause("rate_limit", text, advice, until), until is not None))
-        if most:
-            held = sorted(self.running.intersection(value.get("running", ())))
+        held = sorted(self.running.intersection(value.get("running", ())))
+        if most and (len(held) >= most or sum(each.slots.get(task, 0) for each in takers) >= most):
             text = f"a slot under the global concurrency limit of task {task!r} ({most})"
             cause = Cause("global_concurrency", text, advice, None, next(iter(held), None))
             found.append((cause, len(held) >= most))
-        if not found and value and any(each.named is None for each in takers):
+        if not declared and value and any(each.named is None for each in takers):
             text = f"a worker or a limit of task {task!r}; older workers do not report which"
             kind: CauseKind = "global_concurrency" if value.get("running") else "rate_limit"
             found.append((Cause(kind, text, "check its limits before you add workers"), False))

@@ -5,7 +5,8 @@ import json
 
 import pytest
 from click.testing import CliRunner
-from task_rig import reaches, running
+from task_rig import counts, reaches, running
+from waiting import until
 
 from alkstore_core import ManualClock, open_store
 from alkstore_core._records import Records, record
@@ -42,6 +43,21 @@ async def days_later(store, clock):
     """Let every record expire that no job owns."""
     await clock.advance(2 * DAY)
     await Records(store).prune()
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_attempt_that_a_middleware_retries(store):
+    """It has failed, not crashed."""
+
+    async def retry(handle, _):
+        await handle.retry("busy", 60)
+
+    app = App(store, middlewares=[retry])
+    ref = await app.task(name="pay")(lambda: None).enqueue()
+    async with running(app):
+        await until(lambda: events(store, ref))
+        await counts(store.queue("pay"), delayed=1)
+    assert [each[:2] for each in await events(store, ref)] == [("attempt 1", "failed")]
 
 
 async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):

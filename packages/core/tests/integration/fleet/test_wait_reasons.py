@@ -86,6 +86,38 @@ async def test_ready_jobs(store, clock):
         await settled(store, [await free.enqueue(), await free.enqueue()], [None, "workers_busy"])
 
 
+@in_memory
+@pytest.mark.parametrize(("slots", "kind"), [(10, "turn"), (100, "global_concurrency")])
+async def test_limits_out_of_reach(store, clock, slots, kind):
+    """A worker that reports between two quick jobs does not make a generous limit the cause."""
+    ref = await App(store).task(hang, name="t").enqueue()
+    await clock.advance(60)
+    limits = {"limits": {"t": [[1000, 1], 100]}, "slots": {"t": slots}}
+    report = record("worker/w", {"loops": [{"id": "w", "queues": ["t"], **limits}]}, 45)
+    await (await Records(store).writer()).put_records([report])
+    (reason,) = await reasons(store, ref)
+    assert (reason.kind, "rate" in reason.text) == (kind, False)
+
+
+@in_memory
+async def test_task_that_no_worker_has_declared(store):
+    """It needs a worker, and is not taken for a queue that Celery may serve."""
+    await App(store).task(hang, name="new").enqueue()
+    assert "that has the task" in (await attention(store))["new", "queue.unserved"].advice
+
+
+@in_memory
+async def test_dead_blocker(store):
+    """A dead job does not stand in the way of its group."""
+    app = App(store, grace=0)
+    task = app.task(hang, name="t")
+    refs = [await task.using(group="acme").enqueue() for _ in range(3)]
+    async with running(app):
+        await settled(store, refs, [None, "group", "group"])
+    await (await store.queue("t").claim_one("worker")).fail()
+    assert (await reasons(store, refs[2]))[0].blocker == refs[1].id
+
+
 async def test_jobs_behind_a_lock_or_group(store, clock):
     """The job in the way is named, also from another task and behind a cancelled job."""
     app = App(store, grace=0)

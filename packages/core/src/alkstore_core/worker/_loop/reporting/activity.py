@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
-from alkstore_core._state.statistics.failures import failure_record
+from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core.support.names import is_queue_of
@@ -75,6 +75,7 @@ class Activity:
         """Return the fields of `Server`: which jobs this worker takes, and whether it has room."""
         routes, busy = self.routes, self.reached(None)
         waiting = (route for route in routes if route in route.group.ready)
+        limited = self.routing.get("limits", ())
         return {
             "id": self.worker_id,
             "stopping": self.stopping,
@@ -82,6 +83,7 @@ class Activity:
                 r.queue for r in routes if not is_queue_of(r.executor.task_name or "", r.queue)
             ],
             "named": [],
+            "slots": {t: r.capacity for r in routes if (t := r.executor.task_name) in limited},
             "busy": busy and busy[1],
             "full": {} if busy else {r.queue: limit for r in waiting if (limit := self.reached(r))},
             **self.routing,
@@ -126,6 +128,14 @@ class Activity:
             self.run_times[job.queue].count(self.mark() - run.began_at)
             failures = self.failures
             has_room = failures is not None and len(failures) < MAX_FAILURES
-            if failures is not None and has_room and decision.failure and not run.ref:
+            if failures is None or not has_room:
+                return
+            if decision.failure and not run.ref:
                 write = failure_record(job, decision.failure)
+                failures[write.key] = write
+            elif run.ref and decision.outcome is Outcome.SETTLED and outcome == Outcome.RETRIED:
+                # A middleware has retried the job. Without a record, this would look like a crash.
+                began = job.claimed_at or 0
+                span = began, round(began + self.mark() - run.began_at, 3)
+                write = attempt_record(job, "failed", span, None, KEEP_S)
                 failures[write.key] = write
