@@ -185,7 +185,8 @@ class _Facts:
         if (wait := self.waits.get(ref_of(job))) is None:
             text, since = "the end of its delay", job.claimed_at or job.created_at
             if is_retry := bool(job.attempts and job.last_error):
-                text = f"its retry backoff, after attempt {job.attempts} of {job.max_attempts}"
+                # The job's row does not tell a backoff from a later snooze.
+                text = f"its next attempt, after attempt {job.attempts} of {job.max_attempts}"
             kind: Any = "retry" if is_retry else "delay"
             return WaitReason(kind=kind, text=text, since=since, until=job.run_at, can_run_now=True)
         other, kind, until, can_run_now = self._blocker(job), wait.reason, None, False

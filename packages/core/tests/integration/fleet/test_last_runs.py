@@ -5,7 +5,7 @@ import dataclasses
 
 import attrs
 import pytest
-from task_rig import running
+from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import ManualClock, StopToken
@@ -119,6 +119,9 @@ async def test_queue_schedules(store, clock):
     async with running(app), asyncio.TaskGroup() as tasks:
         tasks.create_task(Worker(store, "plain", handle).run(stop=stop))
         runs = await reach(plain="failed", task="succeeded", unserved="pending")
+        await store.queue("plain").enqueue({})  # It has the schedule's payload, but is no run.
+        await counts(store.queue("plain"), ready=0, processing=0)
+        assert (await fleet.last_runs())["plain"] == runs["plain"]
         await store.queue("plain").redrive(runs["plain"].id)
         await store.queue("unserved").cancel(runs["unserved"].id)
         await reach(plain="succeeded", task="succeeded", unserved="cancelled")
