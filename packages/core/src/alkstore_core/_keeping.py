@@ -123,10 +123,17 @@ def _keep(job: Job, published: dict[str, dict[str, Any]], own: Keep | None) -> K
 
 
 def _django_call(job: Job) -> tuple[str, dict[str, Any]] | None:
-    """Return the function that a job of `django.tasks` calls. Its parameter names are unknown."""
     if job.payload.startswith(b'{"call":{"task":'):
         with contextlib.suppress(CodecError):
-            match decode_payload(job.payload)["call"]:
-                case {"task": str(path), "args": list(args), "kwargs": dict(named), "backend": _}:
-                    return path, {"args": args, **named} if args else named
+            return django_call(decode_payload(job.payload))
+    return None
+
+
+def django_call(payload: Any) -> tuple[str, dict[str, Any]] | None:
+    """Return the function and arguments in the decoded payload of a `django.tasks` job."""
+    match payload:
+        case {"call": {"task": str(path), "args": [*args], "kwargs": {**named}, "backend": _}}:
+            names = payload["call"].get("names")  # Release 0.3 does not store them.
+            given = dict(zip(map(str, names), args, strict=False)) if type(names) is list else {}
+            return path, given | ({"args": rest} if (rest := args[len(given) :]) else {}) | named
     return None

@@ -17,7 +17,12 @@ from django.core import checks
 from django.core.exceptions import ImproperlyConfigured
 
 from alkstore_core.django._app import DjangoApp, project_app
-from alkstore_core.django._backend_hooks import QueueHooks, headers_for, remember_loop
+from alkstore_core.django._backend_hooks import (
+    QueueHooks,
+    headers_for,
+    positional_names,
+    remember_loop,
+)
 from alkstore_core.django._execution import run_task
 from alkstore_core.django._results import DECLARED, as_json, new_state, read_state, to_result
 from alkstore_core.django._tasks_api import (
@@ -94,6 +99,7 @@ class AlkstoreBackend(BaseTaskBackend):
             "priority": int(task.priority),
             "run_after": run_at and run_at.timestamp(),
             "enqueued_at": time.time(),
+            "names": positional_names(task)[: len(args)],
         }
         queue = self.queue_task(task.queue_name).using(
             priority=int(task.priority), run_at=run_at, headers=headers_for(task.module_path)

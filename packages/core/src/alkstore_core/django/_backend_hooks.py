@@ -74,6 +74,12 @@ def _by_name(path: str, args: list[Any], kwargs: dict[str, Any]) -> dict[str, An
     return {"args": args, "kwargs": kwargs}
 
 
+def positional_names(task: Any) -> list[str]:
+    """Return the names of a task's positional parameters, for searches by processes without it."""
+    given = [*inspect.signature(task.func).parameters.values()][int(task.takes_context) :]
+    return [each.name for each in given if each.kind < each.VAR_POSITIONAL]
+
+
 def headers_for(path: str) -> dict[str, str] | None:
     """Return the headers that the `on_enqueue` hooks give a new job of a task."""
     task = SimpleNamespace(name=path, hooks=project_app()._hooks)

@@ -14,6 +14,7 @@ from alkstore_core._history import ATTEMPT, ERROR
 from alkstore_core._records import PAGE, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.status import read_status
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._rerun import Reruns
@@ -71,7 +72,7 @@ class _Target(NamedTuple):
 
 @frozen
 class Plan:
-    """An action and its jobs, newest first. Jobs that match later, as its own do, are not added."""
+    """An action and its jobs. Jobs that match later, as those that it creates do, are not added."""
 
     _fleet: FleetAccess
     _action: Action
@@ -98,15 +99,25 @@ class Plan:
                 queue, parent = sys.intern(job.engine_queue), _parent(found.row)
                 target = _Target(queue, job.id, job.ref or "", job.state, ended_at, parent)
                 targets[job.ref or job.id] = target
-        if action == "rerun":  # A workflow starts its children again itself.
-            for ref in await _descendants(records, {t.ref: t.parent for t in targets.values()}):
-                del targets[ref]
+        if action in {"cancel", "rerun"}:
+            below = await _descendants(records, {t.ref: t.parent for t in targets.values()})
+            # A workflow starts its children again itself. It must be cancelled before them, or it
+            # would wake up and see them fail.
+            for ref in reversed(below):
+                target = targets.pop(ref)
+                if action == "cancel":
+                    targets[ref] = target
         return cls(fleet, action, list(targets.values()))
 
     @property
     def count(self) -> int:
         """The number of jobs."""
         return len(self._targets)
+
+    @property
+    def dead(self) -> int:
+        """How many of the jobs have failed."""
+        return sum(each.state == "failed" for each in self._targets)
 
     @property
     def bound(self) -> Bound:
@@ -145,6 +156,9 @@ class Plan:
             return await queue.redrive(target.id) is not None
         # A job's id changes if a worker applies its task's options, but its ref does not.
         job = await records.locate_job(target.ref) if target.ref else None
+        if job is None and target.parent:  # It may have been cancelled with its parent.
+            status, _ = await read_status(records, target.ref, with_result=False)
+            return status.state == "cancelled"
         return await self._fleet.cancel(queue, (job or target).id)
 
 
@@ -164,16 +178,16 @@ def _parent(row: Job | FinishedJob) -> str | None:
 
 async def _descendants(records: Records, parents: dict[str, str | None]) -> list[str]:
     """Return those of the jobs that descend from another of them. `parents` has each one's."""
-    found, reader = [], records.reader()
+    found, reader = set[str](), records.reader()
     above = {ref: parent for ref, parent in parents.items() if parent}
     while above:
-        found += [ref for ref, ancestor in above.items() if ancestor in parents]
+        found |= {ref for ref, ancestor in above.items() if ancestor in parents}
         higher: dict[str, str | None] = {}
         for refs in _batches(sorted(set(above.values()).difference(parents))):
             higher |= {ref_of(job): _parent(job) for job in await reader.locate_jobs(refs)}
             higher |= {job.ref: _parent(job) for job in await reader.get_finished(refs)}
         above = {ref: next_ for ref, ancestor in above.items() if (next_ := higher.get(ancestor))}
-    return found
+    return [ref for ref in parents if ref in found]
 
 
 async def _erase(records: Records, targets: Sequence[_Target]) -> int:

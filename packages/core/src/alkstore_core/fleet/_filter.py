@@ -45,8 +45,8 @@ class Filters(TypedDict, total=False):
     arguments: Mapping[str, object] | None
     headers: Mapping[str, str] | None
     text: str | None
-    since: Moment | None
-    until: Moment | None
+    since: Moment | str | None
+    until: Moment | str | None
     ref: str | None
 
 
@@ -115,6 +115,23 @@ def _check_text(_: object, attribute: Attribute[Any], value: object) -> None:
         raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(value)}")
 
 
+def _moment(text: Moment | str | None) -> Moment | None:
+    if not isinstance(text, str):
+        return text
+    # A shorter number is more likely a duration without its unit than a time in 1970.
+    if re.fullmatch(r"[0-9]{9,12}(\.[0-9]+)?", text):
+        return float(text)
+    with contextlib.suppress(TypeError, OverflowError):
+        return timedelta(seconds=to_seconds(text))
+    with contextlib.suppress(ValueError):
+        moment = datetime.fromisoformat(text)
+        return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+    raise InvalidArgument(
+        "since and until must be a duration such as 90m or 1d, a time such as 2026-01-31T12:00Z, "
+        f"or Unix seconds, not {quoted(text)}"
+    )
+
+
 def _check_moment(_: object, attribute: Attribute[Any], value: object) -> None:
     if isinstance(value, datetime):
         unix_time(attribute.name, value, round_up=False)
@@ -147,9 +164,9 @@ class JobFilter:
     headers: dict[str, str] = field(default=None, converter=_headers, hash=False)
     text: str | None = field(default=None, validator=_check_text)
     """Text that occurs in the arguments or the last error, ignoring case."""
-    since: Moment | None = field(default=None, validator=_check_moment)
+    since: Moment | None = field(default=None, converter=_moment, validator=_check_moment)
     """Jobs that were enqueued, ran or finished at this time or later. A `timedelta` means ago."""
-    until: Moment | None = field(default=None, validator=_check_moment)
+    until: Moment | None = field(default=None, converter=_moment, validator=_check_moment)
     """Jobs that were enqueued before this time."""
     ref: str | None = field(default=None, validator=_check_text)
     """A `TaskRef.id`."""
@@ -180,8 +197,8 @@ class JobFilter:
             arguments={name: Typed(value) for name, value in _pairs("argument", arguments).items()},
             headers=_pairs("header", headers),
             text=text or None,
-            since=_parse_moment("since", since),
-            until=_parse_moment("until", until),
+            since=(since or "").strip() or None,
+            until=(until or "").strip() or None,
             ref=(ref or "").strip() or None,
         )
 
@@ -217,20 +234,3 @@ def _pairs(kind: str, texts: Iterable[str]) -> dict[str, str]:
         if pairs.setdefault(name, value) != value:
             raise InvalidArgument(f"{kind} {quoted(name)} is given twice, but has only one value")
     return pairs
-
-
-def _parse_moment(name: str, given: str | None) -> Moment | None:
-    if not (text := (given or "").strip()):
-        return None
-    # A shorter number is more likely a duration without its unit than a time in 1970.
-    if re.fullmatch(r"[0-9]{9,12}(\.[0-9]+)?", text):
-        return float(text)
-    with contextlib.suppress(TypeError, OverflowError):
-        return timedelta(seconds=to_seconds(text))
-    with contextlib.suppress(ValueError):
-        moment = datetime.fromisoformat(text)
-        return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
-    raise InvalidArgument(
-        f"{name} must be a duration such as 90m or 1d, a time such as 2026-01-31T12:00Z, or Unix "
-        f"seconds, not {quoted(text)}"
-    )

@@ -154,7 +154,13 @@ class Search:
         self._queues = [*names.stored, *map(backing_queue, await store.outboxes())]
         if wanted.queue is not None:
             self._queues = [q for q in self._queues if wanted.queue in {q, self._home(q)[1]}]
-        self._task_needles: list[str] = []
+        self._needles = list(self._scan.needles)
+        """Those of live and dead jobs."""
+        if wanted.arguments:
+            samples = await self._records.reader().sample_payloads(self._queues)
+            if any(map(names_its_task, samples.values())):
+                # A job of `django.tasks` has its positional arguments apart from their names.
+                self._needles = [each.rpartition(":")[2].rstrip(",") for each in self._needles]
         if wanted.task is not None:
             self._queues = await self._queues_of(
                 wanted.task, is_declared=wanted.task in self._homes
@@ -164,7 +170,7 @@ class Search:
         if (own := [q for q in self._queues if task in {q, self._home(q)[0]}]) or is_declared:
             return own
         # The name may be that of a `django.tasks` or Celery task, which only payloads have.
-        self._task_needles = words_of(task)
+        self._needles[:0] = words_of(task)
         samples = await self._records.reader().sample_payloads(self._queues)
         return [q for q in self._queues if q not in samples or names_its_task(samples[q])]
 
@@ -186,7 +192,7 @@ class Search:
         scan = self._scan
         if not (at.id and self._queues and {"pending", "running", "failed"} & {*scan.states}):
             return [], Cursor(0, _END)
-        scan = scan._replace(needles=[*self._task_needles, *scan.needles])
+        scan = scan._replace(needles=self._needles)
         jobs, floor = await self._records.reader().search_jobs(scan, self._queues, at.id)
         found, position = [], at.position
         for job in jobs:

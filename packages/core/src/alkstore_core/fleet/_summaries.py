@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import frozen
 
 from alkstore_core._codec import accelerated
+from alkstore_core._keeping import django_call
 from alkstore_core._records import ref_of
 from alkstore_core._state import keys
 from alkstore_core.errors import CodecError
@@ -123,11 +124,9 @@ def names_its_task(payload: bytes) -> bool:
 def _inner_call(payload: Any) -> tuple[str, Any] | None:
     """Return the task and arguments in a job of `django.tasks` or a message of Celery."""
     match payload:
-        case {"call": {"task": str(path), "args": args, "kwargs": dict(kwargs), "backend": _}}:
-            return path, ({"args": args} if args else {}) | kwargs
         case {"headers": {"task": str(name)}, "properties": {"delivery_info": _}}:
             return name, payload
-    return None
+    return django_call(payload)
 
 
 def _decoded(payload: bytes) -> Any:

@@ -115,7 +115,7 @@ async def test_one_search_covers_every_state(app, store, fleet, invoice, clock):
         ({"text": "4_11"}, []),
         ({"text": "\0"}, []),
         ({"text": "4711"}, [cancelled, dead, done]),
-        ({"task": invoice, "since": timedelta(seconds=5)}, [waiting, busy, cancelled]),
+        ({"task": invoice, "since": "5s"}, [waiting, busy, cancelled]),
         ({"until": datetime.fromtimestamp(clock.now() - 5, UTC)}, [dead, done]),
         ({"ref": done.id}, [done]),
         ({"ref": dead.id, "state": "pending"}, []),
@@ -199,7 +199,8 @@ async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
     """Django's tasks, Celery's messages and outboxes are found, also by an engine's defaults."""
     if defaults:
         monkeypatch.setattr(SqlSession, "search_jobs", SearchSession.search_jobs)
-    call = {"task": "shop.tasks.mail", "args": [], "kwargs": {"to": "ada"}, "backend": "default"}
+    call = {"task": "shop.tasks.mail", "args": ["ada"], "kwargs": {}, "backend": "default"}
+    call |= {"names": ["to"]}
     opts = EnqueueOpts(headers={"alkstore-ref": "a" * 32})
     await store.queue("default").enqueue({"call": call}, opts)
     message = {"headers": {"task": "proj.add"}, "properties": {"delivery_info": {}}}
@@ -236,7 +237,7 @@ async def test_bad_input_is_rejected(fleet):
     """No mistake in a filter is taken for "no filter"."""
     for filters in [
         *({"state": "lost"}, {"state": ""}, {"task": ""}, {"text": ""}, {"ref": "17"}),
-        *({"since": datetime(2026, 1, 1)}, {"until": float("nan")}, {"since": "soon"}),  # noqa: DTZ001
+        *({"since": datetime(2026, 1, 1)}, {"until": float("nan")}, {"since": ""}),  # noqa: DTZ001
         *({"arguments": {"a": object()}}, {"headers": {"a": 1}}, {"limit": 0}, {"after": "x"}),
     ]:
         with pytest.raises(InvalidArgument):
@@ -339,6 +340,37 @@ async def test_rerunning_a_workflow_runs_its_descendants_once(app, fleet):
     assert await fleet.rerun_matching(arguments={"order": 1}) == BulkResult(1, 0)
     await drain(app)
     assert charged == [1, 1]
+
+
+@in_memory
+@pytest.mark.parametrize("action", ["cancel", "redrive"])
+async def test_acting_on_a_workflow_and_its_child(app, fleet, action):
+    """The parent does not see its child cancelled, and a redriven child runs once."""
+    runs = []
+
+    @app.task(name="child")
+    async def child() -> None:
+        runs.append(1)
+        if len(runs) == 1:
+            raise Fail("once")
+
+    @app.task(name="parent")
+    async def parent() -> None:
+        await current_job().call("child", child.using(delay=DAY * (action == "cancel")).bind())
+
+    ref = await parent.enqueue()
+    async with running(app):
+        if action == "cancel":
+            await until(lambda: refs(fleet, task=child))
+            await reaches(ref, state="pending")
+            assert await fleet.cancel_matching(all=True) == BulkResult(2, 0)
+            await reaches(ref, state="cancelled")
+            assert runs == await refs(fleet, state="failed") == []
+        else:
+            await reaches(ref, state="failed")
+            await fleet.redrive_matching(all=True)
+            await reaches(ref, state="succeeded")
+            assert runs == [1, 1]
 
 
 @in_memory

@@ -49,12 +49,14 @@ def test_listing(refs):
     assert second["arguments"] == {"order": 4711}
     assert refs[2] in (table := cli("search"))
     assert "\x1b" not in table
+    assert "no task 'invoce' is known; did you mean 'shop.invoice'?" in cli("search --task invoce")
 
 
 def test_actions(refs):
     """An action shows the count, and changes nothing unless it is confirmed."""
     assert "Run 2 jobs again?" in cli("search --arg order=4711 --rerun", 1, "n\n")
     assert cli("search --count") == "3\n"
+    assert "applies only to dead jobs" in cli("search --all --redrive")
     assert "2 jobs enqueued again" in cli("search --arg order=4711 --rerun", 0, "y\n")
     new = printed(f"rerun {refs[2]}")[0]["new_ref"]
     assert "has not finished" in cli(f"rerun {new}", 1)

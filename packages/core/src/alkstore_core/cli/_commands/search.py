@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import difflib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
@@ -10,6 +12,7 @@ import click
 
 from alkstore_core import InvalidArgument
 from alkstore_core._records import Records
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id
 from alkstore_core.cli._open_store import opened, run
@@ -26,20 +29,26 @@ from alkstore_core.fleet._bulk import Action, Plan
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core import Store
     from alkstore_core.fleet import JobSummary
 
 _PAGE: Final = 50
-_ACTIONS: Final[dict[Action, tuple[str, str]]] = {
-    "cancel": ("Cancel {}?", "cancelled"),
-    "redrive": ("Redrive {}?", "redriven"),
-    "rerun": ("Run {} again?", "enqueued again"),
-    "delete": ("Permanently delete {}?", "deleted"),
+_ACTIONS: Final[dict[Action, tuple[str, str, str]]] = {
+    "cancel": ("Cancel {}?", "cancelled", "pending and running jobs"),
+    "redrive": ("Redrive {}?", "redriven", "dead jobs"),
+    "rerun": ("Run {} again?", "enqueued again", "finished and dead jobs of tasks"),
+    "delete": ("Permanently delete {}?", "deleted", "kept jobs; see also `alkstore dead purge`"),
 }
-"""The question and the report of each action."""
+"""The question and the report of each action, and the jobs that it applies to."""
+
+_STAYS_DEAD: Final = (
+    "a rerun leaves a dead job as it is, so a later redrive would run it once more; "
+    "redrive is the usual way to retry one"
+)
 
 _COLUMNS: Final = (
     *(Column("job"), Column("task", long=True, wrap=True), Column("queue"), Column("state")),
-    *(Column("enqueued"), Column("finished")),
+    *(Column("enqueued"), Column("finished"), Column("worker", long=True)),
     *(Column("arguments", long=True), Column("waiting for, or error", long=True)),
 )
 
@@ -112,6 +121,7 @@ def search(
             if where.task is not None:
                 kept = await Records(store).reader().finished_tasks()
                 where = attrs.evolve(where, task=await full_name(store, where.task, kept))
+                await _mention_similar(store, where.task or "", kept)
             mention_shards()
             fleet = Fleet(store)
             if actions:
@@ -144,7 +154,10 @@ def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
 
     async def work() -> str:
         async with opened(url) as store:
-            return ref_id(await Fleet(store).rerun(ref))
+            new = await Fleet(store).rerun(ref)
+            if await Fleet(store).count_matching(ref=ref, action="redrive"):
+                say(_STAYS_DEAD)
+            return ref_id(new)
 
     try:
         new = run(work())
@@ -154,6 +167,18 @@ def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
         emit({"ref": ref_id(ref), "new_ref": new})
     else:
         click.echo(new)
+
+
+async def _mention_similar(store: Store, task: str, kept: Sequence[str]) -> None:
+    """Point out a misspelt task. One of Celery or `django.tasks` may be known only by its jobs."""
+    known = {*await (await TaskNames.read(store)).all(), *kept}
+    with contextlib.suppress(SearchTimeout):
+        if task in known or await Fleet(store).search(task=task, limit=1):
+            return
+        spellings = {name.rpartition(".")[2]: name for name in known} | {n: n for n in known}
+        close = sorted({spellings[each] for each in difflib.get_close_matches(task, spellings)})
+        hint = f"; did you mean {' or '.join(map(repr, close))}?" if close else ""
+        say(f"no task {task!r} is known{hint}")
 
 
 async def _list(
@@ -192,19 +217,25 @@ def _row(job: JobSummary) -> list[str]:
         ref_id(job.ref) if job.ref else str(job.id),
         *(job.task or "-", job.queue or "-", job.state, iso_time(int(job.enqueued_at))),
         iso_time(None if job.finished_at is None else int(job.finished_at)),
+        job.worker or "-",
         json.dumps(job.arguments, ensure_ascii=False)[:1000],
         str(job.waiting_for or job.error or "-")[:1000],
     ]
 
 
 async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_json: bool) -> None:
-    question, verb = _ACTIONS[action]
+    question, verb, scope = _ACTIONS[action]
     plan = await Plan.read(fleet, action, where)
+    if action == "rerun" and plan.dead:
+        say(f"this includes {some(plan.dead, 'dead job')}; {_STAYS_DEAD}")
     if plan.count:
         ask(question.format(some(plan.count, "job")), yes=yes)
+    else:
+        say(f"--{action} applies only to {scope}")
     result = await plan.apply()
     if as_json:
         emit({"action": action, **attrs.asdict(result)})
     else:
-        skipped = f", {result.skipped} skipped" if result.skipped else ""
+        why = "changed meanwhile" + (", or cannot run again now" if action == "rerun" else "")
+        skipped = f", {result.skipped} skipped ({why})" if result.skipped else ""
         click.echo(f"{some(result.done, 'job')} {verb}{skipped}")

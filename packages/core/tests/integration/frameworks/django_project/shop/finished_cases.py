@@ -4,8 +4,15 @@ from django.db import connection
 from django.test import TestCase
 
 from alkstore_core.django import app
+from alkstore_core.fleet import Fleet
+from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_mem.testing import drain
 from shop.jobs import add
+
+
+async def cancel_by_argument(records):
+    """Cancel a job as a process without Django would, by an argument that was positional."""
+    await Fleet(records.store).cancel_matching(arguments={"a": 3}, state="pending")
 
 
 class Kept(TestCase):
@@ -15,7 +22,8 @@ class Kept(TestCase):
         """A job that succeeds and one that is cancelled have their arguments by name."""
         add.enqueue(1, b=2)
         drain(app)
-        app.ref(add.enqueue(3, b=4).id).cancel_sync()
+        waiting = app.ref(add.enqueue(3, b=4).id)
+        call_sync(waiting._home.open_sync(), cancel_by_argument)
         schema = "alkstore." if connection.vendor == "postgresql" else ""
         with connection.cursor() as cursor:
             cursor.execute(
