@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 from typing import TYPE_CHECKING
 
@@ -10,6 +11,7 @@ import click
 from alkstore_core._selection import select
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.fleet import Fleet, SearchTimeout
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -47,9 +49,22 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
         say(f"{name!r} is an outbox, not a queue: add --outbox")
     elif kind == "outbox" and name in await store.queues():
         say(f"{name!r} is a queue, not an outbox: omit --outbox")
+    elif kind == "queue" and (shared := await _shared_queue(store, name)):
+        say(
+            f"{name!r} is a task of django.tasks or Celery, which shares the queue {shared!r}; "
+            "use that name, or `alkstore search --task` for its jobs"
+        )
     else:
         say(absence(kind, name, known))
     return True
+
+
+async def _shared_queue(store: Store, task: str) -> str | None:
+    """Return the queue of a task's latest job, if that queue is not the task's own."""
+    with contextlib.suppress(SearchTimeout):
+        for job in await Fleet(store).search(task=task, limit=1, timeout=0.5):
+            return job.engine_queue if job.engine_queue.partition("@")[0] != task else None
+    return None
 
 
 def absence(kind: str, name: str, known: Sequence[str]) -> str:

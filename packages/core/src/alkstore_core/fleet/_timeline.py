@@ -124,10 +124,10 @@ def _attempts(attempts: list[_Attempt], lost: _Attempt) -> Iterator[TimelineEven
 
 def _attempt(fields: _Attempt) -> TimelineEvent:
     state = "failed" if fields["state"] == "dead" else fields["state"]
-    return _event("attempt", f"attempt {fields['attempt']}", state, fields)
+    return _entry("attempt", f"attempt {fields['attempt']}", state, fields)
 
 
-def _event(kind: Any, name: str, state: str, fields: dict[str, Any]) -> TimelineEvent:
+def _entry(kind: Any, name: str, state: str, fields: dict[str, Any]) -> TimelineEvent:
     return TimelineEvent(
         kind=kind,
         name=name,
@@ -145,7 +145,7 @@ def _checkpoints(
     tries = [each for part, each in run.history.items() if part.startswith(ATTEMPT + "step")]
     for step in flow.steps:
         own = sorted((each for each in tries if each["name"] == step.name), key=lambda e: e["n"])
-        yield from (_event("step", step.name, "failed", each) for each in own)
+        yield from (_entry("step", step.name, "failed", each) for each in own)
         if own and step.state in {"failed", "unfinished"}:
             continue
         event = TimelineEvent(

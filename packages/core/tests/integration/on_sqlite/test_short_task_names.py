@@ -67,3 +67,10 @@ def test_queue_with_the_exact_name(store):
     """It takes precedence, also while it is empty and its workers are down."""
     store.call(Deaths(store._store, "emails").unreported)
     assert "queue 'emails' paused" in cli("pause emails")
+
+
+def test_task_that_shares_a_queue(store):
+    """A task of `django.tasks` cannot be paused alone, so the command names its queue."""
+    call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
+    store.queue("default").enqueue({"call": call})
+    assert "shares the queue 'default'" in cli("pause shop.receipt")

@@ -52,7 +52,10 @@ class _ListByDefault(click.Group):
 @json_option
 @url_option
 def locks(url: str | None, *, as_json: bool) -> None:
-    """List the locks that are held, including the scheduler's."""
+    """List the locks that are held, including the scheduler's.
+
+    A task's `lock` is not listed. `alkstore jobs TASK` names the job that holds it.
+    """
     run(_locks(url, as_json=as_json))
 
 
