@@ -52,6 +52,7 @@ def declare(store, calls):
 async def test_commands(tmp_path, monkeypatch):
     """Commands show steps and waits but no far date, and `signal` says why it is refused."""
     monkeypatch.setenv("ALKSTORE_URL", url := f"sqlite:///{tmp_path}/app.db")
+    monkeypatch.setenv("COLUMNS", "300")
     async with open_store(url) as store:
         app, work = declare(store, [])
         late = await work.using(group="\x1b[31m").enqueue("late")
