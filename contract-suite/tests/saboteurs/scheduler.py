@@ -80,11 +80,11 @@ def fired(**changes):
     """A schedule that fires is taken for one with other fields."""
     return core(
         "_scheduler:_Runner._fire_one",
-        lambda real, self, session, plan, now: real(
+        lambda real, self, session, plan, *rest: real(
             self,
             session,
             evolve(plan, **{name: change(plan) for name, change in changes.items()}),
-            now,
+            *rest,
         ),
     )
 
@@ -123,10 +123,10 @@ async def _undone_by_release(real, name, token, **wake):
     return await real.release_lock(name, token, **wake)
 
 
-async def _picky(real, self, session, plan, now):
+async def _picky(real, self, session, plan, now, runs):
     if plan.priority < -(2**62):
         raise DatabaseError("out of range")
-    return await real(self, session, plan, now)
+    return await real(self, session, plan, now, runs)
 
 
 async def _standby_fires(real, self):

@@ -72,7 +72,7 @@ class Executor:
         has_middlewares: bool = False,
     ) -> None:
         self.label: str = labelled(label)
-        self.call: Callable[[Run], Awaitable[object]] = call
+        self.call = call
         self.is_async = is_async
         self.timeout = timeout
         self.concurrency: int = concurrency

@@ -71,17 +71,16 @@ class TaskExecutor(Executor):
         concurrency: int = 1,
     ) -> None:
         self._middlewares = (*middlewares, *task.middlewares)
+        self._keeper = Keeper(task, host, task.keep_finished) if task.keep_finished else None
+        call = self._wrapped if self._middlewares else self._invoke
         super().__init__(
             f"task {task.name!r}",
-            self._wrapped if self._middlewares else self._invoke,
+            call if self._keeper is None else partial(self._keeper.call, call),
             is_async=task.is_async,
             timeout=task.timeout or timeout,
             concurrency=task.concurrency or concurrency,
             has_middlewares=bool(self._middlewares),
         )
-        self._keeper = Keeper(task, host, task.keep_finished) if task.keep_finished else None
-        if self._keeper is not None:
-            self.call = partial(self._keeper.call, self.call)
         self.task = task
         self.wake: Topic | None = (
             None if task.keep_result is None else keys.result_channel(task.name)
