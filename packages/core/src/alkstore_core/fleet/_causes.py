@@ -81,7 +81,7 @@ class Causes:
         )
 
     def stops(self, queue: str, *, is_task: bool = False) -> list[Cause]:
-        """Return the causes that last until somebody acts: pauses, and the lack of a worker."""
+        """Return the causes that last until an operator acts: pauses, and the lack of a worker."""
         found = [
             Cause("paused", f"the end of the pause of {self._label(name)}", "resume it")
             for name in pauses_of(queue, self.pairs.get(queue, ()), self.paused)
