@@ -77,7 +77,9 @@ def test_a_live_store_of_ours_is_not_joined_by_turso(tmp_path, path, spawn, othe
     turso.stop()
 
 
-@pytest.mark.parametrize("names", [("real", "link"), ("link", "real")])
+@pytest.mark.parametrize(
+    "names", [("real", "link"), pytest.param(("link", "real"), marks=pytest.mark.repeat)]
+)
 @pytest.mark.parametrize("order", [("sqlite3", "turso"), ("turso", "sqlite3")])
 def test_a_link_in_place_of_the_file_hides_nobody(tmp_path, spawn, names, order):
     """Logs and guards lie beside the file itself: else both would be let in, and rows vanish."""

@@ -97,7 +97,11 @@ async def consume(queue, ledger, chance) -> None:
 @pytest.mark.once
 @pytest.mark.parametrize(
     "drivers",
-    [["sqlite3"], ["turso"], ["sqlite3", "turso", "turso", "sqlite3"]],
+    [
+        pytest.param(["sqlite3"], marks=pytest.mark.repeat),
+        pytest.param(["turso"], marks=pytest.mark.repeat),
+        ["sqlite3", "turso", "turso", "sqlite3"],
+    ],
     ids=["sqlite3", "turso", "in turn"],
 )
 async def test_a_killed_owner_keeps_its_word(tmp_path, drivers, spawn):
