@@ -5,7 +5,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from celery import Celery, group
+from celery import Celery, group, signals
 from celery.app.task import Context
 from celery.exceptions import WorkerLostError
 from celery_rig import until
@@ -91,6 +91,24 @@ def test_a_chord_sends_its_body_once(rig):
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(lambda index: finish(rig, index), [7, 7, 3, 1, 0, 2, 6, 3, 5, 4, 4, 4, 0]))
     assert ["([0, 1, 2, 3, 4, 5, 6, 7],)"] == bodies(rig)
+
+
+def test_a_publish_signal_uses_the_chords_connection(postgres_url, rigs):
+    """A receiver that marks the body as sent must not wait for the pool's only connection."""
+    rig = rigs(f"{postgres_url}?pool_size=1", settings={"result_backend_max_retries": 0})
+    backend = rig.app.backend
+
+    def mark_as_sent(headers, **_):
+        if backend.get_state(headers["id"]) == "PENDING":
+            backend.store_result(headers["id"], None, "SENT")
+
+    backend.set_chord_size("g", 1)
+    signals.after_task_publish.connect(mark_as_sent)
+    try:
+        finish(rig, 0)
+    finally:
+        signals.after_task_publish.disconnect(mark_as_sent)
+    assert ("SENT", ["([0],)"]) == (backend.get_state("body"), bodies(rig))
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):

@@ -112,7 +112,9 @@ class ResultBackend(KeyValueStoreBackend):
         names = list(map(_name, keys))
         is_group = bool(names) and self._is_group(names[0])
         # Prefer the caller's connection, because a pooler may have no second one.
-        join = self._shares_transaction() and (is_group or self.database.can_poll_in_transaction())
+        join = self._shares_transaction() and (
+            is_group or self._owns_transaction() or self.database.can_poll_in_transaction()
+        )
         found = self._retry(
             lambda: self.database.read(lambda to: values(to).get_many(names), join=join)
         )
@@ -260,8 +262,18 @@ class ResultBackend(KeyValueStoreBackend):
                 await prune_expired(target)
             await work(target)
 
-        join = (canvas or self.database.is_sqlite) and self._shares_transaction()
+        must_join = canvas or self.database.is_sqlite or self._owns_transaction()
+        join = must_join and self._shares_transaction()
         self._retry(lambda: self.database.write(write, join=join))
+
+    def _owns_transaction(self) -> bool:
+        """Return whether the caller is in the backend's own transaction, sending a chord's body.
+
+        Receivers of Celery's publish signals run there. Their calls must join it, or they would
+        wait forever for a second connection when the pool has none.
+        """
+        scope, url = transactions.current.get(), self.database.url
+        return scope is not None and scope.url == url and scope.covers(url)
 
     def _shares_transaction(self) -> bool:
         """Return whether the result backend may join the caller's transaction.
