@@ -11,6 +11,7 @@ from celery import chord
 from celery.exceptions import ChordError, NotRegistered, TaskRevokedError
 from celery_rig import PATIENCE, receive, until
 from kombu import Queue
+from kombu.exceptions import OperationalError
 from kombu.serialization import registry
 
 from alkstore_celery import DeadMessageError, _deaths, _revokes
@@ -119,6 +120,26 @@ def test_an_interrupted_report_is_finished(url, rigs, monkeypatch, caplog):
     assert isinstance(result.result, ChordError)
     assert [] == rig.store.call(deaths.unreported)
     assert 1 == caplog.text.count("]: job")
+
+
+@pytest.mark.parametrize(("error", "unreported"), [(KeyError, 0), (OperationalError, 1)])
+def test_errbacks_are_repeated_only_after_an_outage(rigs, tmp_path, monkeypatch, error, unreported):
+    """Before Celery 5.7, an errback's own exception reaches the code that reports the death."""
+    rig = rigs(f"sqlite:///{tmp_path}/app.db", max_deliveries=1)
+    result = rig.send("echo", 1, link_error=rig.sig("echo"))
+    use_deliveries(rig, None)
+    consumer = SimpleNamespace(app=rig.app, event_dispatcher=None)
+    deaths = Deaths(rig.store.wrapped, "celery")
+    (job,) = rig.store.call(deaths.unreported)
+
+    def fail(*_):
+        raise error
+
+    monkeypatch.setattr(type(rig.app.backend), "_call_task_errbacks", fail)
+    with rig.app.connection() as connection:
+        _deaths.report(consumer, connection.default_channel, deaths, job)
+    assert isinstance(result.result, DeadMessageError)
+    assert unreported == len(rig.store.call(deaths.unreported))
 
 
 @slow

@@ -11,6 +11,7 @@ NAMES = {
     "billiard.pool": ["SIG_SOFT_TIMEOUT", "soft_timeout_sighandler"],
     "celery.app.trace": ["fast_trace_task", "trace_task_ret"],
     "celery.backends.base:KeyValueStoreBackend": [
+        "_call_task_errbacks",
         "_ensure_not_eager",
         "_get_result_meta",
         "_store_result",

@@ -9,12 +9,12 @@ from celery import states
 from celery.app.task import Context
 from celery.backends.base import DisabledBackend
 from celery.exceptions import NotRegistered, TaskError
-from kombu.exceptions import KombuError
+from kombu.exceptions import KombuError, OperationalError
 from kombu.serialization import prepare_accept_content
 
 from alkstore_celery._backend import Backend
 from alkstore_celery._background import log
-from alkstore_celery._database import values
+from alkstore_celery._database import UnavailableError, values
 from alkstore_celery._leases import REJECTED
 from alkstore_celery._messages import from_payload
 
@@ -99,7 +99,24 @@ def _fail(consumer: Any, request: Any, error: Exception, *, rejected: bool) -> N
     # Celery rejects some tasks after failing them. Without a stored result, assume that it has.
     has_failed = rejected and task and not (is_stored and is_readable)
     backend.mark_as_failure(
-        request.id, error, request=request, store_result=is_stored, call_errbacks=not has_failed
+        request.id, error, request=request, store_result=is_stored, call_errbacks=False
     )
+    if request.errbacks and not has_failed:
+        _call_errbacks(backend, request, error)
     if consumer.event_dispatcher:
         consumer.event_dispatcher.send("task-failed", uuid=request.id, exception=repr(error))
+
+
+def _call_errbacks(backend: Any, request: Any, error: Exception) -> None:
+    """Call or send a task's errbacks, and raise only for an outage.
+
+    Celery before 5.7 does not catch an errback's exception. The report would be repeated for days,
+    and call the errbacks each time.
+    """
+    call = backend._call_task_errbacks  # noqa: SLF001 - no public method calls only the errbacks.
+    try:
+        call(request, error, None)
+    except (OperationalError, UnavailableError):
+        raise
+    except Exception:  # noqa: BLE001 - raised by the application's code.
+        log.exception("an errback of task %s[%s] raised", request.task, request.id)
