@@ -29,6 +29,8 @@ _TRACE: Final = re.compile(
     r"traceparent|tracestate|baggage|b3|x-b3-.*|uber-trace-id|x-amzn-trace-id|sentry-trace",
     re.IGNORECASE,
 )
+_INHERITED: Final = (ALERT_HEADER, keys.SCHEDULED_HEADER)
+"""The reserved headers that are part of the call."""
 _OPTIONS: Final = {
     keys.LOCK_HEADER: ("lock", str),
     keys.TIMEOUT_HEADER: ("timeout", float),
@@ -115,7 +117,7 @@ def _options_of(job: Job, queue: str | None) -> CallOptions:
     options["headers"] = {
         name: value
         for name, value in headers.items()
-        if name == ALERT_HEADER or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
+        if name in _INHERITED or not (keys.is_reserved(name) or _TRACE.fullmatch(name))
     }
     if keys.UNIQUE_HEADER in headers:
         options["unique_until"] = "started"

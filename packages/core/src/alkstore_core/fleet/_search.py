@@ -15,7 +15,9 @@ import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import unquote
 
+from alkstore_core._records import ref_of
 from alkstore_core._state import keys
+from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.fleet._access import stored_ref
@@ -185,7 +187,24 @@ class Search:
             row, summary = kept[0], summarize_finished(kept[0])
         else:
             return []
-        return [Found(Cursor(0, _END), summary, row)] if self._matches(summary) else []
+        matches = self._matches(summary, has_run=bool(job and await self._retried([job])))
+        return [Found(Cursor(0, _END), summary, row)] if matches else []
+
+    async def _retried(self, jobs: Sequence[Job]) -> set[int]:
+        """Return the ids of the older waiting jobs whose last attempt ended at `since` or later.
+
+        A job's row has only the time of its next attempt. That decides if there is no record of
+        the last one, as in a plain queue.
+        """
+        since = self._scan.since
+        jobs = [j for j in jobs if j.attempts and j.created_at < since <= j.run_at]
+        ids = {job.id for job in jobs if job.died_at is None}
+        attempts = {attempt_key(job): job.id for job in jobs if ref_of(job)}
+        with contextlib.suppress(NotSupported):
+            async for stored in self._records.get_many(list(attempts)):
+                if (json.loads(stored.value)["to"] or since) < since:
+                    ids.discard(attempts[stored.key])
+        return ids
 
     async def _unfinished(self, at: Cursor) -> tuple[list[Found], Cursor]:
         """Return the next live and dead matches, newest last, and the end of their stretch."""
@@ -194,9 +213,10 @@ class Search:
             return [], Cursor(0, _END)
         scan = scan._replace(needles=self._needles)
         jobs, floor = await self._records.reader().search_jobs(scan, self._queues, at.id)
-        found, position = [], at.position
+        found, position, retried = [], at.position, await self._retried(jobs)
         for job in jobs:
-            if self._matches(summary := summarize(job, *self._home(job.queue), self._now)):
+            summary = summarize(job, *self._home(job.queue), self._now)
+            if self._matches(summary, has_run=job.id in retried):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
                 found.append(Found(Cursor(job.id, position), summary, job))

@@ -153,15 +153,15 @@ class Matcher:
         self.since, self.until = wanted.period(now)
         self._arguments = {name: readings(value) for name, value in wanted.arguments.items()}
 
-    def __call__(self, job: JobSummary) -> bool:
-        """Return whether the job matches."""
+    def __call__(self, job: JobSummary, *, has_run: bool = False) -> bool:
+        """Return whether the job matches. `has_run` says that an attempt ended after `since`."""
         wanted = self._wanted
         return (
             (not wanted.state or job.state in wanted.state)
             and wanted.task in {None, job.task or job.engine_queue}
             and wanted.queue in {None, job.queue, job.engine_queue}
             and job.enqueued_at < self.until
-            and self._is_recent(job)
+            and (has_run or self._is_recent(job))
             and wanted.headers.items() <= job.headers.items()
             and (not self._arguments or self._has_arguments(job))
             and (wanted.text is None or _has_text(job, wanted.text.lower()))

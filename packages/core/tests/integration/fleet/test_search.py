@@ -173,6 +173,17 @@ async def test_since_finds_a_job_that_was_enqueued_long_before_it_ran(store, fle
     assert await refs(fleet, ref=brief.id) == []
 
 
+async def test_since_finds_an_old_job_that_waits_for_a_retry(app, fleet, clock):
+    """The time of its last attempt counts, not that of its enqueue or of its next attempt."""
+    ref = await app.task(lambda: 1 / 0, name="t", backoff=3600).enqueue()
+    await clock.advance(DAY)
+    async with running(app):
+        await reaches(ref, state="pending", attempts=1)
+    await clock.advance(120)
+    assert await refs(fleet, since="3m") == await refs(fleet, since="3m", ref=ref.id) == [ref.id]
+    assert await refs(fleet, since="1m") == []
+
+
 @in_memory
 async def test_arguments_match_as_the_task_stores_them(app, fleet):
     """Typed values and `**` keywords match, but the keys of a dict argument do not."""
@@ -284,6 +295,24 @@ async def test_rerun_repeats_the_call(store, fleet):
     assert second.headers == first.headers | {"alkstore-ref": new, "hooked": "yes"}
     with pytest.raises(InvalidArgument, match="there is no job"):
         await fleet.rerun("0" * 32)
+
+
+@in_memory
+async def test_rerun_keeps_the_scheduled_time(app, fleet, clock):
+    """A periodic job runs again for the same period, and is not the schedule's last run."""
+    times = []
+    app.task(lambda: times.append(current_job().scheduled_at), name="report", every=365 * DAY)
+    async with running(app):
+        await until(fleet.periodic)
+        await fleet.run_periodic("report")
+        await until(lambda: refs(fleet, state="succeeded"))
+    before = await fleet.periodic()
+    await clock.advance(5)
+    await fleet.rerun_matching(task="report")
+    await drain(app)
+    assert times[0] is not None
+    assert times == [times[0]] * 2
+    assert await fleet.periodic() == before
 
 
 @pytest.mark.usefixtures("short_steps")

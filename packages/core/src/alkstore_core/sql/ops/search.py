@@ -119,7 +119,8 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
     if table is jobs:
         claimed, is_expired = unindexed(c.state) == PROCESSING, c.expires_at + ZERO <= NOW
         died_at: ColumnElement[int] = cast(null(), BigInteger).label("died_at")
-        latest = or_(claimed, c.created_at >= _since, is_expired)
+        retried = and_(c.attempts > ZERO, c.run_at + ZERO >= _since)
+        latest = or_(claimed, c.created_at >= _since, is_expired, retried)
         wanted = or_(_wants("pending"), claimed, is_expired)
     else:
         died_at = c.died_at
