@@ -1,9 +1,9 @@
-"""A loopback proxy for Postgres that delays traffic and counts statements."""
+"""A loopback proxy that delays traffic and counts Postgres statements."""
 
 import asyncio
 import selectors
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, closing, suppress
+from collections.abc import AsyncIterator, Iterator
+from contextlib import closing, contextmanager, suppress
 from typing import Any
 
 from sqlalchemy import make_url
@@ -20,7 +20,7 @@ async def _requests(reader: asyncio.StreamReader, statements: Any) -> AsyncItera
         size = 5
 
 
-async def _replies(reader: asyncio.StreamReader) -> AsyncIterator[bytes]:
+async def _chunks(reader: asyncio.StreamReader) -> AsyncIterator[bytes]:
     while data := await reader.read(1 << 18):
         yield data
 
@@ -50,8 +50,10 @@ def _serve(host: str, port: int, delay: float, statements: Any, pipe: Any) -> No
     async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         server_reader, server_writer = await asyncio.open_connection(host, port)
         await asyncio.gather(
-            _forward(_requests(reader, statements), server_writer, delay),
-            _forward(_replies(server_reader), writer, delay),
+            _forward(
+                _chunks(reader) if delay else _requests(reader, statements), server_writer, delay
+            ),
+            _forward(_chunks(server_reader), writer, delay),
         )
 
     # epoll rounds timeouts up to whole milliseconds; select does not, but takes only 1,024 sockets.
@@ -62,12 +64,15 @@ def _serve(host: str, port: int, delay: float, statements: Any, pipe: Any) -> No
     loop.run_forever()
 
 
-@asynccontextmanager
-async def proxy(url: str, round_trip: float = 0.0) -> AsyncIterator[tuple[str, Any]]:
-    """Yield a URL that adds `round_trip` seconds, and a statement counter (read its `value`)."""
+@contextmanager
+def proxy(url: str, round_trip: float = 0.0) -> Iterator[tuple[str, Any]]:
+    """Yield a URL that adds `round_trip` seconds, and a counter (read its `value`).
+
+    Statements are counted only without a delay. With one, any protocol works.
+    """
     target = make_url(url)
     if not target.host:
-        raise ValueError("the proxy needs a Postgres URL with a TCP host")
+        raise ValueError("the proxy needs a URL with a TCP host")
     statements = CONTEXT.RawValue("q")
     ours, theirs = CONTEXT.Pipe()
     arguments = (target.host, target.port or 5432, round_trip / 2, statements, theirs)
@@ -75,10 +80,25 @@ async def proxy(url: str, round_trip: float = 0.0) -> AsyncIterator[tuple[str, A
     process.start()
     theirs.close()
     try:
-        local = target.set(host="127.0.0.1", port=await asyncio.to_thread(ours.recv))
-        local = local.update_query_dict({"sslmode": "disable"})
+        local = target.set(host="127.0.0.1", port=ours.recv())
+        if local.drivername != "redis":
+            local = local.update_query_dict({"sslmode": "disable"})
         yield local.render_as_string(hide_password=False), statements
     finally:
         process.terminate()
         process.join()
         ours.close()
+
+
+@contextmanager
+def hosted(url: str) -> Iterator[str]:
+    """Yield a URL that adds 1 ms to each round trip and, on Postgres, 3 ms to each commit."""
+    if not url.startswith("redis"):
+        import psycopg.sql  # noqa: PLC0415 - The SQLite workloads run without it.
+
+        with psycopg.connect(url) as connection:
+            for setting in ("commit_delay = 3000", "commit_siblings = 0"):
+                alter = psycopg.sql.SQL(f"ALTER DATABASE {{}} SET {setting}")
+                connection.execute(alter.format(psycopg.sql.Identifier(connection.info.dbname)))
+    with proxy(url, round_trip=0.001) as (delayed, _):
+        yield delayed

@@ -5,7 +5,7 @@ import json
 import os
 import sys
 import time
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -22,6 +22,7 @@ from benchmarks.peers.environments import (
     run,
 )
 from benchmarks.peers.redis_server import redis_databases
+from benchmarks.proxy import hosted
 
 DESCRIBE = "import json, benchmarks.databases as d; print(json.dumps(d.machine()))"
 
@@ -48,7 +49,8 @@ def _measure(
         for entrant in order[first:] + order[:first]:
             name, database, durability = entrant
             start, label = time.perf_counter(), f"{name} on {database}"
-            with factories[database]() as url:
+            reach = hosted if "hosted" in rows[0].groups else nullcontext
+            with factories[database]() as direct, reach(direct) as url:
                 try:
                     request = (measure, url, durability, document["scale"])
                     results[entrant].append(libraries[name].measure(*request))

@@ -77,12 +77,18 @@ ROWS = [
 ]
 _task_row = partial(Row, peers=tuple(TASK_PEERS), synchronous=None, groups=["tasks"])
 _release_row = partial(Row, synchronous=None, groups=["release"])
+_servers = [name for name, database in TASK_PEERS.items() if database != "sqlite"]
+_hosted_row = partial(_task_row, "postgres", peers=_servers, groups=["tasks", "hosted"])
+ROWS += [
+    _hosted_row("hosted-sleep", "Hosted Postgres, jobs of 0 to 20 ms"),
+    _hosted_row("hosted-empty", "Hosted Postgres, empty jobs"),
+]
 for _engine in ("postgres", "sqlite"):
     _name = DATABASES[_engine]
     ROWS += [
-        _task_row(_engine, "task-enqueue", f"{_name} task enqueue, sync", part_of="task-drain-1"),
-        _task_row(_engine, "task-drain-1", f"{_name} drain, 1 task"),
-        _task_row(_engine, "task-drain-100", f"{_name} drain, 100 tasks"),
+        _task_row(_engine, "task-enqueue", f"{_name} task enqueue, sync", part_of="task-empty"),
+        _task_row(_engine, "task-sleep", f"{_name}, jobs of 0 to 20 ms"),
+        _task_row(_engine, "task-empty", f"{_name}, empty jobs"),
         _release_row(_engine, "one-task", f"{_name} drain, one task with small payloads"),
         _release_row(_engine, "idle-tasks", f"{_name} idle worker, 100 tasks", unit="% of a core"),
     ]

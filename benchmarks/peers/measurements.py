@@ -132,8 +132,11 @@ MEASUREMENTS: dict[str, Callable[[Trial], Coroutine[Any, Any, float | dict[str, 
     "idle": partial(_alone, _idle),
     "waiting-handlers": partial(_alone, _handlers, name="waiting-handlers"),
     "sync-handlers": partial(_alone, _handlers, name="sync-handlers"),
-    "task-drain-1": partial(enqueue_and_drain, tasks=1),
-    "task-drain-100": partial(enqueue_and_drain, tasks=100),
+    **{
+        f"{place}-{kind}": partial(enqueue_and_drain, name=f"{place}-{kind}", sleep=seconds)
+        for place in ("hosted", "task")
+        for kind, seconds in (("sleep", 0.02), ("empty", 0))
+    },
     "steps": workflow_measurements.steps,
     "fan-out": workflow_measurements.fan_out,
     "fan-out-growth": workflow_measurements.fan_out_growth,

@@ -34,9 +34,11 @@ def _ratio(row: dict[str, Any], other: str | None) -> str:
 def _task_table(document: dict[str, Any]) -> str:
     """Return every library's figures in the task rows, or nothing if they were not measured."""
     columns = {
-        "task-enqueue": "Enqueue, sync",
-        "task-drain-1": "Drain, 1 task",
-        "task-drain-100": "Drain, 100 tasks",
+        "hosted-sleep": "Hosted, 0 to 20 ms",
+        "hosted-empty": "Hosted, empty",
+        "task-sleep": "Local, 0 to 20 ms",
+        "task-empty": "Local, empty",
+        "task-enqueue": "Local enqueue",
     }
     cells: dict[tuple[str, str], dict[str, str]] = {}
     for row in document["rows"]:

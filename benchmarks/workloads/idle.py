@@ -74,7 +74,8 @@ async def _fill(url: str, count: int) -> None:
 
 @contextlib.asynccontextmanager
 async def _on_postgres(url: str) -> AsyncIterator[tuple[str, Reader]]:
-    async with connect(url) as connection, proxy(url) as (counted, statements):
+    async with connect(url) as connection, contextlib.AsyncExitStack() as stack:
+        counted, statements = stack.enter_context(proxy(url))
         await connection.execute("VACUUM ANALYZE")
 
         async def read() -> Counter[str]:

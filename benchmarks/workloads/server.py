@@ -21,7 +21,7 @@ from benchmarks.harness import (
     rate,
     workload,
 )
-from benchmarks.proxy import proxy
+from benchmarks.proxy import hosted, proxy
 from benchmarks.workers import drain, running
 
 TASKS = 20
@@ -60,16 +60,11 @@ async def _rates(bench: Bench, url: str) -> dict[str, float]:
 
 @workload("network", engines=["postgres"], default=False)
 async def network(bench: Bench) -> AsyncIterator[Sample]:
-    """Compare 1 ms round trips and 5 ms commits with a direct connection."""
+    """Compare 1 ms round trips and 3 ms commits with a direct connection."""
     with bench.database() as url:
         direct = await _rates(bench, url)
-    with bench.database() as url:
-        async with connect(url) as connection:
-            database = await connection.fetchval("SELECT quote_ident(current_database())")
-            for setting in ("commit_delay = 5000", "commit_siblings = 0"):
-                await connection.execute(f"ALTER DATABASE {database} SET {setting}")
-        async with proxy(url, round_trip=0.001) as (delayed, _):
-            rates = await _rates(bench, delayed)
+    with bench.database() as url, hosted(url) as delayed:
+        rates = await _rates(bench, delayed)
     for name, value in rates.items():
         yield Sample(f"{name}: delayed / direct", "1/s", value, direct[name])
 
@@ -115,7 +110,7 @@ async def _statements(bench: Bench, workers: int, *, tasks: bool) -> tuple[list[
     async with AsyncExitStack() as stack:
         url = stack.enter_context(bench.database())
         producer = await stack.enter_async_context(open_store(url))
-        counted, statements = await stack.enter_async_context(proxy(url))
+        counted, statements = stack.enter_context(proxy(url))
         for _ in range(workers):
             serve = _tasks if tasks else _raw_handlers
             await stack.enter_async_context(

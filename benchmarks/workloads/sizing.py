@@ -86,9 +86,9 @@ async def job_cost(bench: Bench) -> AsyncIterator[Sample]:
 
 @workload("shards", engines=["postgres"], default=False)
 async def shards(bench: Bench) -> AsyncIterator[Sample]:
-    """Compare one worker on 3 and on 10 busy databases with one on a single database."""
+    """Compare one worker on 3 and on 5 busy databases with one on a single database."""
     rates = {}
-    for count in (1, 3, bench.count(10, 2)):
+    for count in (1, 3, bench.count(5, 2)):
         each = bench.count(9000, 30) // count
         with ExitStack() as stack:
             urls = [stack.enter_context(bench.database()) for _ in range(count)]
