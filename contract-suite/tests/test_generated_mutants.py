@@ -57,6 +57,8 @@ UNDETECTABLE = (
     r"(list_deaths|locate_\w+)\.result\.payload: 1 MiB",
     # The memory engine has one writer, so no job is ever busy.
     r"reserve_jobs\.ids: .*",
+    # `claim_ahead` may stop early, and takes only first attempts.
+    r"claim_ahead\.(shares.*|result\.(empty|jobs|jobs\.attempts)): .*",
     # `load` ignores positions, and `dump` may return a short page.
     r"load\.records\.position: .*",
     r"dump\.result: 999 items",

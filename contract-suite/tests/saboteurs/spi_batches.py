@@ -194,6 +194,7 @@ _PATCHES = {
     ),
     "sizes.topics.wake": arguments("signal", lambda topics: (topics[:100],), where="tx"),
     "sizes.upkeep": arguments("locate_jobs", lambda refs: (refs[:100],)),
+    "spi.claim_ahead": arguments("claim_ahead", lambda shares, worker, _: (shares, worker, ())),
     "spi.claim_many.bytes": primitive("claim_many", _bytes_per_queue),
     "spi.claim_many.claimable": primitive("claim_many", _counts_exhausted_jobs),
     "spi.claim_many.empty": primitive("claim_many", _unserved_queues_are_empty),

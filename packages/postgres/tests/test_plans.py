@@ -115,6 +115,8 @@ ARGUMENTS = {
     "last_id": 1000,
     "limit": 100,
     "max_bytes": 1000,
+    "prefetch": True,
+    "each_excluded": "{2}",
     "now": None,
     "prefix": b"1",
     "saved": 0,

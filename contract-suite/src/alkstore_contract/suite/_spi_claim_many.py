@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import functools
-from typing import TYPE_CHECKING
+import itertools
+from typing import TYPE_CHECKING, Any
 
 from attrs import evolve
 
@@ -94,6 +95,36 @@ async def limits(case: Case) -> None:
     expect_equal(await _take(on, *shares), d[2:3] + b[1:3] + a[3:] + c[1:2], "four shares")
     ready = [(await on.session.stats(queue)).ready for queue in "abcde"]
     expect_equal(ready, [0, 1, 2, 1, 4], "ready jobs left in each queue")
+
+
+@_prop("spi.claim_ahead", cases=EXTREME)
+async def ahead(case: Case, mode: str) -> None:
+    """`claim_ahead` neither takes nor passes a job that must not be prefetched."""
+    await case.advance(WIDE)
+    on = await direct(case, mode)
+    on.payload = b'"' + b"x" * 2**20 + b'"'
+    kinds: dict[str, Any] = {"few": {"max_attempts": 2}, "expiry": {"expires": 9}}
+    kinds |= {"retry": {}, "excluded": {}}
+    for (kind, options), is_alone in itertools.product(kinds.items(), (True, False)):
+        queue = on.text(f"{kind}-{is_alone}")
+        other = queue if is_alone else f"other-{kind}"
+        excluded = [*map(str, range(1000)), queue] if kind == "excluded" else []
+        await on.insert(1, queue, priority=0, **options)
+        if kind == "retry":
+            (job,) = await on.session.claim(queue, on.worker, 1)
+            await on.session.requeue(queue, claim_of(job), 0, "error")
+        first = await on.insert(2, other)
+        on.payload = b"0"
+        await on.insert(1, other, priority=-1)
+        share = _share(9, queue, other)
+        claimed = await on.session.claim_ahead([share], on.worker, excluded)
+        allowed = [] if other in excluded else first[: len(claimed.jobs)]
+        expect_equal(_ids(claimed), allowed, f"the jobs prefetched before one of the kind {kind!r}")
+        expect_equal(list(claimed.empty), [], "empty queues")
+        stored = [await on.session.get_job(other, job.id) for job in claimed.jobs]
+        expect_rows(stored, claimed.jobs, "the stored jobs")
+        expect(all(job.worker_id == on.worker for job in claimed.jobs), "wrong worker id")
+        expect_equal(len(await _take(on, share)), 4 - len(allowed), "jobs left to claim")
 
 
 @_prop("spi.claim_many.claimable", cases=EXTREME)

@@ -53,10 +53,20 @@ class ClaimingSession(SqlSession):
         return (await self._claim_from(queue, worker_id, limit)).jobs
 
     async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
-        if len(shares) == 1 and len(shares[0].queues) == 1:
+        return await self._claim_shares(shares, worker_id, None)
+
+    async def claim_ahead(
+        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str]
+    ) -> Claimed:
+        return await self._claim_shares(shares, worker_id, excluded)
+
+    async def _claim_shares(
+        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str] | None
+    ) -> Claimed:
+        if len(shares) == 1 and len(shares[0].queues) == 1 and not excluded:
             ((queue, most),) = shares[0].queues.items()
-            return await self._claim_from(queue, worker_id, most)
-        progress = claim_shares.Progress(shares)
+            return await self._claim_from(queue, worker_id, most, prefetch=excluded is not None)
+        progress = claim_shares.Progress(shares, excluded)
         try:
             arguments = (self._cursors, progress, worker_id)
             await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
@@ -73,9 +83,11 @@ class ClaimingSession(SqlSession):
                 self._on_claim(queue, counts[queue])
         return claimed
 
-    async def _claim_from(self, queue: str, worker_id: str, limit: int) -> Claimed:
+    async def _claim_from(
+        self, queue: str, worker_id: str, limit: int, *, prefetch: bool = False
+    ) -> Claimed:
         found: list[Job] = []
-        arguments = (self._fronts, found, queue, worker_id, limit)
+        arguments = (self._fronts, found, queue, worker_id, limit, prefetch)
         try:
             claimed = await self._driver.run(Mode.WRITE, my_claims.claim, *arguments)
         except DatabaseError as error:
@@ -87,7 +99,7 @@ class ClaimingSession(SqlSession):
             _log.warning(_PARTIAL, len(taken), limit, error)
             return Claimed(sorted(taken, key=my_claims.claim_order_of), ())
         drained = len(claimed) < limit
-        if drained and reaches(claimed, CLAIM_BYTES.get()):
+        if drained and (prefetch or reaches(claimed, CLAIM_BYTES.get())):
             drained = False
             self._wake_again([queue])
         self._wake_if_more_due(self._fronts, [queue] if drained else ())

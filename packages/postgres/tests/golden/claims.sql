@@ -95,16 +95,16 @@ WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.
  LIMIT 1 OFFSET 0) IS NULL AS clear),
 best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, bool_and(candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS fits
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT checked.clear
 FROM checked) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $5::BIGINT),
+WHERE totals.ahead < $5::BIGINT AND (totals.fits OR NOT $6::BOOLEAN)),
 taken AS
 (UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
-FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, CASE WHEN (SELECT date_part('epoch', clock_timestamp() - statement_timestamp()) > $6::FLOAT AS anon_1) THEN CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END END AS mark)
+FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, CASE WHEN (SELECT date_part('epoch', clock_timestamp() - statement_timestamp()) > $7::FLOAT AS anon_1) THEN CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END END AS mark)
  SELECT taken.id, taken.payload, taken.headers, taken.priority, taken.run_at, taken.created_at, taken.expires_at, taken.attempts, taken.max_attempts, taken.visibility_timeout_s, taken.backoff_base_s, taken.dead_letter_retention_s, taken.claimed_at, taken.claim_expires_at, taken.last_error, taken.mark
 FROM taken UNION ALL SELECT NULL AS no_0, NULL AS no_1, NULL AS no_2, NULL AS no_3, NULL AS no_4, NULL AS no_5, NULL AS no_6, NULL AS no_7, NULL AS no_8, NULL AS no_9, NULL AS no_10, NULL AS no_11, NULL AS no_12, NULL AS no_13, NULL AS no_14, NULL AS no_15
 FROM checked
@@ -113,20 +113,20 @@ WHERE NOT checked.clear;
 -- CLAIM_ANYWAY_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, bool_and(candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS fits
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $5::BIGINT)
+WHERE totals.ahead < $5::BIGINT AND (totals.fits OR NOT $6::BOOLEAN))
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS mark;
 
 -- CLAIM_BEHIND_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead
-FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, bool_and(candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS fits
+FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
 WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
@@ -145,7 +145,7 @@ FROM alkstore.__alkstore_jobs
 WHERE (alkstore.__alkstore_jobs.queue || '') = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND $5::BIGINT <= made_ready AND (alkstore.__alkstore_jobs.priority + 0 > $6::BIGINT OR alkstore.__alkstore_jobs.priority + 0 = $6::BIGINT AND (alkstore.__alkstore_jobs.run_at + 0, alkstore.__alkstore_jobs.id) <= ($7::BIGINT, $8::BIGINT)) ORDER BY made_ready
  LIMIT 1 OFFSET 0) IS NULL AND alkstore.__alkstore_jobs.priority = $6::BIGINT AND (alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id) > ($7::BIGINT, $8::BIGINT) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
  LIMIT $9::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $10::BIGINT)
+WHERE totals.ahead < $10::BIGINT AND (totals.fits OR NOT $11::BOOLEAN))
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END AS mark;
 

@@ -11,7 +11,7 @@ from alkstore_core.spi import CLAIM_BYTES, Claimed, Topic
 from alkstore_core.support.claims import claim_of
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Awaitable, Callable, Collection, Sequence
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.spi import Claim, Session, Share
@@ -32,15 +32,24 @@ async def claim(
 
 
 async def claim_many(
-    runtime: Runtime, shares: Sequence[Share], worker: str, max_bytes: int | None = None
+    runtime: Runtime,
+    shares: Sequence[Share],
+    worker: str,
+    max_bytes: int | None = None,
+    excluded: Collection[str] | None = None,
 ) -> Claimed:
-    """Claim jobs of several queues. The engine may stop once their payloads reach `max_bytes`."""
+    """Claim jobs of several queues. The engine may stop once their payloads reach `max_bytes`.
+
+    Pass `excluded` to prefetch; see `Session.claim_ahead`.
+    """
     if runtime.slot.taken:
         await runtime.wait_to_write("claim")
     session = runtime.session()
 
     def call() -> Awaitable[Claimed]:
         CLAIM_BYTES.set(max_bytes)
+        if excluded is not None:
+            return session.claim_ahead(shares, worker, excluded)
         return session.claim_many(shares, worker)
 
     return await _guarded(runtime, call)

@@ -32,6 +32,9 @@ must not stop earlier: if a batch is below both this size and the job limit, the
 that the queue is empty. An engine that ignores this variable is still correct.
 """
 
+PREFETCH_ATTEMPTS: Final = 3
+"""A job with fewer attempts than this would be dead or a crash suspect after a single crash."""
+
 
 class Share(NamedTuple):
     """A request to claim the first `limit` jobs, in claim order, from a group of queues."""
@@ -197,6 +200,22 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
                 break
         return Claimed(jobs, empty)
 
+    async def claim_ahead(
+        self,
+        shares: Sequence[Share],  # noqa: ARG002
+        worker_id: str,  # noqa: ARG002
+        excluded: Collection[str],  # noqa: ARG002
+    ) -> Claimed:
+        """Claim as `claim_many` does, but stop before the first job that must not be prefetched.
+
+        That is a job that has used an attempt, has fewer than three, has an expiry, or is in one of
+        the `excluded` queues. It must not be claimed even briefly, because the worker may crash.
+
+        An engine may stop earlier, and need not list empty queues. The default claims nothing, so
+        that workers claim only for their free slots.
+        """
+        return Claimed([], ())
+
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
         """Extend (queue, claim) pairs as `extend` does. Return whether each claim was live."""
         queues: dict[str, list[Claim]] = defaultdict(list)
@@ -254,6 +273,11 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
             for job in jobs:
                 await self.insert_jobs(job.queue, (job.payload,), job.spec)
         return int(live)
+
+
+def may_prefetch(job: Job) -> bool:
+    """Return whether a claimed job can afford a crash of its worker before it has started."""
+    return job.attempts == 1 and job.max_attempts >= PREFETCH_ATTEMPTS and job.expires_at is None
 
 
 def has_writes(settlement: Settlement) -> bool:

@@ -34,7 +34,7 @@ from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Awaitable, Callable, Collection, Sequence
 
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.spi import (
@@ -169,6 +169,14 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
             # default implementation, which calls `claim`.
             return await super().claim_many(shares, worker_id)
         arguments = (shares, worker_id, CLAIM_BYTES.get())
+        return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
+
+    async def claim_ahead(
+        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str]
+    ) -> Claimed:
+        if (type(self).claim, type(self).claim_many) != (SqlSession.claim, SqlSession.claim_many):
+            return await super().claim_ahead(shares, worker_id, excluded)
+        arguments = (shares, worker_id, CLAIM_BYTES.get(), excluded)
         return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
 
     async def insert_many(

@@ -22,7 +22,7 @@ from alkstore_postgres._ops.claim_cursor import NEVER, ClaimCursor, ClaimCursors
 from alkstore_postgres._ops.promotion import promote
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
+    from collections.abc import Collection, Iterable, Mapping, Sequence
 
     from alkstore_core.spi import Share
     from alkstore_core.sql.op import Op
@@ -78,8 +78,10 @@ class Cursors(ClaimCursors):
 class Progress:
     """The jobs that one call has claimed so far, which stay claimed if a later statement fails."""
 
-    def __init__(self, shares: Sequence[Share]) -> None:
+    def __init__(self, shares: Sequence[Share], excluded: Collection[str] | None = None) -> None:
         self.shares = shares
+        self.excluded = excluded
+        """The argument of `claim_ahead`, or `None` if this call does not prefetch."""
         self.limit = sum([share.limit for share in shares])
         self.max_bytes = CLAIM_BYTES.get()
         self.jobs: list[Job] = []
@@ -97,7 +99,8 @@ class Progress:
         Each tuple has the queue's name, the most jobs to take from it, the index of its `Share` (a
         group of queues with a common limit), and how many more jobs that limit allows.
         """
-        if len(self.jobs) == self.limit:
+        # If a prefetch has left locked jobs unclaimed, it has reached one that it must not take.
+        if len(self.jobs) == self.limit or (self.to_wake and self.excluded is not None):
             return []
         counts = Counter([job.queue for job in self.jobs])
         rows = []
@@ -163,11 +166,14 @@ def _claim(
         **fronts,
         **{queue: (floor, _MAX, _MAX, "NULL") for queue, floor in progress.contended.items()},
     }
+    excluded = progress.excluded or ()
     given = {
         "each_queue": _text_array(queues),
         "each_most": _array(limits),
         "each_share": _array(shares),
         "each_room": _array(rooms),
+        "each_excluded": _array(n for n, queue in enumerate(queues, 1) if queue in excluded),
+        "prefetch": progress.excluded is not None,
         "check": check,
         "max_bytes": progress.bytes_left(),
         "slow": claims.slow_after(len(queues)),

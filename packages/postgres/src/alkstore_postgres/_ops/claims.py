@@ -12,7 +12,9 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
+    Boolean,
     and_,
+    bindparam,
     case,
     delete,
     func,
@@ -24,6 +26,7 @@ from sqlalchemy import (
     update,
 )
 
+from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
@@ -37,7 +40,7 @@ from alkstore_core.sql.expressions import (
     unclaimed,
     up_to,
 )
-from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED
+from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED, can_prefetch
 from alkstore_core.sql.ops.dead_letters import as_dead
 from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, dead_jobs, jobs
@@ -55,7 +58,7 @@ from alkstore_postgres._ops.promotion import lock_after_promotions, promote, une
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
 
-    from sqlalchemy import CTE, CompoundSelect, FromClause, Insert, ScalarSelect, Update
+    from sqlalchemy import CTE, CompoundSelect, FromClause, Insert, ScalarSelect, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
@@ -124,6 +127,20 @@ claimed: dict[str, ColumnElement[Any]] = {
 returned = [column for column in jobs.c if column.name not in {"queue", "state", "worker_id"}]
 
 
+def first_ids(
+    rows: Any, fits: ColumnElement[bool], order: Sequence[ColumnElement[Any]] | None = None
+) -> Select[Any]:
+    """Select the ids of the first locked jobs, until their sizes total `max_bytes`.
+
+    With the parameter `prefetch`, also stop before the first job for which `fits` is false.
+    """
+    ahead = func.sum(rows.size).over(order_by=order, rows=(None, 0)) - rows.size
+    all_fit = func.bool_and(fits).over(order_by=order, rows=(None, 0))
+    totals = select(rows.id, ahead.label("ahead"), all_fit.label("fits")).subquery("totals").c
+    wanted = or_(totals.fits, not_(bindparam("prefetch", type_=Boolean)))
+    return select(totals.id).where(totals.ahead < argument("max_bytes"), wanted)
+
+
 def _take(
     *conditions: ColumnElement[bool], mark: ColumnElement[Any], sized: bool = False
 ) -> Update:
@@ -132,11 +149,9 @@ def _take(
     if sized:
         # The length of a TOASTed value is in its pointer, so this reads no large payload.
         size = func.octet_length(jobs.c.payload).label("size")
-        rows = best.add_columns(size).subquery("candidates").c
+        rows = best.add_columns(size, can_prefetch(jobs).label("fits")).subquery("candidates").c
         # The rows arrive in claim order; an ORDER BY in the window would sort them again.
-        total = func.sum(rows.size).over(rows=(None, 0))
-        totals = select(rows.id, (total - rows.size).label("ahead")).subquery("totals").c
-        best = select(totals.id).where(totals.ahead < argument("max_bytes"))
+        best = first_ids(rows, rows.fits)
     # Materialized, because a join could evaluate the subquery again and exceed the limit.
     taken = materialized(best, "best")
     return (
@@ -243,21 +258,29 @@ BURY_OVERDRAWN = _bury(
 
 
 def claim(
-    fronts: ClaimCursors, found: list[Job], queue: str, worker_id: str, limit: int
+    fronts: ClaimCursors,
+    found: list[Job],
+    queue: str,
+    worker_id: str,
+    limit: int,
+    prefetch: bool = False,
 ) -> Op[list[Job]]:
     """Claim up to `limit` jobs in claim order. No two callers get the same job.
 
     Jobs are appended to `found` at once, because each step commits even if a later one fails. A
-    retry of the operation continues from `found`.
+    retry of the operation continues from `found`. With `prefetch`, work as `claim_ahead`.
     """
     max_bytes = CLAIM_BYTES.get() if limit > 1 else None
+    if prefetch and max_bytes is None:
+        max_bytes = I64_MAX
+    given = {"queue": queue, "worker_id": worker_id, "prefetch": prefetch}
 
     def remaining() -> dict[str, Any] | None:
         """Return parameters to claim the rest of the batch, or `None` if the batch is full."""
         room = {"limit": limit - len(found)}
         if max_bytes is not None and room["limit"]:
             room["max_bytes"] = max_bytes - sum(len(job.payload) for job in found)
-        return {"queue": queue, "worker_id": worker_id, **room} if min(room.values()) > 0 else None
+        return given | room if min(room.values()) > 0 else None
 
     if rest := remaining():
         found += yield from _claim_behind(fronts, rest)

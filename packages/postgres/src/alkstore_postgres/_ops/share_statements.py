@@ -20,6 +20,7 @@ from sqlalchemy import (
     BigInteger,
     Boolean,
     Text,
+    all_,
     and_,
     any_,
     bindparam,
@@ -39,11 +40,11 @@ from sqlalchemy import (
 )
 
 from alkstore_core.sql.dialect import FOREVER, NOW, unindexed
-from alkstore_core.sql.expressions import ONE, ZERO, argument
-from alkstore_core.sql.ops.claims import CHUNK
+from alkstore_core.sql.expressions import ONE, ZERO
+from alkstore_core.sql.ops.claims import CHUNK, can_prefetch
 from alkstore_core.sql.tables import READY, jobs
 from alkstore_postgres._ops.claim_cursor import MADE_READY, OLDEST, SLOW
-from alkstore_postgres._ops.claims import claimed, obstacles, returned
+from alkstore_postgres._ops.claims import claimed, first_ids, obstacles, returned
 from alkstore_postgres._ops.expressions import among, in_index_order, materialized
 
 if TYPE_CHECKING:
@@ -112,7 +113,8 @@ def _scan(
         part = part.limit(ONE if limit is ONE else _CHUNK).offset(ZERO)
         if lock:
             # The length of a TOASTed value is in its pointer, so this reads no large payload.
-            part = part.add_columns(func.octet_length(_job.c.payload).label("size"))
+            size = func.octet_length(_job.c.payload).label("size")
+            part = part.add_columns(size, can_prefetch(_job).label("fits"))
             # SQLAlchemy 2.0.38 cannot compile `OF` in a lateral. `_job` is the only table here.
             part = part.with_for_update(skip_locked=True)
         parts.append(part.correlate(queue.table).lateral(f"r{len(parts)}"))
@@ -249,11 +251,10 @@ def _claim(*, merged: bool, resumed: bool) -> CompoundSelect[Any]:
     held = materialized(locking.where(each.id.is_not(None)), "held").c
 
     order = (held.share, held.priority.desc(), held.run_at, held.id)
-    ahead = func.sum(held.size).over(order_by=order, rows=(None, 0)) - held.size
-    totals = select(held.id, ahead.label("ahead")).subquery("totals").c
+    fits = and_(held.fits, held.n != all_(cast(_array("excluded"), ARRAY(BigInteger))))
     taken = (
         update(jobs)
-        .where(among(jobs.c.id, select(totals.id).where(totals.ahead < argument("max_bytes"))))
+        .where(among(jobs.c.id, first_ids(held, fits, order)))
         .values(claimed)
         .returning(*(column(each.name) for each in (*returned, jobs.c.queue)))
         .cte("taken")

@@ -10,12 +10,13 @@ from __future__ import annotations
 import json
 from bisect import bisect_left
 from collections import Counter, defaultdict
-from itertools import accumulate
+from itertools import accumulate, takewhile
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import func, or_, select
 
 from alkstore_core.spi import Claimed
+from alkstore_core.spi._claims import may_prefetch
 from alkstore_core.sql.dialect import Elements
 from alkstore_core.sql.expressions import as_json, claim_order, unexpired, up_to
 from alkstore_core.sql.ops import claims
@@ -24,10 +25,11 @@ from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import READY, jobs
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Collection, Sequence
 
     from alkstore_core.spi import Share
     from alkstore_core.sql.op import Op
+    from alkstore_core.values import Job
 
     Candidate = tuple[int, int, int, str]
     """A ready job's negated priority, `run_at`, id and queue. These sort in claim order."""
@@ -60,16 +62,35 @@ READ_IF_SMALL = select(*claims.as_claimed_if_small).where(_chosen)
 SIZES = select(jobs.c.id, claims.payload_size).where(_chosen)
 
 
-def claim_many(shares: Sequence[Share], worker_id: str, max_bytes: int | None) -> Op[Claimed]:
+def claim_many(
+    shares: Sequence[Share],
+    worker_id: str,
+    max_bytes: int | None,
+    excluded: Collection[str] | None = None,
+) -> Op[Claimed]:
     """Claim up to each `Share`'s limit from its queues, in claim order.
 
-    Stop early once the payloads total `max_bytes`.
+    Stop early once the payloads total `max_bytes`. With `excluded`, work as `claim_ahead`.
     """
+    found, left = yield from _find(shares, worker_id, max_bytes)
+    if excluded is not None:
+        found = list(takewhile(lambda job: may_prefetch(job) and job.queue not in excluded, found))
+    yield from claims.take(found, worker_id)
+    for job in found if left else ():
+        if job.queue in left:
+            left[job.queue] -= 1
+    return Claimed(found, [queue for queue, count in left.items() if not count])
+
+
+def _find(
+    shares: Sequence[Share], worker_id: str, max_bytes: int | None
+) -> Op[tuple[list[Job], dict[str, int]]]:
+    """Read the jobs to claim. Also return the lengths of the queues that were read to the end."""
     if len(shares) == 1 and len(shares[0].queues) == 1:
         ((queue, most),) = shares[0].queues.items()
-        found = yield from claims.claim(queue, worker_id, most, max_bytes)
+        found = yield from claims.choose(queue, worker_id, most, max_bytes)
         drained = len(found) < most and not claims.reaches(found, max_bytes)
-        return Claimed(found, [queue] if drained else [])
+        return found, {queue: len(found)} if drained else {}
     while True:
         chosen, left = yield from _choose(shares)
         rows = yield from _read([job_id for _, _, job_id, _ in chosen], max_bytes)
@@ -79,13 +100,8 @@ def claim_many(shares: Sequence[Share], worker_id: str, max_bytes: int | None) -
         ]
         exhausted = [job.id for job in found if job.attempts > job.max_attempts]
         if not exhausted:
-            break
+            return found, left
         yield from bury_ids(exhausted, claims.EXHAUSTED)
-    yield from claims.take(found, worker_id)
-    for job in found:
-        if job.queue in left:
-            left[job.queue] -= 1
-    return Claimed(found, [queue for queue, count in left.items() if not count])
 
 
 def _choose(shares: Sequence[Share]) -> Op[tuple[list[Candidate], dict[str, int]]]:

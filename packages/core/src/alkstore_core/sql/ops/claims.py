@@ -16,8 +16,9 @@ from itertools import accumulate
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import and_, case, exists, func, or_, select, update
+from sqlalchemy import and_, case, exists, func, literal_column, or_, select, update
 
+from alkstore_core.spi._claims import PREFETCH_ATTEMPTS
 from alkstore_core.sql.dialect import NOW, Elements, later
 from alkstore_core.sql.expressions import (
     ONE,
@@ -39,7 +40,7 @@ from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, jobs
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from sqlalchemy import Select, Update
+    from sqlalchemy import FromClause, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.sql.op import Op
@@ -65,6 +66,12 @@ def probes(in_queue: ColumnElement[bool]) -> list[ColumnElement[bool]]:
         # Test the two states separately, because SQLite would build a temporary table for IN.
         or_(some(jobs.c.state == DELAYED, expired), some(jobs.c.state == READY, expired)),
     ]
+
+
+def can_prefetch(table: FromClause) -> ColumnElement[bool]:
+    """Return the SQL form of `may_prefetch`, for a job that is not claimed yet."""
+    enough = table.c.max_attempts >= literal_column(str(PREFETCH_ATTEMPTS))
+    return and_(table.c.attempts < ONE, enough, table.c.expires_at.is_(None))
 
 
 PROBE = select(*probes(of_queue))
@@ -142,6 +149,13 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
 
     Stop after the job that brings the payloads to `max_bytes`.
     """
+    found = yield from choose(queue, worker_id, limit, max_bytes)
+    yield from take(found, worker_id)
+    return found
+
+
+def choose(queue: str, worker_id: str, limit: int, max_bytes: int | None) -> Op[list[Job]]:
+    """Return the jobs that `claim` would take, as they will be after `take`."""
     (flags,) = (yield PROBE, {"queue": queue}).rows
     if any(flags):
         yield from prepare(queue, max(limit, CHUNK), *flags)
@@ -150,12 +164,10 @@ def claim(queue: str, worker_id: str, limit: int, max_bytes: int | None = None) 
         found = [claimed_from_row(row, queue, worker_id) for row in rows]
         exhausted = [job.id for job in found if job.attempts > job.max_attempts]
         if not exhausted:
-            break
+            return found
         # These jobs were pending with no attempts left, which happens only to jobs copied from
         # another store. Dead-letter them and read again.
         yield from bury_ids(exhausted, EXHAUSTED)
-    yield from take(found, worker_id)
-    return found
 
 
 def prepare(queue: str, count: int, due: bool, lapses: bool, expiries: bool) -> Op[None]:
