@@ -189,6 +189,12 @@ class JobSource:
         This does not notify its worker. For a task's job, use `TaskRef.cancel` or `Fleet.cancel`.
         """
         number = check_i64("job_id", job_id)
+        if deleted := await self._delete(number):
+            for callback in self._runtime.on_cancel:
+                callback(number)
+        return deleted
+
+    async def _delete(self, number: int) -> bool:
         job = await self._runtime.session().get_job(self._name, number)
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("cancel")

@@ -17,7 +17,12 @@ from alkstore_core.support.durations import optional_seconds, to_seconds
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import check_caller_keeps_context, in_shard
 from alkstore_core.support.shutdown import Shutdown, cancelled_at
-from alkstore_core.support.validation import check_options, checked_middlewares, checked_queues
+from alkstore_core.support.validation import (
+    check_flag,
+    check_options,
+    checked_middlewares,
+    checked_queues,
+)
 from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
@@ -76,6 +81,8 @@ class App(TaskRegistry):
         on_dead: The task to enqueue with a `DeadJob` when a job dies.
         keep_finished: How long to keep jobs that have succeeded or were cancelled, with their
             arguments. Each costs one more row to write. Default: they are not kept.
+        prefetch: Whether a busy worker may claim quick jobs up to 0.1 s before their slots are
+            free. Without it, a slot waits for a database round trip after each job.
 
     Raises:
         TypeError: An option has the wrong type.
@@ -98,6 +105,7 @@ class App(TaskRegistry):
         on_enqueue: Iterable[OnEnqueue] = (),
         on_dead: OnDead | None = None,
         keep_finished: float | timedelta | str | None = None,
+        prefetch: bool = True,
     ) -> None:
         if lifespan is not None and not callable(lifespan):
             raise TypeError(f"lifespan must be a function that takes the store, not {lifespan!r}")
@@ -105,6 +113,7 @@ class App(TaskRegistry):
         self._concurrency = concurrency
         self._timeout = timeout
         self._grace = grace
+        self._prefetch = check_flag("prefetch", prefetch)
         self._middlewares = checked_middlewares(middlewares)
         self._makers: dict[tuple[str, ...], Callable[[Store, int], Runner]] = {}
         hooks = Hooks(around, on_enqueue, on_dead)
@@ -326,6 +335,7 @@ class App(TaskRegistry):
             timeout=optional_seconds(self._timeout),
             grace=to_seconds(self._grace),
             middlewares=self._middlewares,
+            prefetch=self._prefetch,
         )
         if not worker.definitions():
             return runners
@@ -485,6 +495,7 @@ class App(TaskRegistry):
                 function,
                 concurrency=default if concurrency is None else concurrency,
                 timeout=self._timeout if timeout is None else timeout,
+                prefetch=self._prefetch,
                 grace=self._grace,
                 middlewares=around,
             )

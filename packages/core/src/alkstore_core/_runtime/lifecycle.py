@@ -55,6 +55,8 @@ class Runtime:
         self.receivers: weakref.WeakSet[Endable] = weakref.WeakSet()
         self.queue_wakes: QueueWakes = QueueWakes(self)
         self.runners: set[asyncio.Future[None]] = set()
+        self.on_cancel: set[Callable[[int], None]] = set()
+        """Each is called with the id of every job that `Queue.cancel` deletes."""
         self._tap: Callable[[Session], None] | None = None
         self._state: Literal["new", "open", "closed", "forked"] = "new"
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -65,9 +67,9 @@ class Runtime:
         self._closing: asyncio.Task[None] | None = None
         self._clock_read: int | None = None
         self._set_back = 0
+        """The seconds by which the injected clock has been set back in total."""
         self.clock_ahead: float = 0.0
         """The seconds by which the engine's clock is known to be ahead of this host's."""
-        """The seconds by which the injected clock has been set back in total."""
 
     @property
     def is_open(self) -> bool:

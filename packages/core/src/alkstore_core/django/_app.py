@@ -62,6 +62,7 @@ class DjangoApp(App):
             queues=setting("QUEUES"),
             timeout=setting("TIMEOUT"),
             grace=setting("GRACE"),
+            prefetch=setting("PREFETCH"),
             middlewares=(job_middleware, *deferred),
             keep_finished=setting("KEEP_FINISHED"),
         )

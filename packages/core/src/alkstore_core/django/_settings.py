@@ -31,6 +31,7 @@ _DEFAULTS: Final[dict[str, Any]] = {
     "QUEUES": (),
     "TIMEOUT": None,
     "GRACE": 30,
+    "PREFETCH": True,
     "MIDDLEWARES": (),
     "TIME_ZONE": None,
     "LIFESPAN": None,
@@ -63,6 +64,8 @@ def setting(name: str) -> Any:
         isinstance(value, str) or not isinstance(value, Iterable)
     ):
         raise ImproperlyConfigured(f"ALKSTORE[{name!r}] must be a list, not {value!r}")
+    if name == "PREFETCH" and not isinstance(value, bool):
+        raise ImproperlyConfigured(f"ALKSTORE['PREFETCH'] must be True or False, not {value!r}")
     if name == "DATABASE" and value not in connections:
         raise ImproperlyConfigured(f"ALKSTORE['DATABASE'] is {value!r}, which is not in DATABASES")
     if name == "TIME_ZONE" and value is not None:

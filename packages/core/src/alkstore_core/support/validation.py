@@ -79,6 +79,13 @@ def check_options(**options: object) -> None:
             raise ValueError(f"{name} must be {rule.rule}, not {value!r}")
 
 
+def check_flag(name: str, value: object) -> bool:
+    """Return a bool, or raise `TypeError`: a string such as `"false"` would count as true."""
+    if not isinstance(value, bool):
+        raise TypeError(f"{name} must be True or False, not {quoted(value)}")
+    return value
+
+
 def checked_middlewares(middlewares: Iterable[T]) -> tuple[T, ...]:
     """Return the middlewares as a tuple.
 

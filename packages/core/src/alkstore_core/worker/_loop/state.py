@@ -90,6 +90,10 @@ class Executor:
         """An estimate of how many more jobs the task's rate limit and global concurrency allow."""
         self.resting: bool = False
         """Whether claiming is paused because checking the task's limits hit a database error."""
+        self.seconds: float = math.inf
+        """A moving average of the duration of its attempts, or infinity before one has ended."""
+        self.is_checked: bool = False
+        """Whether its latest jobs needed a check of a lock, key, group or limit to start."""
 
     def room(self) -> int:
         """Return how many more jobs may start in this process."""

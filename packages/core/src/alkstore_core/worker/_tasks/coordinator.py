@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core._records import Records, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
-from alkstore_core._state.status import cancel, cancelled_refs
+from alkstore_core._state.status import cancel
 from alkstore_core._state.task_names import DAY, declare_tasks
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.worker import TaskWorker
 
 CHECK_S: Final = 5
+SOON_S: Final = 0.05
 CLEAN_S: Final = 60
 RARE_S: Final = 3600
 """The seconds between checks for old finished jobs, if the worker keeps none and none is stored."""
@@ -100,11 +101,13 @@ class Coordinator(Runner):
         records = self._records
         async with records.listen(keys.CANCEL_CHANNEL) as wakes:
             while True:
-                refs = await cancelled_refs(records)
-                self._worker.cancel(refs)
+                refs = await self._worker.read_cancellations()
+                # A prefetched job can be deleted only once it is back in its queue.
+                is_pending = self._worker.has_unstarted(refs)
                 if refs:
                     await self._finish_cancellations(refs)
-                if await records.wait_or_recheck(wakes.wait, CHECK_S) is Fired.CLOSED:
+                fired = await records.wait_or_recheck(wakes.wait, SOON_S if is_pending else CHECK_S)
+                if fired is Fired.CLOSED:
                     raise wakes_ended(self._label)
 
     async def _finish_cancellations(self, refs: frozenset[str]) -> None:

@@ -59,6 +59,7 @@ class TaskWorker(Loop):
         timeout: float | None,
         grace: float,
         middlewares: Sequence[Middleware[JobHandle]],
+        prefetch: bool,
     ) -> None:
         host = Host(store, Threads("alkstore-task"), self._progressed, self._waits)
         executors = {
@@ -78,6 +79,7 @@ class TaskWorker(Loop):
             concurrency=concurrency,
             grace=grace,
             worker_id=None,
+            prefetch=prefetch,
             log_fields={"queue": names[0]} if len(names) == 1 else {},
             # The worker on duty looks for new pairs of a task and a queue on behalf of the others.
             scope=repr((names, routing.selection())) if routing.named else "",
@@ -117,9 +119,25 @@ class TaskWorker(Loop):
     def cancel(self, refs: frozenset[str]) -> None:
         """Stop the running jobs among `refs`, and make the others end as soon as they start."""
         self._host.cancelled = refs
+        if self.has_unstarted(refs):
+            self._prefetch.release_all()
         for run in self._heartbeat.runs if refs else ():
             if run.ref in refs and (attempt := attempt_of(run)) is not None:
                 attempt.cancel()
+
+    async def read_cancellations(self) -> frozenset[str]:
+        """Apply and return the cancellation requests. No prefetched job starts meanwhile."""
+        self._prefetch.may_start = False
+        try:
+            self.cancel(refs := await cancelled_refs(self._records))
+        finally:
+            self._prefetch.may_start = True
+            self._slot_freed()
+        return refs
+
+    def has_unstarted(self, refs: frozenset[str]) -> bool:
+        """Return whether one of these jobs was prefetched here and is still claimed."""
+        return any(run.ref in refs for run in self._prefetch.runs())
 
     async def _work(self) -> None:
         admission, self._home = self._tasks_admission, asyncio.get_running_loop()
@@ -160,7 +178,7 @@ class TaskWorker(Loop):
             while True:
                 async with retrier:
                     if "cancellations" in intake.unread:
-                        self.cancel(await cancelled_refs(self._records))
+                        await self.read_cancellations()
                     await self.discovery.search()
                     intake.has_read("cancellations")
                     self._knows_queues.set()
@@ -191,6 +209,7 @@ class TaskWorker(Loop):
     def _waits(self, run: Run, task: str, change: int) -> None:
         def note() -> None:
             self._slots.count_wait(run, change)
+            self._prefetch.release_all()  # The awaited job may need the slot.
             if task in self._executors:
                 run.route.executor.count_wait(self._executors[task], change)
             if self._seat is not None:

@@ -118,12 +118,15 @@ class Attempts:
         run.finished = True
         run.ends_at = math.inf
         self._slots.release(run)
+        executor, seconds = run.route.executor, self._mark() - run.began_at
+        usual = executor.seconds
+        executor.seconds = seconds if usual == math.inf else usual + (seconds - usual) / 8
         self._wake()
         if self.left_running:
             self.left_running.discard(run)
         succeeded = error is None and run.cause is None and not run.handle.settled
         decision = SUCCESS if succeeded else run.decide(error)
-        if is_plain := succeeded and run.route.executor.only_acks(run):
+        if is_plain := succeeded and executor.only_acks(run):
             self._completer.ack(run)
         else:
             self._completer.end(run, decision)

@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 import heapq
+import sys
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from alkstore_core.spi import Share
+from alkstore_core.worker._loop.state import QueueGroup
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
 
-    from alkstore_core.worker._loop.state import QueueGroup, Route
+    from alkstore_core.worker._loop.state import Route
 
 _need = attrgetter("rank", "running")
 
 
-def divide(groups: Collection[QueueGroup], free: int, room: Callable[[Route], int]) -> list[Share]:
+def divide(
+    groups: Collection[QueueGroup],
+    free: int,
+    room: Callable[[Route], int],
+    group_room: Callable[[QueueGroup], int] = QueueGroup.room,
+    width: int = sys.maxsize,
+) -> list[Share]:
     """Decide how many jobs to claim from each `QueueGroup`, which users see as one queue.
 
     Each free slot goes to the group with the lowest `rank`, then the fewest running jobs.
@@ -25,15 +33,17 @@ def divide(groups: Collection[QueueGroup], free: int, room: Callable[[Route], in
         groups: The groups that may have jobs. An earlier one wins a tie.
         free: The number of slots.
         room: Returns the most jobs to claim from one of a group's stored queues (`TASK@QUEUE`).
+        group_room: Returns the most jobs to claim from a group.
+        width: The most groups to claim from.
 
     """
     offers: list[tuple[QueueGroup, dict[str, int], int]] = []
     for group in sorted(groups, key=_need):
-        if (most := min(group.room(), free)) > 0:
+        if (most := min(group_room(group), free)) > 0:
             queues = {route.queue: n for route in group.ready if (n := room(route)) > 0}
             if queues:
                 offers.append((group, queues, min(most, sum(queues.values()))))
-                if len(offers) == free:
+                if len(offers) in {free, width}:
                     break
     counts = [most for _, _, most in offers]
     if sum(counts) > free:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from collections import Counter
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.claim import claim_many
@@ -20,8 +21,10 @@ if TYPE_CHECKING:
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.support.logs import Events
+    from alkstore_core.values import Job
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.isolation import Isolation
+    from alkstore_core.worker._loop.jobs.prefetch import Prefetch
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Executor, QueueGroup
 
@@ -39,6 +42,7 @@ class Intake:
         slots: Slots,
         completer: Completer,
         isolation: Isolation,
+        prefetch: Prefetch,
     ) -> None:
         self._runtime = runtime
         self._worker_id = worker_id
@@ -46,6 +50,7 @@ class Intake:
         self._slots = slots
         self._completer = completer
         self._isolation = isolation
+        self._prefetch = prefetch
         self._backoff = Backoff()
         self._resting = False
         self._paused: frozenset[str] = frozenset()
@@ -116,8 +121,28 @@ class Intake:
         allowed = [route for route in ready if isolation.allows(route) or route.executor.awaited]
         return allowed if (isolated := isolation.next_route()) is None else [*allowed, isolated]
 
+    def prefetches(self, most: int) -> bool:
+        """Return whether to use `claim_ahead`, if the process may start `most` more jobs."""
+        is_hindered = self._isolation.is_active or self._completer.refused or self._resting
+        return self._prefetch.is_on and most > 0 and not is_hindered
+
+    def wanted_ahead(self, most: int) -> int:
+        """Return how many jobs to prefetch now."""
+        if not (self._ready and self.prefetches(most)):
+            return 0
+        return max(min(self._prefetch.wanted(), most - len(self._prefetch)), 0)
+
+    async def claim_ahead(self, count: int, mark: float) -> list[Run]:
+        """Claim up to `count` jobs that may wait for a slot. `mark` is the store's time."""
+        shares, excluded = self._prefetch.plan(self._ready, count)
+        self._isolation.not_claiming.clear()
+        try:
+            return await self._fetch(shares, mark, excluded) if shares else []
+        finally:
+            self._isolation.not_claiming.set()
+
     def wants(self, most: int) -> bool:
-        """Return whether a claim of up to `most` jobs is worth making now."""
+        """Return whether a claim of up to `most` jobs for free slots is worth making now."""
         if most <= 0 or self._isolation.is_active:
             return bool(self._shares(most))
         return self._free() > 0 and any(
@@ -140,6 +165,7 @@ class Intake:
         isolation.not_claiming.clear()
         try:
             runs = await self._fetch(shares, mark)
+            self._prefetch.check(runs)
             # Do not treat a job as a crash suspect if its threads keep hanging in this worker. Its
             # earlier attempts timed out instead of crashing, and it will not be started anyway.
             hangs = self._slots.keeps_hanging
@@ -161,7 +187,7 @@ class Intake:
         return runs
 
     def _free(self) -> int:
-        if self.unread or self._resting:
+        if self.unread or self._resting or self._prefetch or self._prefetch.returning:
             return 0
         # Count each outcome that could not be saved as an occupied slot. Otherwise unsaved outcomes
         # would pile up during a database outage.
@@ -203,21 +229,29 @@ class Intake:
             return 0
         return min(route.room(), route.executor.needed())
 
-    async def _fetch(self, shares: list[Share], mark: float) -> list[Run]:
-        runtime, routes = self._runtime, self.routes
+    async def _fetch(
+        self, shares: list[Share], mark: float, excluded: Collection[str] | None = None
+    ) -> list[Run]:
+        runtime, routes, prefetch = self._runtime, self.routes, self._prefetch
+        loop, free = asyncio.get_running_loop(), self._free()
+        began, max_bytes = loop.time(), self._slots.claim_bytes - prefetch.bytes
         self._woken.clear()
         try:
-            jobs, empty = await claim_many(
-                runtime, shares, self._worker_id, self._slots.claim_bytes
-            )
+            jobs, empty = await claim_many(runtime, shares, self._worker_id, max_bytes, excluded)
         except DatabaseError as error:
             label, extra = self._completer.label, self._event("claim.refused")
             _log.warning("%s: cannot claim jobs, retrying: %s", label, error, extra=extra)
             self._resting = True
-            asyncio.get_running_loop().call_later(self._backoff.take(), self._resume)
+            loop.call_later(self._backoff.take(), self._resume)
             return []
         self._backoff.reset()
         self.claimed += len(jobs)
+        runs = [Run(JobHandle(runtime, job), routes[job.queue], mark) for job in jobs]
+        prefetch.observe(runs, free, loop.time() - began)
+        if excluded is not None and (served := _served(shares, jobs, empty)) < len(shares):
+            # The next job needs a free slot. Its queue keeps its turn.
+            prefetch.suspend()
+            shares = shares[:served]
         for share in shares:
             group = routes[next(iter(share.queues))].group
             if group in self._ready:
@@ -225,7 +259,7 @@ class Intake:
         for queue in empty:
             if routes[queue] not in self._woken:
                 self._forget(routes[queue])
-        return [Run(JobHandle(runtime, job), routes[job.queue], mark) for job in jobs]
+        return runs
 
     def _resume(self) -> None:
         self._resting = False
@@ -237,6 +271,7 @@ class Intake:
             self.poll(route)
         else:
             self.paused_queues.add(route.queue)
+            self._prefetch.release_all()
             self._forget(route)
 
     def _forget(self, route: Route) -> None:
@@ -261,3 +296,14 @@ class Intake:
                 *(route.executor.label, job.id, job.attempts, job.max_attempts),
                 extra=job_event("job.isolated", job),
             )
+
+
+def _served(shares: list[Share], jobs: list[Job], empty: Collection[str]) -> int:
+    """Return how many shares, from the first, got all that they asked for or that there was."""
+    counts = Counter([job.queue for job in jobs])
+    for number, (queues, limit) in enumerate(shares):
+        if sum([counts[queue] for queue in queues]) < limit and any(
+            counts[queue] < most and queue not in empty for queue, most in queues.items()
+        ):
+            return number
+    return len(shares)

@@ -6,11 +6,16 @@ import asyncio
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from alkstore_core.support.timers import Alarm
     from alkstore_core.worker._loop.jobs.slots import Slots
 
 LINGER_S: Final = 0.001
 MAX_SKIPS: Final = 64
+
+CLAIM_S: Final = 0.02
+"""The most seconds that outcomes wait for the next claim, while prefetched jobs fill the slots."""
 
 
 class Linger:
@@ -33,18 +38,22 @@ class Linger:
         if self._skips:
             self._skips -= 1
             return
-        self._expired = False
-        timer = asyncio.get_running_loop().call_later(LINGER_S, self._expire)
-        try:
-            while self._slots.running and not self._expired:
-                await self._alarm.wait()
-        finally:
-            timer.cancel()
+        await self.until(lambda: not self._slots.running, LINGER_S)
         if self._slots.running:
             self._skips = self._next_skips
             self._next_skips = min(2 * self._skips + 1, MAX_SKIPS)
         else:
             self._next_skips = 0
+
+    async def until(self, is_done: Callable[[], object], seconds: float) -> None:
+        """Return when `is_done`, which is checked as handlers end, or after `seconds`."""
+        self._expired = False
+        timer = asyncio.get_running_loop().call_later(seconds, self._expire)
+        try:
+            while not (self._expired or is_done()):
+                await self._alarm.wait()
+        finally:
+            timer.cancel()
 
     def _expire(self) -> None:
         self._expired = True

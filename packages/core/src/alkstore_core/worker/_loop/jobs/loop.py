@@ -21,8 +21,9 @@ from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.jobs.intake import Intake
 from alkstore_core.worker._loop.jobs.isolation import Isolation
-from alkstore_core.worker._loop.jobs.linger import Linger
+from alkstore_core.worker._loop.jobs.linger import CLAIM_S, Linger
 from alkstore_core.worker._loop.jobs.pool import Member
+from alkstore_core.worker._loop.jobs.prefetch import Prefetch
 from alkstore_core.worker._loop.jobs.slots import Slots
 from alkstore_core.worker._loop.jobs.standby import Standby
 from alkstore_core.worker._loop.jobs.wakes import Wakes
@@ -102,6 +103,7 @@ class Loop(Runner):
         grace: float | timedelta | str,
         worker_id: str | None,
         log_fields: Mapping[str, str],
+        prefetch: bool,
         scope: str = "",
     ) -> None:
         super().__init__(store, grace)
@@ -119,8 +121,16 @@ class Loop(Runner):
         self._completer = completer = Completer(records, label, events, self._committed, ring)
         self._heartbeat = Heartbeat(records, label, events, self._interrupt)
         self._isolation = Isolation(self._held, ring)
+        self._prefetch = Prefetch(slots, completer.release, ring, enabled=prefetch)
+        self._will_fill = False
         self._intake = intake = Intake(
-            records.runtime, self._worker_id, events, slots, completer, self._isolation
+            records.runtime,
+            self._worker_id,
+            events,
+            slots,
+            completer,
+            self._isolation,
+            self._prefetch,
         )
         self._activity = Activity(
             self._worker_id,
@@ -130,7 +140,9 @@ class Loop(Runner):
             intake.set_paused,
             self._reached,
         )
-        self._attempts = Attempts(store.mark, slots, completer, self._activity, ring, self._break)
+        self._attempts = Attempts(
+            store.mark, slots, completer, self._activity, self._slot_freed, self._break
+        )
         self._listeners: list[asyncio.Task[None]] = []
         mutes = records.runtime.engine.single_writer
         self._standby = Standby(records.runtime, intake, type(self).__name__ + scope, ring)
@@ -187,6 +199,7 @@ class Loop(Runner):
             held=len(runs),
             unreachable=self._seat is not None and self._isolation.is_absent,
             busy=bool(self._in_round or self._intake.unread or self._completer.waiting)
+            or bool(self._prefetch)
             or not self._checked_deaths,
             stuck=stuck,
             refunded=self._refunded,
@@ -206,14 +219,16 @@ class Loop(Runner):
             self._slots,
             self._intake,
             self._isolation,
-            lambda: not self._stopping and self._intake.wants(self._budget.left),
+            lambda: bool(self._prefetch) or self._wants_slots(),
             lambda: self._completer.refused,
             self._alarm.ring,
+            self._fill,
         )
 
     def _take_seat(self, seat: Seat) -> None:
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
         self._seat = self._slots.seat = seat
+        self._prefetch.shards = len(seat.pool.seats)
 
     async def report_deaths(self) -> int:
         """Log each unreported dead job and enqueue its `on_dead` task. Return the job count.
@@ -275,6 +290,7 @@ class Loop(Runner):
         self._start_helper(self._watch_deaths())
         if (seat := self._seat) is not None:
             self._start_helper(seat.watch())
+        self._records.runtime.on_cancel.add(self._prefetch.deleted)
         try:
             with self._isolation.joined():
                 while not self._is_over():
@@ -289,6 +305,7 @@ class Loop(Runner):
                         await self._alarm.wait()
             await self._refund()
         finally:
+            self._records.runtime.on_cancel.remove(self._prefetch.deleted)
             self._leave_behind()
 
     def _is_over(self) -> bool:
@@ -298,19 +315,31 @@ class Loop(Runner):
         return self._leaving or (idle and not self._completer.waiting)
 
     def _held(self) -> list[JobHandle]:
-        return [run.handle for run in self._heartbeat.runs if run not in self._slots.hung]
+        runs = (*self._heartbeat.runs, *self._prefetch.runs())
+        return [run.handle for run in runs if run not in self._slots.hung]
 
     def _wants_jobs(self) -> bool:
-        if (seat := self._seat) is not None:
+        if self._wanted_ahead():
+            return True
+        if (seat := self._seat) is not None and not self._prefetch:
             seat.pool.divide(seat)
-        return not self._stopping and self._intake.wants(self._budget.left)
+        return self._wants_slots()
+
+    def _wanted_ahead(self) -> int:
+        return 0 if self._stopping else self._intake.wanted_ahead(self._budget.left)
+
+    def _wants_slots(self) -> bool:
+        intake, most = self._intake, self._budget.left
+        return not (self._stopping or intake.prefetches(most)) and intake.wants(most)
 
     async def _round(self) -> None:
         """Save outcomes and claim new jobs concurrently, so that both can share a commit."""
         if not self._completer.due:
             await self._claim()
             return
-        if self._has_threads:
+        if self._prefetch:
+            await self._linger.until(lambda: not self._prefetch or self._wanted_ahead(), CLAIM_S)
+        elif self._has_threads and not self._prefetch.is_on:
             await self._linger.wait()
         if not self._wants_jobs():
             await self._flush()
@@ -337,12 +366,51 @@ class Loop(Runner):
             self._break(error)
 
     async def _claim(self) -> None:
+        try:
+            if count := self._wanted_ahead():
+                runs = await self._intake.claim_ahead(count, self._store.mark())
+                self._prefetch.add(runs, self._to_check(runs))
+                self._slot_freed()
+            elif self._wants_slots():
+                await self._claim_for_slots()
+        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
+            self._break(error)
+
+    def _to_check(self, runs: list[Run]) -> list[Run]:
+        """Return the jobs that need admission, and keep their tasks from being prefetched."""
+        for run in runs:
+            run.route.executor.is_checked = False
+        for run in (checked := self._admission.to_check(runs)):
+            run.route.executor.is_checked = True
+        return checked
+
+    def _slot_freed(self) -> None:
+        if not self._prefetch:
+            self._alarm.ring()
+        elif self._seat is not None:
+            self._seat.changed()
+            self._alarm.ring()
+        elif not self._will_fill:
+            # Wait for the other handlers that end in this iteration of the event loop.
+            self._will_fill = True
+            asyncio.get_running_loop().call_soon(self._fill)
+            self._alarm.ring()
+
+    def _fill(self) -> bool:
+        """Start prefetched jobs in the free slots. Return whether there were any."""
+        self._will_fill = False
+        if runs := self._prefetch.take(self._slots.free):
+            self._start(runs)
+            self._alarm.ring()
+        return bool(runs)
+
+    async def _claim_for_slots(self) -> None:
         if (seat := self._seat) is not None:
             seat.begin_claim()
         try:
             runs = await self._intake.claim(self._budget.left, self._store.mark())
             admission = self._admission
-            if checked := admission.to_check(runs):
+            if checked := self._to_check(runs):
                 if len(checked) < len(runs):
                     held_back = set(checked)
                     self._start([run for run in runs if run not in held_back])
@@ -351,8 +419,6 @@ class Loop(Runner):
                 admission.started(admitted)
             else:
                 self._start(runs)
-        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
-            self._break(error)
         finally:
             if seat is not None:
                 seat.end_claim()
@@ -380,6 +446,8 @@ class Loop(Runner):
 
     def _committed(self, batch: Committed) -> None:
         self._heartbeat.runs.difference_update(batch.runs)
+        if self._prefetch.returning:
+            self._prefetch.returning.difference_update(batch.runs)
         self._admission.committed(batch)
 
     def _cut_all(self) -> None:
@@ -414,10 +482,12 @@ class Loop(Runner):
 
     def _halt(self) -> None:
         self._activity.stopping = True
+        self._prefetch.release_all()
         for listener in self._listeners:
             listener.cancel()
 
     def _break(self, error: BaseException) -> None:
         if isinstance(error, Closed):
+            self._prefetch.release_all()
             self._completer.drop()
         super()._break(error)

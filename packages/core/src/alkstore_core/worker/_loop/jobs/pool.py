@@ -69,6 +69,8 @@ class Member(NamedTuple):
     refused: Callable[[], int]
     """Returns how many job outcomes are still unsaved because of a database error."""
     wake: Callable[[], None]
+    fill: Callable[[], bool]
+    """Starts prefetched jobs in the granted slots, and returns whether there were any."""
 
 
 class _Part:
@@ -291,6 +293,8 @@ class Pool:
                 # The loop subtracts its unsaved job outcomes from its free slots. Add that number
                 # here, so that the loop can still start `count` jobs.
                 seat.slots.holder.grant(count + seat.member.refused())
+                if seat.member.fill() and seat.member.slots.free > 0:
+                    self.changed()
                 if seat is not asking:
                     seat.member.wake()
 

@@ -40,6 +40,8 @@ class Slots:
 
     def __init__(self, concurrency: int) -> None:
         self.running = 0
+        self.ended = 0
+        """How many handlers have ended so far."""
         self.hung: set[Run] = set()
         self.seat: Shared | None = None
         self.limit = self._concurrency = concurrency
@@ -56,6 +58,11 @@ class Slots:
     def used(self) -> int:
         """How many running handlers occupy a slot."""
         return self.running - min(len(self.hung), self._spare) - len(self._waits)
+
+    @property
+    def is_regular(self) -> bool:
+        """Whether every running handler occupies a slot: none is hung or waits for a result."""
+        return not (self.hung or self._waits)
 
     def grant(self, count: int) -> None:
         """Set the limit so that `count` more handlers may start. Used when shards share a limit."""
@@ -90,6 +97,7 @@ class Slots:
     def release(self, run: Run) -> None:
         """Stop counting a handler that has ended."""
         self.running -= 1
+        self.ended += 1
         if self.hung and run in self.hung:
             self.hung.remove(run)
         else:

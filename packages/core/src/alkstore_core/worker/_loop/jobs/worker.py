@@ -9,6 +9,7 @@ from alkstore_core.jobs import JobHandle
 from alkstore_core.support.durations import optional_seconds
 from alkstore_core.support.logs import source
 from alkstore_core.support.validation import (
+    check_flag,
     check_options,
     check_outbox,
     check_queue,
@@ -51,6 +52,9 @@ class Worker(Loop):
     repeatedly run one at a time, so that another crash does not cost other jobs an attempt. The
     worker claims nothing while its queue is paused.
 
+    With `prefetch`, a worker with a backlog of quick jobs claims some before their slots are free.
+    It returns those that have not started after 0.1 s.
+
     On shutdown, running handlers get `grace` seconds. Async handlers are then cancelled and their
     jobs released. The job of a plain function, or of a handler that ignores cancellation for 5 s,
     runs again when its claim expires. In both cases, the interrupted attempt is not counted.
@@ -74,6 +78,7 @@ class Worker(Loop):
         grace: float | timedelta | str = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
+        prefetch: bool = True,
     ) -> None:
         check_options(concurrency=concurrency, timeout=timeout, grace=grace)
         check_queue(store, queue)
@@ -104,6 +109,7 @@ class Worker(Loop):
             grace=grace,
             worker_id=worker_id,
             log_fields=source(jobs.name),
+            prefetch=check_flag("prefetch", prefetch),
         )
         self._add(Route(jobs, executor, QueueGroup()))
 
@@ -131,6 +137,7 @@ class OutboxWorker(Worker):
         grace: float | timedelta | str = 30.0,
         worker_id: str | None = None,
         middlewares: Iterable[Middleware[JobHandle]] = (),
+        prefetch: bool = True,
     ) -> None:
         check_outbox(store, outbox)
         super().__init__(
@@ -142,4 +149,5 @@ class OutboxWorker(Worker):
             grace=grace,
             worker_id=worker_id,
             middlewares=middlewares,
+            prefetch=prefetch,
         )

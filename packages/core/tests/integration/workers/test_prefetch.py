@@ -1,0 +1,232 @@
+"""Workers claim quick jobs before their slots are free. The simulator checks the time bounds."""
+
+import asyncio
+import contextlib
+
+import pytest
+
+from alkstore_core import EnqueueOpts, JobState, StopToken
+from alkstore_core.fleet import Fleet
+from alkstore_core.spi import Share
+from alkstore_core.worker import App, Worker, current_job
+from alkstore_core.worker._loop.jobs import prefetch, slots
+from alkstore_mem import MemStore
+
+SLOTS, FIRST, JOBS = 2, 50, 70
+NEXT = FIRST + SLOTS
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+@pytest.fixture(autouse=True)
+def _long_bounds(monkeypatch):
+    """Hold as many jobs as have ended, for as long as the test runs, on a machine of any speed."""
+    for name in ("HOLD_S", "QUICK_S", "BATCH_S"):
+        monkeypatch.setattr(prefetch, name, 1000)
+
+
+async def until(condition):
+    """Wait until an async function returns true."""
+    async with asyncio.timeout(30):
+        while not await condition():  # noqa: ASYNC110
+            await asyncio.sleep(0.005)
+
+
+class Shop:
+    """An App whose jobs from number `FIRST` on block until `gate` is set."""
+
+    def __init__(self, store, task=(), **options):
+        self.store, self.started = store, []
+        self.gate, self.stop, self._full = asyncio.Event(), StopToken(), asyncio.Event()
+        self.app = App(store, concurrency=SLOTS, **options)
+
+        async def work(number: int) -> None:
+            self.started.append((number, current_job().attempt))
+            if number >= FIRST:
+                self._full.set()
+                await self.gate.wait()
+
+        self.task = self.app.task(work, name="work", **dict(task))
+
+    async def claimed(self):
+        """Return the numbers of the claimed jobs."""
+        jobs = await self.store.queue("work").jobs(state=JobState.PROCESSING)
+        return [job.id - 1 for job in jobs]
+
+    async def until_claimed(self, end):
+        async def reached():
+            return await self.claimed() == list(range(FIRST, end))
+
+        await until(reached)
+
+    async def finish(self):
+        """Run all jobs, and return their numbers in the order of their starts."""
+
+        async def is_empty():
+            return not await self.store.queue("work").jobs()
+
+        self.gate.set()
+        await until(is_empty)
+        assert {attempt for _, attempt in self.started} == {1}
+        return [number for number, _ in self.started]
+
+    @contextlib.asynccontextmanager
+    async def blocked(self, **options_of_job_55):
+        self.refs = await self.app.enqueue_many(
+            self.task.using(**(options_of_job_55 if n == 55 else {})).bind(n) for n in range(JOBS)
+        )
+        running = asyncio.create_task(self.app.run(stop=self.stop, signals=False))
+        try:
+            await asyncio.wait_for(self._full.wait(), 30)
+            yield self
+        finally:
+            self.stop.stop()
+            self.gate.set()
+            await running
+
+
+async def test_quick_jobs_are_prefetched(store):
+    """They are claimed while all slots are busy, and each starts once, in order."""
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(JOBS)
+        assert len(shop.started) == NEXT
+        assert await shop.finish() == list(range(JOBS))
+
+
+@in_memory
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"prefetch": False},
+        {"task": {"max_attempts": 1}},
+        {"task": {"rate_limit": "1000/s"}},
+        {"task": {"global_concurrency": 100}},
+    ],
+    ids=str,
+)
+async def test_no_prefetching(store, options):
+    """With the setting off, or a task that does not qualify, only running jobs are claimed."""
+    async with Shop(store, **options).blocked() as shop:
+        await shop.until_claimed(NEXT)
+        await asyncio.sleep(0.05)
+        assert len(await shop.claimed()) == SLOTS
+
+
+@in_memory
+@pytest.mark.parametrize(
+    "options", [{"max_attempts": 2}, {"expires": 99}, {"lock": "a"}, {"unique_key": "a"}], ids=str
+)
+async def test_other_jobs_keep_their_place(store, options):
+    """Prefetching stops at a job that does not qualify, and no later job overtakes it."""
+    async with Shop(store).blocked(**options) as shop:
+        await shop.until_claimed(55)
+        # As without prefetching, a job of the same claim can start while a lock is checked.
+        assert (await shop.finish()).index(55) in {55, 56}
+
+
+@pytest.mark.parametrize("queues", ["a", "ab"])
+async def test_engines_claim_up_to_the_first_other_job(store, queues):
+    """The conformance suite allows stopping earlier, which would make prefetching useless."""
+    ids = [
+        await store.queue(queues[n % len(queues)]).enqueue(n, EnqueueOpts(max_attempts=attempts))
+        for n, attempts in enumerate([3, 3, 3, 2, 3])
+    ]
+    share = Share(dict.fromkeys(queues, 9), 9)
+    claimed = await store._runtime.session().claim_ahead([share], "worker", ())
+    assert [job.id for job in claimed.jobs] == ids[:3]
+
+
+async def test_pause_returns_jobs(store):
+    """They keep their place and their attempt."""
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(JOBS)
+        await Fleet(store).pause("work")
+        await shop.until_claimed(NEXT)
+        await Fleet(store).resume("work")
+        assert await shop.finish() == list(range(JOBS))
+
+
+@in_memory
+async def test_shutdown_returns_jobs(store):
+    """They return before the grace period ends, and none starts."""
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(JOBS)
+        shop.stop.stop()
+        await shop.until_claimed(NEXT)
+    assert len(shop.started) == NEXT
+    assert [job.attempts for job in await store.queue("work").jobs()] == [0] * (JOBS - NEXT)
+
+
+@in_memory
+async def test_waiting_jobs_return(store, monkeypatch):
+    """Jobs that get no slot in time return with their place and their attempt."""
+    monkeypatch.setattr(prefetch, "HOLD_S", 0.1)
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(NEXT)
+        assert await shop.finish() == list(range(JOBS))
+
+
+@pytest.mark.parametrize("through", ["ref", "queue"])
+@pytest.mark.parametrize("url", ["mem", "postgres"], indirect=True)
+async def test_cancelled_job_does_not_start(store, through):
+    """That holds even if its slot becomes free right after the cancellation."""
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(JOBS)
+        ref, queue = shop.refs[NEXT], store.queue("work")
+        assert await (ref.cancel() if through == "ref" else queue.cancel(NEXT + 1))
+        assert await shop.finish() == [n for n in range(JOBS) if n != NEXT]
+
+
+@in_memory
+async def test_cancellation_needs_no_slot(store):
+    """A prefetched job becomes `cancelled` while all slots are still busy."""
+
+    async def is_cancelled():
+        return (await shop.refs[NEXT].status()).state == "cancelled"
+
+    async with Shop(store).blocked() as shop:
+        await shop.until_claimed(JOBS)
+        await shop.refs[NEXT].cancel()
+        await until(is_cancelled)
+        assert len(shop.started) == NEXT
+
+
+@in_memory
+async def test_memory_bound(store, monkeypatch):
+    """Prefetched payloads count towards the bytes that a worker may hold."""
+    monkeypatch.setattr(slots, "HELD_BYTES", 100)
+    async with Shop(store).blocked() as shop:
+        await asyncio.sleep(0.05)
+        jobs = await store.queue("work").jobs(state=JobState.PROCESSING)
+        assert sum([len(job.payload) for job in jobs if job.id > FIRST][:-1]) < 100
+        assert await shop.finish() == list(range(JOBS))
+
+
+@in_memory
+async def test_shards_share_the_slots(store):
+    """Each shard prefetches, and together they run no more jobs than the worker has slots."""
+    async with MemStore() as other:
+        shop = Shop(store, shards={"other": other})
+        await shop.app.enqueue_many(shop.task.using(shard="other").bind(n) for n in range(JOBS))
+
+        async def holds_more():
+            return len(await shop.claimed()) + (await other.queue("work").stats()).processing > 9
+
+        async def all_started():
+            return len(shop.started) == 2 * JOBS
+
+        async with shop.blocked():
+            await until(holds_more)
+            await asyncio.sleep(0.05)
+            assert sum(number >= FIRST for number, _ in shop.started) <= SLOTS
+            shop.gate.set()
+            await until(all_started)
+        assert sorted(shop.started) == sorted([(n, 1) for n in range(JOBS)] * 2)
+
+
+@in_memory
+async def test_setting_must_be_a_bool(store):
+    """A string from the environment, or Celery's count, does not silently turn it on."""
+    with pytest.raises(TypeError, match="prefetch must be True or False, not 'false'"):
+        App(store, prefetch="false")
+    with pytest.raises(TypeError, match="prefetch must be True or False, not 4"):
+        Worker(store, "work", lambda _: None, prefetch=4)
