@@ -45,9 +45,12 @@ UNDETECTABLE = (
     r"(end_waits|promote_many|settle|sweep|sweep_unclaimed)\.result: (32 bits|double)",
     r"\w+\.result\.(count|dead|delayed|expired|lapsed|processing|ready): (32 bits|double)",
     r"\w+\.(limit|shares\.limit|shares\.queues): double",
+    r"(forget|prune)_finished\.result: (32 bits|double)",
     # These would need a value of gigabytes.
     r"\w+_previews\.(length|result\.full_size): (32 bits|double)",
+    r"scan_finished\.max_bytes: double",
     # These texts are always short.
+    r"scan_finished\.after: 254 characters",
     r".*\.(action|kind|reason|refs?|spec|state|version): 254 characters",
     r"(\w+_records?|settle\.settlements)\.\w+\.owner: 254 characters",
     r"\w+_previews\.result\.record\.owner: 254 characters",
@@ -159,4 +162,5 @@ def test_every_generated_mutant_is_caught():
         for (path, damage), seconds in sorted(mutants.items())
         if not is_caught(path, damage, seconds)
     ]
-    assert [] == [name for name in survivors if not re.fullmatch("|".join(UNDETECTABLE), name)]
+    unexpected = [name for name in survivors if not re.fullmatch("|".join(UNDETECTABLE), name)]
+    assert not unexpected, "\n".join(unexpected)

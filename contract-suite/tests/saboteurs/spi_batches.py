@@ -180,6 +180,7 @@ _PATCHES = {
     "sizes.flows": arguments("promote_many", lambda jobs: (jobs[:100],)),
     "sizes.keys": arguments("peek_records", lambda keys: (keys[:100],)),
     "sizes.previews": result("scan_previews", lambda previews: previews[:100]),
+    "sizes.finished": arguments("keep_finished", lambda jobs: (jobs[:1000],)),
     "sizes.queues.claim_many": _shares(lambda s: s._replace(queues=_first_100(s.queues))),
     "sizes.queues.extend_many": arguments("extend_many", lambda claims, s: (claims[:100], s)),
     "sizes.queues.next_due": result("next_due", _first_100),

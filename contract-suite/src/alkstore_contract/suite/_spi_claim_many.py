@@ -107,8 +107,9 @@ async def ahead(case: Case, mode: str) -> None:
     kinds |= {"retry": {}, "excluded": {}}
     for (kind, options), is_alone in itertools.product(kinds.items(), (True, False)):
         queue = on.text(f"{kind}-{is_alone}")
-        other = queue if is_alone else f"other-{kind}"
-        excluded = [*map(str, range(1000)), queue] if kind == "excluded" else []
+        other = queue if is_alone else on.text(f"other-{kind}")
+        unused = [] if is_alone else [str(number) for number in range(1000)]
+        excluded = [*unused, queue] if kind == "excluded" else []
         await on.insert(1, queue, priority=0, **options)
         if kind == "retry":
             (job,) = await on.session.claim(queue, on.worker, 1)

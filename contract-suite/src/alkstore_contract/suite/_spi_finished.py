@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
-from alkstore_contract.suite._direct import EXTREME, direct, ref, with_ref
+from alkstore_contract.suite._direct import EXTREME, WIDE, direct, ref, with_ref
 from alkstore_core.spi import FinishedJob, KeepingClaim, PlainFinish, Settlement
 
 if TYPE_CHECKING:
@@ -21,8 +21,9 @@ _prop = functools.partial(prop, decided="Queues/Job control", since="0.3")
 def _finished(on: Direct, number: int, keep_until: int, job_id: int = 1) -> FinishedJob:
     # The order of the keys and the form of the numbers must survive.
     text = f'{{"zz":1e+22,"a":{json.dumps(on.text("é", 5000), ensure_ascii=False)},"b":-0.0}}'
+    headers = f'{{"b":"","a":"{on.text("h", 300)}"}}'
     return FinishedJob(
-        *(ref(number), job_id, on.name, on.other, "succeeded", text, '{"b":"","a":""}'),
+        *(ref(number), job_id, on.name, on.other, "succeeded", text, headers),
         *(on.number, on.number + 1, on.worker, on.error, on.number + 2),
         *(1_700_000_000.001, 1_700_000_000.999, keep_until, text),
     )
@@ -33,7 +34,7 @@ async def stored(case: Case, mode: str) -> None:
     """Finished jobs are read back unchanged, by ref or in pages, until they are deleted."""
     on = await direct(case, mode)
     session, until = on.session, case.clock.now() + 9
-    jobs = [_finished(on, number, until) for number in range(70)]
+    jobs = [_finished(on, number, until, on.number) for number in range(70)]
     jobs[1] = jobs[1]._replace(queue=None, worker=None, error=None, started_at=None, details=None)
     if not on.engine.keeps_finished:
         expect_equal(await session.scan_finished("", 9, 2**30), [], "finished jobs")
@@ -51,6 +52,23 @@ async def stored(case: Case, mode: str) -> None:
     expect_equal((await session.scan_finished("", 9, 1))[:1], jobs[:1], "a page of one byte")
     expect_equal(await session.forget_finished([ref(0), ref(1), ref(99)]), 2, "deleted jobs")
     expect_equal(await session.scan_finished("", 99, 2**30), jobs[2:], "the remaining jobs")
+
+
+@_prop("sizes.finished")
+async def sizes(case: Case) -> None:
+    """One call keeps, reads, deletes or prunes over 1,000 finished jobs."""
+    on, count = await direct(case), 1001
+    if not on.engine.keeps_finished:
+        return
+    session, refs = on.session, [ref(number) for number in range(count)]
+    jobs = [_finished(on, number, case.clock.now() + 1) for number in range(count)]
+    await session.keep_finished(jobs)
+    expect_equal(len(await session.get_finished(refs)), count, "jobs read by ref")
+    expect_equal(len(await session.scan_finished("", WIDE, WIDE)), count, "jobs in one page")
+    expect_equal(await session.forget_finished(refs), count, "deleted jobs")
+    await session.keep_finished(jobs)
+    await case.advance(1)
+    expect_equal(await session.prune_finished(WIDE), count, "pruned jobs")
 
 
 @_prop("spi.finished.settle", cases=EXTREME)
