@@ -137,3 +137,13 @@ async def test_no_shares(store):
     for shares in ([], [Share({}, 1)]):
         jobs, empty = await claim_many(store, shares)
         assert (jobs, list(empty)) == ([], [])
+
+
+async def test_burst_behind_other_queues(cursors, store):
+    """A large claim keeps the order if most jobs are in a queue whose first job ranks last."""
+    ids = []
+    for name in [*NAMES, *NAMES]:
+        ids += await store.queue(name).enqueue_many([0] * (30 if name == NAMES[-1] else 1))
+    claimed = await claim_many(store, [Share(dict.fromkeys(NAMES, 40), 40)])
+    assert [job.id for job in claimed.jobs] == ids[:40]
+    assert set(claimed.empty) <= set(NAMES[:3])

@@ -177,22 +177,31 @@ def _quotas(heads: CTE, *, resumed: bool) -> Select[Any]:
     ranked = select(heads, rank).where(heads.c.id.is_not(None)).subquery("ranked")
     # `room` is the common limit of a group of queues. Each queue whose first job ranks higher uses
     # at least one place of it, so this queue can supply at most the remaining places.
-    depth = func.least(ranked.c.most, ranked.c.room - ranked.c.rank + ONE)
-    leaders = select(ranked, depth.label("depth")).where(ranked.c.rank <= ranked.c.room).subquery()
+    most = func.least(ranked.c.most, ranked.c.room - ranked.c.rank + ONE)
+    # Reading that far in every queue would cost the number of queues times the limit. A queue whose
+    # first job ranks low rarely supplies many.
+    depth = func.least(most, literal_column("least(room, 1000000) * 2 / rank + 3"))
+    leading = select(ranked, depth.label("depth"), (depth < most).label("partial"))
+    leaders = leading.where(ranked.c.rank <= ranked.c.room).subquery()
     each = leaders.c
-    first = _scan(each.queue, _key(each) if resumed else None, each.depth)
+    scan = _scan(each.queue, _key(each) if resumed else None, each.depth)
+    first = select(scan, func.row_number().over().label("nth")).lateral("first")
     kept = ("n", "queue", "share", "room", "depth", "priority", "run_at", "id")
-    peeked = (
+    read = (
         select(
             *(each[name] for name in kept),
             first.c.priority.label("its_priority"),
             _rank(each.share, first.c).label("rank"),
+            and_(each.partial, first.c.nth == each.depth).label("is_edge"),
         )
         .select_from(leaders.join(first, true()))
-        .subquery("peeked")
-        .c
+        .subquery("read")
     )
-    chosen = peeked.rank <= peeked.room
+    # An unread job may sort right after the last one that was read from its queue. Stop there, and
+    # leave the rest to the next statement.
+    edge = func.min(read.c.rank).filter(read.c.is_edge).over(partition_by=read.c.share)
+    peeked = select(read, edge.label("edge")).subquery("peeked").c
+    chosen = peeked.rank <= func.least(peeked.room, peeked.edge)
     quota = func.count().filter(chosen)
     lowest = func.min(func.min(peeked.its_priority).filter(chosen)).over(partition_by=peeked.share)
     return select(

@@ -6,6 +6,7 @@ processors are not applied, because the tables use only types that the drivers h
 
 from __future__ import annotations
 
+import re
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
@@ -39,6 +40,11 @@ class _Compiled(NamedTuple):
 
 # A placeholder for the schema name, so that a statement is compiled once for all schemas.
 _PLACE = "alkstore_schema_goes_here"
+
+# asyncpg prepares a statement of over 15 KiB again for each call. So shorten a long one by leaving
+# out labels that repeat the column's name, as in `job.id AS id`.
+_LONG = 12 * 1024
+_OWN_LABEL = re.compile(r"\.(\w+) AS \1(?=, | \n)")
 
 
 class Compiler:
@@ -111,7 +117,10 @@ class Compiler:
         else:
             names = tuple(compiled.bind_names.values())
             arguments = _subset(names)
-        return _Compiled(compiled.string, arguments, "now" in names, gives_rows)
+        sql = compiled.string
+        if len(sql) > _LONG:
+            sql = _OWN_LABEL.sub(r".\1", sql)
+        return _Compiled(sql, arguments, "now" in names, gives_rows)
 
 
 def drive(steps: Generator[Request, Result, T], execute: Callable[[Request], Result]) -> T:
