@@ -123,8 +123,9 @@ class Intake:
 
     def prefetches(self, most: int) -> bool:
         """Return whether to use `claim_ahead`, if the process may start `most` more jobs."""
-        is_hindered = self._isolation.is_active or self._completer.refused or self._resting
-        return self._prefetch.is_on and most > 0 and not is_hindered
+        if most <= 0 or self._isolation.is_active or self._completer.refused:
+            self._prefetch.suspend()
+        return self._prefetch.is_on
 
     def wanted_ahead(self, most: int) -> int:
         """Return how many jobs to prefetch now."""
@@ -242,6 +243,7 @@ class Intake:
             label, extra = self._completer.label, self._event("claim.refused")
             _log.warning("%s: cannot claim jobs, retrying: %s", label, error, extra=extra)
             self._resting = True
+            prefetch.suspend()
             loop.call_later(self._backoff.take(), self._resume)
             return []
         self._backoff.reset()

@@ -219,9 +219,10 @@ class Loop(Runner):
             self._slots,
             self._intake,
             self._isolation,
-            lambda: bool(self._prefetch) or self._wants_slots(),
+            self._wants_slots,
             lambda: self._completer.refused,
             self._alarm.ring,
+            self._prefetch,
             self._fill,
         )
 

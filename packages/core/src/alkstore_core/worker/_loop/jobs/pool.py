@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.isolation import Isolation
+    from alkstore_core.worker._loop.jobs.prefetch import Prefetch
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Run
 
@@ -69,6 +70,7 @@ class Member(NamedTuple):
     refused: Callable[[], int]
     """Returns how many job outcomes are still unsaved because of a database error."""
     wake: Callable[[], None]
+    prefetch: Prefetch
     fill: Callable[[], bool]
     """Starts prefetched jobs in the granted slots, and returns whether there were any."""
 
@@ -287,7 +289,7 @@ class Pool:
             queues = {route.group for route in routes if route.room() > 0}
             for parts in self._queues:
                 _divide(parts, [part for part in parts if part.holder in queues])
-        _divide_slots(self._slots, [seat.slots for seat in seats if seat.member.wants_jobs()])
+        _divide_slots(self._slots, [seat.slots for seat in _wanting_slots(seats)])
         for seat in seats:
             if count := seat.slots.granted:
                 # The loop subtracts its unsaved job outcomes from its free slots. Add that number
@@ -297,6 +299,18 @@ class Pool:
                     self.changed()
                 if seat is not asking:
                     seat.member.wake()
+
+
+def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
+    claiming = [seat for seat in seats if seat.member.wants_jobs()]
+
+    def prefetches(member: Member) -> bool:
+        held = member.prefetch
+        # Keep slots for jobs that are on their way. A slow job could take one for a long time.
+        expects = claiming and (held.returning or (held.is_on and member.intake.has_backlog()))
+        return bool(held or expects)
+
+    return [seat for seat in seats if seat in claiming or prefetches(seat.member)]
 
 
 def _divide_slots(parts: Sequence[_Part], wanting: list[_Part]) -> None:

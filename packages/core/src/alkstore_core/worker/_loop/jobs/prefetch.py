@@ -110,7 +110,7 @@ class Prefetch:
 
         def room(route: Route) -> int:
             if self._qualifies(route):
-                return int(size * QUICK_S / max(route.executor.seconds, 1e-6))
+                return count
             excluded.add(route.queue)
             return route.room() if self._is_limited(route) else 1
 
