@@ -2,18 +2,21 @@
 
 import asyncio
 import contextlib
+from contextvars import ContextVar
 
 import pytest
 
 from alkstore_core import EnqueueOpts, JobState, StopToken
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Share
+from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
 from alkstore_core.worker._loop.jobs import prefetch, slots
 from alkstore_mem import MemStore
 
 SLOTS, FIRST, JOBS = 2, 50, 70
 NEXT = FIRST + SLOTS
+TENANT = ContextVar("tenant", default=None)
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
 
@@ -36,10 +39,14 @@ class Shop:
 
     def __init__(self, store, task=(), **options):
         self.store, self.started = store, []
+        self.tenants, self.shards = set(), set()
         self.gate, self.stop, self._full = asyncio.Event(), StopToken(), asyncio.Event()
         self.app = App(store, concurrency=SLOTS, **options)
 
         async def work(number: int) -> None:
+            self.tenants.add(TENANT.get())
+            TENANT.set(number)
+            self.shards.add((current_job().shard, active_shard.get()))
             self.started.append((number, current_job().attempt))
             if number >= FIRST:
                 self._full.set()
@@ -82,6 +89,7 @@ class Shop:
             self.stop.stop()
             self.gate.set()
             await running
+        assert self.tenants == {None}, "a job has inherited another's context"
 
 
 async def test_quick_jobs_are_prefetched(store):
@@ -221,6 +229,7 @@ async def test_shards_share_the_slots(store):
             shop.gate.set()
             await until(all_started)
         assert sorted(shop.started) == sorted([(n, 1) for n in range(JOBS)] * 2)
+        assert shop.shards == {(None, None), ("other", "other")}
 
 
 @in_memory

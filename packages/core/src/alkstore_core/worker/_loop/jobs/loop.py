@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextvars
 import logging
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -283,6 +284,7 @@ class Loop(Runner):
             await super()._serve(stop, abort)
 
     async def _work(self) -> None:
+        self._context = contextvars.copy_context()
         self._listeners = [
             self._start_helper(self._wakes.listen(each)) for each in self._intake.routes.values()
         ]
@@ -401,7 +403,8 @@ class Loop(Runner):
         """Start prefetched jobs in the free slots. Return whether there were any."""
         self._will_fill = False
         if runs := self._prefetch.take(self._slots.free):
-            self._start(runs)
+            # The caller has the context variables of a job that has ended, or of another shard.
+            self._context.run(self._start, runs)
             self._alarm.ring()
         return bool(runs)
 
