@@ -35,6 +35,17 @@ MARGIN_S: Final = 1.0
 """If heartbeats keep failing, a handler is cancelled this many seconds before its claim expires."""
 
 
+class Duration:
+    """A moving average of how long attempts take. It is infinite until one has ended."""
+
+    seconds: float = math.inf
+
+    def add(self, seconds: float) -> None:
+        """Count an attempt that has ended."""
+        usual = self.seconds
+        self.seconds = seconds if usual == math.inf else usual + (seconds - usual) / 8
+
+
 class Executor:
     """Calls one handler or task, and counts its jobs in this process.
 
@@ -90,8 +101,7 @@ class Executor:
         """An estimate of how many more jobs the task's rate limit and global concurrency allow."""
         self.resting: bool = False
         """Whether claiming is paused because checking the task's limits hit a database error."""
-        self.seconds: float = math.inf
-        """A moving average of the duration of its attempts, or infinity before one has ended."""
+        self.duration: Duration = Duration()
         self.is_checked: bool = False
         """Whether its latest jobs needed a check of a lock, key, group or limit to start."""
 

@@ -118,9 +118,8 @@ class Attempts:
         run.finished = True
         run.ends_at = math.inf
         self._slots.release(run)
-        executor, seconds = run.route.executor, self._mark() - run.began_at
-        usual = executor.seconds
-        executor.seconds = seconds if usual == math.inf else usual + (seconds - usual) / 8
+        executor = run.route.executor
+        executor.duration.add(self._mark() - run.began_at)
         self._wake()
         if self.left_running:
             self.left_running.discard(run)

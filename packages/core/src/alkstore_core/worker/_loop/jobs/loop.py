@@ -230,7 +230,7 @@ class Loop(Runner):
     def _take_seat(self, seat: Seat) -> None:
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
         self._seat = self._slots.seat = seat
-        self._prefetch.shards = len(seat.pool.seats)
+        self._prefetch.shards = [each.member.prefetch for each in seat.pool.seats]
 
     async def report_deaths(self) -> int:
         """Log each unreported dead job and enqueue its `on_dead` task. Return the job count.

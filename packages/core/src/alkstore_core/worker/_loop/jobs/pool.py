@@ -241,7 +241,10 @@ class Pool:
         self._slots = self._share(size, [member.slots for member in members])
         for part in self._slots:
             part.seat.slots = part
-        executors = zip(*(member.intake.executors for member in members), strict=True)
+        executors = list(zip(*(member.intake.executors for member in members), strict=True))
+        for first, *others in executors:
+            for other in others:
+                other.duration = first.duration
         groups = zip(*(member.intake.groups for member in members), strict=True)
         self._tasks = [
             self._share(same[0].concurrency, same)

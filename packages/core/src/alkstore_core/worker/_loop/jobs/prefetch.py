@@ -73,8 +73,8 @@ class Prefetch:
         self._is_outdated = False
         self.may_start = True
         self.bytes = 0
-        self.shards = 1
-        """How many shards' loops share the slots."""
+        self.shards = [self]
+        """The prefetchers of all loops that share the slots."""
         self.returning: set[Run] = set()
         """The jobs whose release is not committed yet. A claim would take later jobs first."""
 
@@ -93,13 +93,16 @@ class Prefetch:
     def wanted(self) -> int:
         """Return how many jobs to claim now, which is none until half of those held are gone."""
         # The second half must last for two round trips, as a claim may have to wait for a commit.
-        seconds = min(max(4 * self._claim_seconds, BATCH_S * self.shards), QUICK_S)
+        seconds = min(max(4 * self._claim_seconds, BATCH_S * len(self.shards)), QUICK_S)
         depth = min(int(self._measure_rate() * seconds), CHUNK)
         if not depth:
             self._is_saturated = False
-        if not depth or len(self._held) > depth // 2 or self.bytes >= self._slots.claim_bytes / 2:
+        # While other shards' jobs fill the slots, wait until a larger claim is possible.
+        has_enough = self._held and sum(map(len, self.shards)) > depth // 2
+        if not depth or has_enough or self.bytes >= self._slots.claim_bytes / 2:
             return 0
-        return depth - len(self._held) + max(self._size // self.shards - self._slots.used, 0)
+        left = max(len(self._held) - int(self._rate * self._claim_seconds), 0)
+        return depth - left + max(self._size // len(self.shards) - self._slots.used, 0)
 
     def plan(self, groups: Collection[QueueGroup], count: int) -> tuple[list[Share], set[str]]:
         """Divide `count` jobs among the queues, and name the queues whose jobs must not be taken.
@@ -117,7 +120,7 @@ class Prefetch:
         def group_room(group: QueueGroup) -> int:
             return group.room() if group.limit < size else count
 
-        shares = divide(groups, count, room, group_room, max(size, count // 8))
+        shares = divide(groups, count, room, group_room, max(size, count // 16))
         if not shares or any(excluded.issuperset(share.queues) for share in shares):
             self.suspend()
             return [], excluded
@@ -204,7 +207,7 @@ class Prefetch:
 
     def _qualifies(self, route: Route) -> bool:
         executor = route.executor
-        is_quick = executor.seconds <= QUICK_S
+        is_quick = executor.duration.seconds <= QUICK_S
         return is_quick and not (executor.is_checked or self._is_limited(route))
 
     def _is_limited(self, route: Route) -> bool:
