@@ -176,7 +176,7 @@ def _claim(
         "prefetch": progress.excluded is not None,
         "check": check,
         "max_bytes": progress.bytes_left(),
-        "slow": claims.slow_after(len(queues)),
+        "slow": claims.slow_after(len(queues), progress.limit),
         "worker_id": worker_id,
     }
     if starts:

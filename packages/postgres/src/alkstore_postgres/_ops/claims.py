@@ -315,7 +315,7 @@ def _claim_from_the_beginning(fronts: ClaimCursors, row: Mapping[str, Any]) -> O
     queue: str = row["queue"]
     statement = CLAIM_SIZED if "max_bytes" in row else CLAIM
     start = time.monotonic()
-    rows = (yield statement, {**row, "slow": SLOW_SECONDS}).rows
+    rows = (yield statement, {**row, "slow": SLOW_SECONDS + 0.00001 * row["limit"]}).rows
     if not rows:
         return []
     if rows[0][0] is not None:
@@ -367,9 +367,9 @@ def prepare(queue: str, chunk: int, lapses: bool, expiries: bool) -> Op[None]:
             yield REQUEUE_BEST_EXPIRED, row
 
 
-def slow_after(queues: int) -> float:
-    """Return the duration in seconds above which a claim from this many queues counts as slow."""
-    return SLOW_SECONDS + 0.00004 * queues
+def slow_after(queues: int, limit: int) -> float:
+    """Return the duration in seconds above which a claim of this size counts as slow."""
+    return SLOW_SECONDS + 0.00004 * (queues + limit)
 
 
 def is_spent(job: Job) -> bool:

@@ -180,7 +180,7 @@ def _quotas(heads: CTE, *, resumed: bool) -> Select[Any]:
     most = func.least(ranked.c.most, ranked.c.room - ranked.c.rank + ONE)
     # Reading that far in every queue would cost the number of queues times the limit. A queue whose
     # first job ranks low rarely supplies many.
-    depth = func.least(most, literal_column("least(room, 1000000) * 2 / rank + 3"))
+    depth = func.least(most, literal_column("least(room, 1000000) / rank + 3"))
     leading = select(ranked, depth.label("depth"), (depth < most).label("partial"))
     leaders = leading.where(ranked.c.rank <= ranked.c.room).subquery()
     each = leaders.c
