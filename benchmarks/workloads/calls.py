@@ -1,8 +1,9 @@
-"""The cost of bulk enqueues and of run-time schedules."""
+"""The cost of single and bulk enqueues, and of run-time schedules."""
 
 import asyncio
+import json
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 
 from alkstore_core import StopToken, open_store
 from alkstore_core.worker import App
@@ -11,6 +12,35 @@ from benchmarks.harness import BATCH, PAYLOAD, QUEUE, Bench, Sample, workload
 
 async def _send(to: str, body: str) -> None:
     """Take the keys of the payload."""
+
+
+def _single_rates(url: str, size: int) -> list[float]:
+    import psycopg  # noqa: PLC0415 - The SQLite workloads run without it.
+
+    app, seconds, rounds = App(url), [0.0, 0.0], 10
+    task = app.task(_send)
+    with psycopg.connect(url, autocommit=True) as connection:
+        connection.execute("CREATE TABLE plain (payload text, id bigserial PRIMARY KEY)")
+        kinds: list[Callable[[], object]] = [
+            lambda: task.enqueue_sync(**PAYLOAD),
+            lambda: connection.execute("INSERT INTO plain VALUES (%s)", [json.dumps(PAYLOAD)]),
+        ]
+        for number in range(rounds + 1):
+            for kind, write in enumerate(kinds):
+                start = time.perf_counter()
+                for _ in range(size):
+                    write()
+                seconds[kind] += time.perf_counter() - start if number else 0
+    app.close_sync()
+    return [size * rounds / spent for spent in seconds]
+
+
+@workload("enqueue-sync", engines=["postgres"])
+async def enqueue_sync(bench: Bench) -> AsyncIterator[Sample]:
+    """Compare a task's `enqueue_sync` with one psycopg INSERT, in alternating batches."""
+    with bench.database() as url:
+        rate, reference = await asyncio.to_thread(_single_rates, url, bench.count(200))
+    yield Sample("enqueue_sync / INSERT", "jobs/s", rate, reference, at_least=0.6)
 
 
 @workload("enqueue-many")

@@ -96,8 +96,8 @@ async def _shapes(bench: Bench, *, plain: bool) -> AsyncIterator[Sample]:
     async def measure(shape: Shape) -> float:
         with bench.database() as url:
             async with open_store(url) as store:
-                jobs = bench.count(2000, minimum=20)
-                return await shapes.drain(store, shape, jobs, bench.scale, plain=plain)
+                jobs = bench.count(10_000, minimum=20)
+                return await shapes.drain(store, shape, jobs, 2 * bench.scale, plain=plain)
 
     one = await measure(Shape())
     for name, (shape, target) in SHAPES.items():
