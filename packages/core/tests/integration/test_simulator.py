@@ -24,7 +24,7 @@ def simulate(*arguments, **environment):
 
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("engine", "seed", "count"), [("mem", 0, 120), ("sqlite", 200, 12), ("postgres", 300, 12)]
+    ("engine", "seed", "count"), [("mem", 0, 120), ("sqlite", 222, 12), ("postgres", 333, 12)]
 )
 def test_promises_hold(engine, seed, count, request):
     """Generated applications keep the guides' promises through generated faults."""

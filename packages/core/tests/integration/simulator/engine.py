@@ -12,7 +12,7 @@ from alkstore_core import Closed, DatabaseError
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Engine
 
-from .loop import outside
+from .loop import PROCESS, outside
 
 _READS = re.compile(r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds)")
 
@@ -150,12 +150,20 @@ class _Session:
     def __getattr__(self, name):
         found = getattr(self._real, name)
         if callable(found):
-            found = functools.partial(self._forward, found, not _READS.match(name))
+            found = functools.partial(self._forward, name, not _READS.match(name))
             setattr(self, name, found)
         return found
 
-    def _forward(self, method, writes, /, *args, **kwargs):
-        call = functools.partial(self._engine.database.call, lambda: method(*args, **kwargs))
+    def _forward(self, name, writes, /, *args, **kwargs):
+        database, worker = self._engine.database, PROCESS.get()
+
+        async def recorded():
+            answer = await getattr(self._real, name)(*args, **kwargs)
+            if worker is not None:
+                database.history.engine_called(worker, name, args, answer)
+            return answer
+
+        call = functools.partial(database.call, recorded)
         commits = writes and self is self._engine.auto
         return self._engine.send(call, locks=commits, commits=commits)
 

@@ -41,11 +41,25 @@ class Events(Faults):
     async def apply(self, event):
         """Wait until the event is due, and make it happen."""
         await asyncio.sleep(event.get("after", 0))
+        if event.get("held"):
+            event = await self._aim_at_prefetched(event)
         work = getattr(self, event["do"])(event)
         if event.get("hold") and event.get("tx"):
             self._world.in_background(work)
         else:
             await work
+
+    async def _aim_at_prefetched(self, event):
+        """Wait until a worker holds a prefetched job, and direct the event at both."""
+        for _ in range(700):
+            for number, worker in enumerate(self._world.workers):
+                for ref, claim in reversed(worker.claims.items()):
+                    job = self._history.jobs.get(ref)
+                    if job and claim.is_ahead and claim.held_until == math.inf:
+                        aims = {"cancel": {"job": job.key}, "pause": {"target": job.task}}
+                        return event | aims.get(event["do"], {"worker": number})
+            await asyncio.sleep(0.007)
+        return event
 
     async def request(self, text, work, **fields):
         """Call the store until it is not locked, and return the `Request`."""
@@ -108,6 +122,26 @@ class Events(Faults):
         else:
             job = history.jobs.setdefault(ref.id, Job(ref.id, key, name))
             job.options, job.enqueue = options, done._replace(answer=event.get("tx") != "rollback")
+
+    async def burst(self, event):
+        """Enqueue several series of jobs in one commit."""
+        world, jobs = self._world, []
+        client, wall = world.client, world.loop.wall()
+        for part in event.get("parts", []):
+            for _ in range(part.get("count", 1) if part["task"] in client.tasks else 0):
+                world.durations[key := f"b{len(world.durations)}"] = part.get("takes")
+                jobs.append((key, part["task"], part.get("options", {})))
+        calls = [client.tasks[name].using(**options).bind(key) for key, name, options in jobs]
+        refs = []
+
+        async def work():
+            refs.extend(await client.app.enqueue_many(calls))
+            return True
+
+        done = await self.request(f"enqueue {len(jobs)} jobs", work, value=wall)
+        for ref, (key, name, options) in zip(refs, jobs, strict=True):
+            job = self._history.jobs.setdefault(ref.id, Job(ref.id, key, name))
+            job.options, job.enqueue = options, done
 
     async def signal(self, event):
         if job := self._job(event):

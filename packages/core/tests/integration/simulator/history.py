@@ -8,6 +8,8 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from alkstore_core.headers import REF_HEADER
+
 VISIBILITY_S = 30
 
 
@@ -38,6 +40,23 @@ class Trouble(NamedTuple):
     ended: float
     is_fatal: bool = False
     """Whether it may end any claim at once, as a kill or a clock jump does."""
+
+
+@dataclass(eq=False)
+class Claim:
+    """One claim of a job, as the database saw it."""
+
+    row: Any
+    worker: Any
+    began: float
+    is_ahead: bool
+    started: float = math.inf
+    settled: float = math.inf
+
+    @property
+    def held_until(self):
+        """When the worker started the job or ended the claim."""
+        return min(self.started, self.settled)
 
 
 @dataclass(eq=False)
@@ -133,6 +152,8 @@ class History:
         self.scenario = scenario
         self.now = loop.time
         self.jobs = {}
+        self.claims = defaultdict(list)
+        """The claims of each job, by its id."""
         self.troubles = []
         self.jumps = []
         """The time and the seconds of each jump of the wall clock."""
@@ -175,6 +196,19 @@ class History:
     def violate(self, promise, text):
         """Record a broken promise."""
         self.violations.append((promise, text))
+
+    def engine_called(self, worker, method, args, answer):
+        """Record the claims that an engine call has made or ended."""
+        if method in {"claim_many", "claim_ahead"}:
+            for row in answer.jobs:
+                claim = Claim(row, worker, self.now(), method == "claim_ahead")
+                self.claims[ref := (row.headers or {}).get(REF_HEADER)].append(claim)
+                worker.claims[ref] = worker.claims[row.id] = claim
+                if claim.is_ahead:
+                    self.note(f"{worker} prefetches {self.jobs.get(ref, row.queue)}")
+        for each in args[0] if method == "settle" else ():
+            if claim := worker.claims.pop(each.claim.id, None):
+                claim.settled = self.now()
 
     def transaction_ended(self, began, *, blocks_all):
         """Record that a long transaction may have held up the workers."""

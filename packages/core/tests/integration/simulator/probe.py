@@ -16,6 +16,7 @@ from .model import RETRY_DELAY_S, find
 
 LEDGER = "ledger"
 TENANT = ContextVar("tenant", default=None)
+_JOB = ContextVar("job", default=None)
 
 _VALUES = {
     "int": (int, int),
@@ -99,8 +100,12 @@ class Probe:
 
     def __enter__(self):
         self._run.job.runs.append(self._run)
+        self._worker.claims[self._current.id].started = self._run.began
         self._note(f"starts, attempt {self._run.attempt}")
         self._check_context()
+        if earlier := _JOB.get():
+            self._history.violate("context", f"{self._run.job} has the variables of {earlier}")
+        _JOB.set(self._run.job)
         if self._history.scenario.get("around") and "tenant" not in self._current.headers:
             self._history.violate("on_enqueue", f"{self._run.job} lacks the hook's header")
         return self
@@ -160,16 +165,17 @@ class Probe:
         """Return the function of a step."""
         node, follow_up = find(self._body, name), self._worker.tasks.get("follow_up")
         kind, make = _VALUES.get(node.get("value", "int"), (None, None))
+        takes = self._world.durations.get(self._run.job.key) or node.get("takes", 0)
 
         def step_sync():
             with self._call(name) as call:
-                time.sleep(node.get("takes", 0))
+                time.sleep(takes)
                 self._fail(call)
                 return self._made(call, make(call.value) if make else follow_up.enqueue_sync())
 
         async def step():
             with self._call(name) as call:
-                await asyncio.sleep(node.get("takes", 0))
+                await asyncio.sleep(takes)
                 self._fail(call)
                 return self._made(call, make(call.value) if make else await follow_up.enqueue())
 

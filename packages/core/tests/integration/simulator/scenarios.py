@@ -22,6 +22,7 @@ FEATURES = {
     **dict.fromkeys(["cancel", "stop", "kill", "outage", "traps", "deploy"], 0.2),
     **dict.fromkeys(["freeze", "pause", "run_now", "jump", "copy"], 0.12),
     **dict.fromkeys(["jump_back", "idle"], 0.05),
+    "bursts": 0.1,
 }
 """The share of the seeds that use each feature."""
 
@@ -60,7 +61,7 @@ class _Generator(Programs):
         workers = [{} for _ in range(rng.choice([1, 1, 2, 2, 3]))]
         if self.has("queues", 0.6):
             workers[:2] = [{"exclude_queues": ["mail"]}, {"queues": ["mail"]}]
-        return {
+        scenario = {
             "latency": rng.choice([0, 0, 0.002, 0.02]),
             "concurrency": 1 if self.has("backlog", 0.7) else rng.choice([1, 2, 10, 10]),
             "grace": rng.choice([1, 10]),
@@ -71,6 +72,48 @@ class _Generator(Programs):
             "tasks": self.tasks,
             "events": events,
         }
+        if "bursts" in self.features:
+            at = rng.choice([0, rng.randrange(len(events))])
+            scenario["concurrency"] = slots = rng.choice([1, 2, 4])
+            scenario["latency"] = rng.choice([0, 0.002, 0.002, 0.01])
+            scenario["prefetch"] = rng.random() < 0.9
+            events[at:at] = self._burst(targets, slots, len(workers))
+        return scenario
+
+    def _burst(self, targets, slots, workers):
+        """Return a backlog that turns prefetching on, and events for the time that it is on."""
+        rng = self.rng
+        queue = {"queue": "bulk"} if self.coin() else {}
+        for name, times in (("quick", [0.002, 0.01]), ("other", [0.002, 0.04]), ("slow", [0.08])):
+            node = self._node("step" if self.has("workflows", 0.2) else "work")
+            self.tasks[name] = {
+                "plain": self.has("plain", 0.5),
+                "options": {"visibility_timeout": 6, "backoff": 0, **queue},
+                "body": [node | {"takes": rng.choice(times)}],
+            }
+        self.tasks["other"]["body"][0] |= self._failure()
+        limit = rng.choice([{"concurrency": 1}, {"global_concurrency": 1}, {"rate_limit": "1/s"}])
+        self.tasks["other"]["options"] |= self.maybe("limits", 0.8, **limit)
+        options = [{"max_attempts": 1}, {"max_attempts": 2}, {"expires": 3}, {"lock": "l1"}]
+        unusual = [
+            *({"task": "quick", "options": each} for each in (*options, self.groups["g1"])),
+            *({"task": name} for name in ("other", "slow", "slow", rng.choice(targets))),
+            # These fill every slot, so that the jobs behind them have to go back.
+            *[{"task": "quick", "takes": 0.6, "count": slots}] * 4,
+        ]
+        parts = [{"task": "other"}, {"task": "slow"}, {"task": "quick", "count": 40 * workers}]
+        for _ in range(2):
+            parts += [{"task": "quick", "count": rng.randint(5, 20)}]
+            parts += [{"count": 2} | rng.choice(unusual)]
+        urgent = {"task": rng.choice(["quick", "other", "slow"]), "count": rng.choice([1, 12])}
+        urgent["options"] = {"priority": 3} | rng.choice([{}, {}, {"max_attempts": 1}])
+        faults = ["kill", "stop", "pause", "outage", "freeze", "traps"]
+        events = [getattr(self, f"_{kind}_event")() for kind in faults]
+        events += [{"do": "cancel"}, {"do": "burst", "parts": [urgent]}] * 2
+        return [
+            {"do": "burst", "parts": [*parts, {"task": "quick", "count": 10}]},
+            *(e | {"held": True, "after": rng.choice([0, 0.03])} for e in rng.sample(events, 2)),
+        ]
 
     def _pause(self):
         return {"after": self.rng.choice([0, 0, 0.01, 0.1, 0.3, 0.5, 1, 1, 2, 3])}

@@ -12,6 +12,7 @@ from . import source
 from .check_finished import check_finished, check_not_kept_early
 from .check_jobs import check_jobs
 from .check_limits import check_limits
+from .check_prefetch import check_prefetch
 from .check_schedules import check_schedules
 from .check_workflows import check_workflows
 from .determinism import deterministic
@@ -55,7 +56,7 @@ async def _run(world, cleans_up):
     await finish(world, events)
     history.finish()
     checks = [check_workflows, check_jobs, check_limits, check_schedules, check_finished]
-    for check in checks if not history.violations else ():
+    for check in (*checks, check_prefetch) if not history.violations else ():
         history.violations += check(history)
     if cleans_up and not history.violations:
         await check_leftovers(world)

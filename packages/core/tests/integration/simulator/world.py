@@ -33,6 +33,8 @@ class World:
         self.databases = []
         self.repaired = set()
         """The keys of the jobs whose broken services work again."""
+        self.durations = {}
+        """By key, how long the jobs take that differ from the rest of their task."""
         self.background = []
         self.client = None
         self._runner = runner
@@ -116,6 +118,8 @@ class Process:
         self.is_halted = self.is_serving = self.is_killed = False
         self.backlog = []
         """The callbacks that the loop has held back while the process was halted."""
+        self.claims = {}
+        """Its latest claim of each job, both by ref and by row id."""
         self.options, self.task = {}, None
         self.began = self.ended = float("inf")
         self._stop = StopToken()
@@ -133,6 +137,7 @@ class Process:
             self.store,
             concurrency=scenario.get("concurrency", 10),
             grace=scenario.get("grace", 10),
+            prefetch=scenario.get("prefetch", True),
             queues={"mail": scenario.get("mail_limit"), "bulk": None}
             if _names_queue(scenario)
             else (),
