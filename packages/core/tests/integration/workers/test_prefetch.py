@@ -11,7 +11,8 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Share
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
-from alkstore_core.worker._loop.jobs import prefetch, slots
+from alkstore_core.worker._loop.jobs import pool, prefetch, slots
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
 from alkstore_mem import MemStore
 
 SLOTS, FIRST, JOBS = 2, 50, 70
@@ -239,3 +240,48 @@ async def test_setting_must_be_a_bool(store):
         App(store, prefetch="false")
     with pytest.raises(TypeError, match="prefetch must be True or False, not 4"):
         Worker(store, "work", lambda _: None, prefetch=4)
+
+
+@in_memory
+@pytest.mark.parametrize(
+    ("ranks", "expected"), [((0, 0), {"long": 10, "short": 100}), ((0, 1), {"long": 110})]
+)
+async def test_division_among_queues(store, monkeypatch, ranks, expected):
+    """Queues get equal time in the slots, unless `--in-order` puts one first."""
+    monkeypatch.undo()
+    groups = [QueueGroup(rank=rank) for rank in ranks]
+    for group, name, seconds in zip(groups, ("long", "short"), (0.04, 0.004), strict=True):
+        executor = Executor(name, None, concurrency=10)
+        executor.duration.add(seconds)
+        group.ready[Route(store.queue(name), executor, group)] = None
+    shares, _ = prefetch.Prefetch(slots.Slots(10), None, None, enabled=True).plan(groups, 110)
+    assert {name: count for share in shares for name, count in share.queues.items()} == expected
+
+
+@in_memory
+async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
+    """A shard keeps its slot while its prefetched jobs are on their way."""
+    monkeypatch.setattr(pool, "SHORTEST_S", 1000)
+    monkeypatch.setattr(pool, "LONGEST_S", 1000)
+    async with MemStore() as other:
+        app, stop = App(store, shards={"other": other}, concurrency=SLOTS), StopToken()
+        slow_started = asyncio.Event()
+
+        @app.task
+        async def slow() -> None:
+            slow_started.set()
+            await stop.wait()
+
+        @app.task
+        async def quick(number: int) -> None:
+            if number == 0:
+                await app.enqueue_many(slow.using(shard="other").bind() for _ in range(5))
+                await slow_started.wait()
+                await app.enqueue_many(quick.bind(n) for n in range(1, 200))
+                await asyncio.sleep(0.1)
+            elif number == 199:
+                stop.stop()
+
+        await quick.enqueue(0)
+        await asyncio.wait_for(app.run(stop=stop, signals=False), 20)
+        assert (await other.queue(slow.name).stats()).ready >= 3

@@ -24,6 +24,7 @@ def divide(
     room: Callable[[Route], int],
     group_room: Callable[[QueueGroup], int] = QueueGroup.room,
     width: int = sys.maxsize,
+    cost: Callable[[QueueGroup], float] = lambda _: 1,
 ) -> list[Share]:
     """Decide how many jobs to claim from each `QueueGroup`, which users see as one queue.
 
@@ -35,6 +36,7 @@ def divide(
         room: Returns the most jobs to claim from one of a group's stored queues (`TASK@QUEUE`).
         group_room: Returns the most jobs to claim from a group.
         width: The most groups to claim from.
+        cost: Returns how long a group's job keeps its slot, relative to those of other groups.
 
     """
     offers: list[tuple[QueueGroup, dict[str, int], int]] = []
@@ -48,12 +50,14 @@ def divide(
     counts = [most for _, _, most in offers]
     if sum(counts) > free:
         counts = [0] * len(offers)
-        line = [(group.rank, group.running, index) for index, (group, _, _) in enumerate(offers)]
+        costs = [cost(group) for group, _, _ in offers]
+        lowest = min(costs)
+        line = [(group.rank, float(group.running), n) for n, (group, _, _) in enumerate(offers)]
         for _ in range(free):
             rank, running, index = heapq.heappop(line)
             counts[index] += 1
             if counts[index] < offers[index][2]:
-                heapq.heappush(line, (rank, running + 1, index))
+                heapq.heappush(line, (rank, running + costs[index] / lowest, index))
     return [
         Share(_at_most(queues, count), count)
         for (_, queues, _), count in zip(offers, counts, strict=True)

@@ -385,6 +385,7 @@ class Loop(Runner):
             run.route.executor.is_checked = False
         for run in (checked := self._admission.to_check(runs)):
             run.route.executor.is_checked = True
+            self._prefetch.suspend()
         return checked
 
     def _slot_freed(self) -> None:

@@ -31,6 +31,9 @@ QUICK_S: Final = HOLD_S / 2
 BATCH_S: Final = 0.025
 """The fewest seconds of work to prefetch. Smaller claims cost much more CPU per job."""
 
+SHORTEST_S: Final = 0.002
+"""Run times below this count as equal, because they are mostly the worker's own overhead."""
+
 STREAK: Final = 32
 """How many jobs in a row must qualify before prefetching begins, or two per slot if that is more.
 
@@ -94,7 +97,8 @@ class Prefetch:
         """Return how many jobs to claim now, which is none until half of those held are gone."""
         # The second half must last for two round trips, as a claim may have to wait for a commit.
         seconds = min(max(4 * self._claim_seconds, BATCH_S * len(self.shards)), QUICK_S)
-        depth = min(int(self._measure_rate() * seconds), CHUNK)
+        # A claim is wasted from its first job that does not qualify, so grow with the streak.
+        depth = min(int(self._measure_rate() * seconds), self._streak, CHUNK)
         if not depth:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
@@ -120,7 +124,13 @@ class Prefetch:
         def group_room(group: QueueGroup) -> int:
             return group.room() if group.limit < size else count
 
-        shares = divide(groups, count, room, group_room, max(size, count // 16))
+        def cost(group: QueueGroup) -> float:
+            # Queues get equal time in the slots, and not equal numbers of jobs.
+            times = [min(route.executor.duration.seconds, QUICK_S) for route in group.ready]
+            return max(sum(times) / len(times), SHORTEST_S)
+
+        # Each queue in a claim costs several index scans, so take a few jobs from each.
+        shares = divide(groups, count, room, group_room, max(size, count // 16), cost)
         if not shares or any(excluded.issuperset(share.queues) for share in shares):
             self.suspend()
             return [], excluded
