@@ -261,6 +261,14 @@ async def test_division_among_queues(store, monkeypatch, ranks, expected):
 @in_memory
 async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
     """A shard keeps its slot while its prefetched jobs are on their way."""
+    session = store._runtime.session()
+    claim_ahead = session.claim_ahead
+
+    async def across_a_network(*arguments):
+        await asyncio.sleep(0.02)
+        return await claim_ahead(*arguments)
+
+    monkeypatch.setattr(session, "claim_ahead", across_a_network)
     monkeypatch.setattr(pool, "SHORTEST_S", 1000)
     monkeypatch.setattr(pool, "LONGEST_S", 1000)
     async with MemStore() as other:
