@@ -210,14 +210,14 @@ async def test_a_handler_not_begun_yet_is_given_back(engine, store, work, endles
 
     running = work(endless)
     await gate.reached.wait()
-    start = running.worker._start
+    start = running.worker._dispatcher._start
 
     def start_and_cut(runs):
         start(runs)
         running.worker._stop()
         running.worker._cut_all()
 
-    running.worker._start = start_and_cut
+    running.worker._dispatcher._start = start_and_cut
     gate.open()
     await running.task
 

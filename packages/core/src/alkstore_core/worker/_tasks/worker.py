@@ -90,7 +90,7 @@ class TaskWorker(Loop):
         self._home: asyncio.AbstractEventLoop | None = None
         self._progress: set[Run] = set()
         self._progress_timer = False
-        self._admission = self._tasks_admission = TaskAdmission(
+        self._dispatcher.admission = self._tasks_admission = TaskAdmission(
             self._records, self._completer, self._event, self._alarm.ring, self._intake.has_backlog
         )
         for executor in executors.values():
@@ -132,7 +132,7 @@ class TaskWorker(Loop):
             self.cancel(refs := await cancelled_refs(self._records))
         finally:
             self._prefetch.may_start = True
-            self._slot_freed()
+            self._dispatcher.slot_freed()
         return refs
 
     def has_unstarted(self, refs: frozenset[str]) -> bool:

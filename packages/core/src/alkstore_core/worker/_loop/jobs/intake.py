@@ -50,7 +50,7 @@ class Intake:
         self._slots = slots
         self._completer = completer
         self._isolation = isolation
-        self._prefetch = prefetch
+        self.prefetch = prefetch
         self._backoff = Backoff()
         self._resting = False
         self._paused: frozenset[str] = frozenset()
@@ -124,18 +124,18 @@ class Intake:
     def prefetches(self, most: int) -> bool:
         """Return whether to use `claim_ahead`, if the process may start `most` more jobs."""
         if most <= 0 or self._isolation.is_active or self._completer.refused:
-            self._prefetch.suspend()
-        return self._prefetch.is_on
+            self.prefetch.suspend()
+        return self.prefetch.is_on
 
     def wanted_ahead(self, most: int) -> int:
         """Return how many jobs to prefetch now."""
         if not (self._ready and self.prefetches(most)):
             return 0
-        return max(min(self._prefetch.wanted(), most - len(self._prefetch)), 0)
+        return max(min(self.prefetch.wanted(), most - len(self.prefetch)), 0)
 
     async def claim_ahead(self, count: int, mark: float) -> list[Run]:
         """Claim up to `count` jobs that may wait for a slot. `mark` is the store's time."""
-        shares, excluded = self._prefetch.plan(self._ready, count)
+        shares, excluded = self.prefetch.plan(self._ready, count)
         self._isolation.not_claiming.clear()
         try:
             return await self._fetch(shares, mark, excluded) if shares else []
@@ -166,7 +166,7 @@ class Intake:
         isolation.not_claiming.clear()
         try:
             runs = await self._fetch(shares, mark)
-            self._prefetch.check(runs)
+            self.prefetch.check(runs)
             # Do not treat a job as a crash suspect if its threads keep hanging in this worker. Its
             # earlier attempts timed out instead of crashing, and it will not be started anyway.
             hangs = self._slots.keeps_hanging
@@ -188,7 +188,7 @@ class Intake:
         return runs
 
     def _free(self) -> int:
-        if self.unread or self._resting or self._prefetch or self._prefetch.returning:
+        if self.unread or self._resting or self.prefetch or self.prefetch.returning:
             return 0
         # Count each outcome that could not be saved as an occupied slot. Otherwise unsaved outcomes
         # would pile up during a database outage.
@@ -233,7 +233,7 @@ class Intake:
     async def _fetch(
         self, shares: list[Share], mark: float, excluded: Collection[str] | None = None
     ) -> list[Run]:
-        runtime, routes, prefetch = self._runtime, self.routes, self._prefetch
+        runtime, routes, prefetch = self._runtime, self.routes, self.prefetch
         loop, free = asyncio.get_running_loop(), self._free()
         began, max_bytes = loop.time(), self._slots.claim_bytes - prefetch.bytes
         self._woken.clear()
@@ -273,7 +273,7 @@ class Intake:
             self.poll(route)
         else:
             self.paused_queues.add(route.queue)
-            self._prefetch.release_all()
+            self.prefetch.release_all()
             self._forget(route)
 
     def _forget(self, route: Route) -> None:

@@ -15,10 +15,9 @@ from alkstore_core.support.decision import Cause
 from alkstore_core.support.logs import LOOP_LOGGER, Events
 from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled
-from alkstore_core.worker._loop.jobs.attempts import Attempts
-from alkstore_core.worker._loop.jobs.budget import JobBudget
 from alkstore_core.worker._loop.jobs.completer import Completer
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
+from alkstore_core.worker._loop.jobs.dispatcher import Dispatcher
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
 from alkstore_core.worker._loop.jobs.intake import Intake
 from alkstore_core.worker._loop.jobs.isolation import Isolation
@@ -39,6 +38,7 @@ if TYPE_CHECKING:
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
+    from alkstore_core.worker._loop.jobs.budget import JobBudget
     from alkstore_core.worker._loop.jobs.completer import Committed
     from alkstore_core.worker._loop.jobs.pool import Limited, Seat
     from alkstore_core.worker._loop.state import Route, Run
@@ -51,24 +51,6 @@ ALERTS_S: Final = 5
 """The shorter interval that replaces `DEATHS_S` for tasks, unless checks are costly."""
 
 _log = logging.getLogger(LOOP_LOGGER)
-
-
-class Admission:
-    """Decides which claimed jobs may start. This default admits all."""
-
-    def to_check(self, runs: list[Run]) -> list[Run]:  # noqa: ARG002
-        """Return the claimed jobs that may start only if `admit` allows them."""
-        return []
-
-    async def admit(self, runs: list[Run]) -> list[Run]:
-        """Return the jobs that may start, and queue the others to be released or dead-lettered."""
-        return runs
-
-    def started(self, admitted: list[Run]) -> None:
-        """Note which of the admitted jobs really started. Those jobs have `Run.task` set."""
-
-    def committed(self, batch: Committed) -> None:
-        """Free the locks and limits held by jobs whose outcomes have been committed."""
 
 
 class Snapshot(NamedTuple):
@@ -113,9 +95,7 @@ class Loop(Runner):
         self._event = events = Events(**log_fields, worker_id=self._worker_id)
         self._records = records = Records(store)
         self._threads = threads
-        self._budget = JobBudget()
         self._seat: Seat | None = None
-        self._admission = Admission()
         self._slots = slots = Slots(concurrency)
         self._linger = Linger(slots, self._alarm)
         ring = self._alarm.ring
@@ -123,7 +103,6 @@ class Loop(Runner):
         self._heartbeat = Heartbeat(records, label, events, self._interrupt)
         self._isolation = Isolation(self._held, ring)
         self._prefetch = Prefetch(slots, completer.release, ring, enabled=prefetch)
-        self._will_fill = False
         self._intake = intake = Intake(
             records.runtime,
             self._worker_id,
@@ -141,9 +120,17 @@ class Loop(Runner):
             intake.set_paused,
             self._reached,
         )
-        self._attempts = Attempts(
-            store.mark, slots, completer, self._activity, self._slot_freed, self._break
+        self._dispatcher = Dispatcher(
+            intake,
+            slots,
+            completer,
+            self._heartbeat,
+            self._activity,
+            mark=store.mark,
+            wake=ring,
+            fail=self._break,
         )
+        self._attempts = self._dispatcher.attempts
         self._listeners: list[asyncio.Task[None]] = []
         mutes = records.runtime.engine.single_writer
         self._standby = Standby(records.runtime, intake, type(self).__name__ + scope, ring)
@@ -211,7 +198,7 @@ class Loop(Runner):
 
         :meta private:
         """
-        self._budget = budget
+        self._dispatcher.budget = budget
 
     def _member(self) -> Member:
         """Return what a `Pool` needs to divide one concurrency limit among the shards' loops."""
@@ -220,16 +207,16 @@ class Loop(Runner):
             self._slots,
             self._intake,
             self._isolation,
-            self._wants_slots,
+            self._dispatcher.wants_slots,
             lambda: self._completer.refused,
             self._alarm.ring,
             self._prefetch,
-            self._fill,
+            self._dispatcher.fill,
         )
 
     def _take_seat(self, seat: Seat) -> None:
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
-        self._seat = self._slots.seat = seat
+        self._seat = self._slots.seat = self._dispatcher.seat = seat
         self._prefetch.shards = [each.member.prefetch for each in seat.pool.seats]
 
     async def report_deaths(self) -> int:
@@ -284,7 +271,7 @@ class Loop(Runner):
             await super()._serve(stop, abort)
 
     async def _work(self) -> None:
-        self._context = contextvars.copy_context()
+        self._dispatcher.context = contextvars.copy_context()
         self._listeners = [
             self._start_helper(self._wakes.listen(each)) for each in self._intake.routes.values()
         ]
@@ -298,7 +285,7 @@ class Loop(Runner):
             with self._isolation.joined():
                 while not self._is_over():
                     self._isolation.progressed()
-                    has_work = self._completer.due or self._wants_jobs()
+                    has_work = self._completer.due or self._dispatcher.wants_jobs()
                     self._standby.step(waiting=not has_work, running=self._slots.running > 0)
                     if has_work:
                         self._in_round = True
@@ -321,30 +308,18 @@ class Loop(Runner):
         runs = (*self._heartbeat.runs, *self._prefetch.runs())
         return [run.handle for run in runs if run not in self._slots.hung]
 
-    def _wants_jobs(self) -> bool:
-        if self._wanted_ahead():
-            return True
-        if (seat := self._seat) is not None and not self._prefetch:
-            seat.pool.divide(seat)
-        return self._wants_slots()
-
-    def _wanted_ahead(self) -> int:
-        return 0 if self._stopping else self._intake.wanted_ahead(self._budget.left)
-
-    def _wants_slots(self) -> bool:
-        intake, most = self._intake, self._budget.left
-        return not (self._stopping or intake.prefetches(most)) and intake.wants(most)
-
     async def _round(self) -> None:
         """Save outcomes and claim new jobs concurrently, so that both can share a commit."""
         if not self._completer.due:
-            await self._claim()
+            await self._dispatcher.claim()
             return
         if self._prefetch:
-            await self._linger.until(lambda: not self._prefetch or self._wanted_ahead(), CLAIM_S)
+            await self._linger.until(
+                lambda: not self._prefetch or self._dispatcher.wanted_ahead(), CLAIM_S
+            )
         elif self._has_threads and not self._prefetch.is_on:
             await self._linger.wait()
-        if not self._wants_jobs():
+        if not self._dispatcher.wants_jobs():
             await self._flush()
             return
         flushing = asyncio.get_running_loop().create_task(self._flush())
@@ -353,7 +328,7 @@ class Loop(Runner):
                 # Let the flush put retried and released jobs back in their queues before we claim.
                 # Otherwise the claim would take later jobs ahead of them.
                 await asyncio.sleep(0)
-            await self._claim()
+            await self._dispatcher.claim()
             await flushing
         finally:
             flushing.cancel()
@@ -368,84 +343,6 @@ class Loop(Runner):
         except Closed as error:
             self._break(error)
 
-    async def _claim(self) -> None:
-        try:
-            if count := self._wanted_ahead():
-                runs = await self._intake.claim_ahead(count, self._store.mark())
-                self._prefetch.add(runs, self._to_check(runs))
-                self._slot_freed()
-            elif self._wants_slots():
-                await self._claim_for_slots()
-        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
-            self._break(error)
-
-    def _to_check(self, runs: list[Run]) -> list[Run]:
-        """Return the jobs that need admission, and keep their tasks from being prefetched."""
-        for run in runs:
-            run.route.executor.is_checked = False
-        for run in (checked := self._admission.to_check(runs)):
-            run.route.executor.is_checked = True
-            self._prefetch.suspend()
-        return checked
-
-    def _slot_freed(self) -> None:
-        if not self._prefetch:
-            self._alarm.ring()
-        elif self._seat is not None:
-            self._seat.changed()
-            self._alarm.ring()
-        elif not self._will_fill:
-            # Wait for the other handlers that end in this iteration of the event loop.
-            self._will_fill = True
-            asyncio.get_running_loop().call_soon(self._fill)
-            self._alarm.ring()
-
-    def _fill(self) -> bool:
-        """Start prefetched jobs in the free slots. Return whether there were any."""
-        self._will_fill = False
-        if runs := self._prefetch.take(self._slots.free):
-            # The caller has the context variables of a job that has ended, or of another shard.
-            self._context.run(self._start, runs)
-            self._alarm.ring()
-        return bool(runs)
-
-    async def _claim_for_slots(self) -> None:
-        if (seat := self._seat) is not None:
-            seat.begin_claim()
-        try:
-            runs = await self._intake.claim(self._budget.left, self._store.mark())
-            admission = self._admission
-            if checked := self._to_check(runs):
-                if len(checked) < len(runs):
-                    held_back = set(checked)
-                    self._start([run for run in runs if run not in held_back])
-                admitted = await admission.admit(checked)
-                self._start(admitted)
-                admission.started(admitted)
-            else:
-                self._start(runs)
-        finally:
-            if seat is not None:
-                seat.end_claim()
-
-    def _start(self, runs: list[Run]) -> None:
-        create_task, execute = asyncio.get_running_loop().create_task, self._attempts.execute
-        extended = self._heartbeat.extended
-        started: list[Run] = []
-        most = self._budget.left
-        for run in runs:
-            is_wanted = len(started) < most or run.route.executor.awaited
-            if is_wanted and not self._stopping and self._slots.take(run):
-                started.append(run)
-                run.handle.on_heartbeat(extended)
-                run.task = create_task(execute(run))
-            else:
-                self._completer.release(run)
-        if started:
-            self._budget.left = max(most - len(started), 0)
-            self._activity.started(started)
-            self._heartbeat.add(started)
-
     def _interrupt(self, run: Run, cause: Cause, why: str) -> None:
         self._attempts.interrupt(run, cause, why)
 
@@ -453,7 +350,7 @@ class Loop(Runner):
         self._heartbeat.runs.difference_update(batch.runs)
         if self._prefetch.returning:
             self._prefetch.returning.difference_update(batch.runs)
-        self._admission.committed(batch)
+        self._dispatcher.admission.committed(batch)
 
     def _cut_all(self) -> None:
         for run in tuple(self._heartbeat.runs):
@@ -486,7 +383,7 @@ class Loop(Runner):
             )
 
     def _halt(self) -> None:
-        self._activity.stopping = True
+        self._activity.stopping = self._dispatcher.stopping = True
         self._prefetch.release_all()
         for listener in self._listeners:
             listener.cancel()

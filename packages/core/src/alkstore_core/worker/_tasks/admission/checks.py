@@ -30,7 +30,7 @@ from alkstore_core.spi import FollowUp, Settlement
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
-from alkstore_core.worker._loop.jobs.loop import Admission
+from alkstore_core.worker._loop.jobs.dispatcher import Admission
 from alkstore_core.worker._tasks.admission.blocked_keys import BlockedKeys
 from alkstore_core.worker._tasks.admission.group_gate import GroupRates, not_released
 from alkstore_core.worker._tasks.workflows.watcher import Watcher

@@ -1,0 +1,163 @@
+"""Take a worker's jobs from their claim to their start."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+from typing import TYPE_CHECKING
+
+from alkstore_core.worker._loop.jobs.attempts import Attempts
+from alkstore_core.worker._loop.jobs.budget import JobBudget
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.worker._loop.jobs.completer import Committed, Completer
+    from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
+    from alkstore_core.worker._loop.jobs.intake import Intake
+    from alkstore_core.worker._loop.jobs.pool import Seat
+    from alkstore_core.worker._loop.jobs.slots import Slots
+    from alkstore_core.worker._loop.reporting.activity import Activity
+    from alkstore_core.worker._loop.state import Run
+
+
+class Admission:
+    """Decides which claimed jobs may start. This default admits all."""
+
+    def to_check(self, runs: list[Run]) -> list[Run]:  # noqa: ARG002
+        """Return the claimed jobs that may start only if `admit` allows them."""
+        return []
+
+    async def admit(self, runs: list[Run]) -> list[Run]:
+        """Return the jobs that may start, and queue the others to be released or dead-lettered."""
+        return runs
+
+    def started(self, admitted: list[Run]) -> None:
+        """Note which of the admitted jobs really started. Those jobs have `Run.task` set."""
+
+    def committed(self, batch: Committed) -> None:
+        """Free the locks and limits held by jobs whose outcomes have been committed."""
+
+
+class Dispatcher:
+    """Fills a worker's slots with newly claimed or prefetched jobs.
+
+    `mark`, `wake` and `fail` are those of `Attempts`.
+    """
+
+    def __init__(
+        self,
+        intake: Intake,
+        slots: Slots,
+        completer: Completer,
+        heartbeat: Heartbeat,
+        activity: Activity,
+        *,
+        mark: Callable[[], float],
+        wake: Callable[[], None],
+        fail: Callable[[BaseException], None],
+    ) -> None:
+        self._intake, self._prefetch, self._slots = intake, intake.prefetch, slots
+        self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
+        self._mark, self._wake, self._fail = mark, wake, fail
+        self._will_fill = self.stopping = False
+        self.attempts = Attempts(mark, slots, completer, activity, self.slot_freed, fail)
+        self.admission = Admission()
+        self.budget = JobBudget()
+        self.seat: Seat | None = None
+        self.context = contextvars.Context()
+        """The context variables of the worker's loop, of which each job gets a copy."""
+
+    def wants_jobs(self) -> bool:
+        """Return whether `claim` has anything to do."""
+        if self.wanted_ahead():
+            return True
+        if (seat := self.seat) is not None and not self._prefetch:
+            seat.pool.divide(seat)
+        return self.wants_slots()
+
+    def wanted_ahead(self) -> int:
+        """Return how many jobs to prefetch now."""
+        return 0 if self.stopping else self._intake.wanted_ahead(self.budget.left)
+
+    def wants_slots(self) -> bool:
+        """Return whether to claim jobs for the free slots only."""
+        intake, most = self._intake, self.budget.left
+        return not (self.stopping or intake.prefetches(most)) and intake.wants(most)
+
+    async def claim(self) -> None:
+        """Make one claim, and start or hold its jobs."""
+        try:
+            if count := self.wanted_ahead():
+                runs = await self._intake.claim_ahead(count, self._mark())
+                self._prefetch.add(runs, self._to_check(runs))
+                self.slot_freed()
+            elif self.wants_slots():
+                await self._claim_for_slots()
+        except Exception as error:  # noqa: BLE001 - raised once everything has ended.
+            self._fail(error)
+
+    def _to_check(self, runs: list[Run]) -> list[Run]:
+        """Return the jobs that need admission, and keep their tasks from being prefetched."""
+        for run in runs:
+            run.route.executor.is_checked = False
+        for run in (checked := self.admission.to_check(runs)):
+            run.route.executor.is_checked = True
+            self._prefetch.suspend()
+        return checked
+
+    def slot_freed(self) -> None:
+        """Wake the loop, and have the next prefetched jobs started."""
+        if self._prefetch and self.seat is not None:
+            self.seat.changed()
+        elif self._prefetch and not self._will_fill:
+            # Wait for the other handlers that end in this iteration of the event loop.
+            self._will_fill = True
+            asyncio.get_running_loop().call_soon(self.fill)
+        self._wake()
+
+    def fill(self) -> bool:
+        """Start prefetched jobs in the free slots. Return whether there were any."""
+        self._will_fill = False
+        if runs := self._prefetch.take(self._slots.free):
+            # The caller has the context variables of a job that has ended, or of another shard.
+            self.context.run(self._start, runs)
+            self._wake()
+        return bool(runs)
+
+    async def _claim_for_slots(self) -> None:
+        if (seat := self.seat) is not None:
+            seat.begin_claim()
+        try:
+            runs = await self._intake.claim(self.budget.left, self._mark())
+            admission = self.admission
+            if checked := self._to_check(runs):
+                if len(checked) < len(runs):
+                    held_back = set(checked)
+                    self._start([run for run in runs if run not in held_back])
+                admitted = await admission.admit(checked)
+                self._start(admitted)
+                admission.started(admitted)
+            else:
+                self._start(runs)
+        finally:
+            if seat is not None:
+                seat.end_claim()
+
+    def _start(self, runs: list[Run]) -> None:
+        create_task, execute = asyncio.get_running_loop().create_task, self.attempts.execute
+        extended = self._heartbeat.extended
+        started: list[Run] = []
+        most = self.budget.left
+        for run in runs:
+            is_wanted = len(started) < most or run.route.executor.awaited
+            if is_wanted and not self.stopping and self._slots.take(run):
+                started.append(run)
+                run.handle.on_heartbeat(extended)
+                run.task = create_task(execute(run))
+            else:
+                self._completer.release(run)
+        if started:
+            self.budget.left = max(most - len(started), 0)
+            self._activity.started(started)
+            self._heartbeat.add(started)
