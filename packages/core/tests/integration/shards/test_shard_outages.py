@@ -232,7 +232,7 @@ async def test_busy_shards_claim_whole_batches(monkeypatch):
     monkeypatch.setattr(pool.Seat, "_time_out", lambda _: None)
     monkeypatch.setattr(pool.Seat, "timeout", property(lambda _: 1, lambda *_: None), raising=False)
     monkeypatch.setattr(pool.Seat, "cycle", property(lambda _: 0.1, lambda *_: None), raising=False)
-    app, sizes, done = App("mem:", shards={"eu": "mem:", "us": "mem:"}), [], []
+    app, sizes, done = App("mem:", shards={"eu": "mem:", "us": "mem:"}, prefetch=False), [], []
     claim_many = intake.claim_many
 
     async def counted(*args):
