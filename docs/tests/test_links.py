@@ -1,4 +1,4 @@
-"""Links of pages that are no part of the built documentation lead somewhere; it checks its own."""
+"""Relative links lead to a file, and to a heading in it."""
 
 import re
 
@@ -7,10 +7,6 @@ from test_examples import PAGES
 
 from wheelhouse import ROOT
 
-OUTSIDE = [
-    ROOT / "CONTRIBUTING.md",
-    *(p for p in PAGES if p.name == "README.md"),
-]
 LINK = re.compile(r"\]\((?!https?:|mailto:)([^)\s]+)\)")
 FENCED = re.compile(r"^```.*?^```", flags=re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#+ (.+)$", flags=re.MULTILINE)
@@ -25,20 +21,20 @@ def anchors(page):
     }
 
 
-def links():
-    """Return each relative link, with the page that it is on."""
-    return [
-        pytest.param(page, target, id=f"{page.relative_to(ROOT).as_posix()}:{target}")
-        for page in OUTSIDE
-        for target in LINK.findall(FENCED.sub("", page.read_text(encoding="utf-8")))
-    ]
-
-
-@pytest.mark.parametrize(("page", "target"), links())
-def test_link(page, target):
-    """The file is there, and so is the heading in it."""
+def resolves(page, target):
+    """Return whether a link's file is in the repository and has the link's heading."""
     path, _, anchor = target.partition("#")
     found = (page.parent / path).resolve() if path else page
-    assert found.exists()
-    assert found.is_relative_to(ROOT)
-    assert not anchor or anchor in anchors(found)
+    if not (found.exists() and found.is_relative_to(ROOT)):
+        return False
+    return not anchor or anchor in anchors(found)
+
+
+@pytest.mark.parametrize(
+    "page", [ROOT / "CONTRIBUTING.md", *PAGES], ids=lambda page: page.relative_to(ROOT).as_posix()
+)
+def test_links(page):
+    """No link on the page is broken."""
+    targets = LINK.findall(FENCED.sub("", page.read_text(encoding="utf-8")))
+    broken = [target for target in targets if not resolves(page, target)]
+    assert not broken, " ".join(broken)
