@@ -9,11 +9,12 @@ import pytest
 from wheelhouse import ROOT
 
 PAGES = sorted((ROOT / "docs").glob("reference*.md"))
-SHOWN = set(
+TEXT = "\n".join(page.read_text(encoding="utf-8") for page in PAGES)
+SHOWN = set(re.findall(r"^\.\. (?:auto|py:)\w+:: ([\w.]+)", TEXT, flags=re.MULTILINE))
+# The modules that are shown with all their members, and the names that each excludes.
+WHOLE = dict(
     re.findall(
-        r"^\.\. (?:auto|py:)\w+:: ([\w.]+)",
-        "\n".join(page.read_text(encoding="utf-8") for page in PAGES),
-        flags=re.MULTILINE,
+        r"automodule:: (.+)\n +:members:\n +:undoc-members:\n(?: +:exclude-members: (.+))?", TEXT
     )
 )
 MODULES = (
@@ -59,4 +60,6 @@ def test_everything_public_is_shown(name):
     assert names
     package = name.partition(".")[0]
     shown = {entry.rpartition(".")[2] for entry in SHOWN if entry.startswith(f"{package}.")}
+    if name in WHOLE:
+        shown |= set(names) - set(WHOLE[name].split(", "))
     assert [] == [each for each in names if each not in shown]
