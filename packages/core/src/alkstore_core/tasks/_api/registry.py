@@ -50,7 +50,7 @@ class TaskRegistry(Catalog):
         """Turn an async or plain function into a `Task`; see `TaskOptions`.
 
         Raises:
-            TypeError: An option is unknown, or an annotation cannot be stored as JSON.
+            TypeError: The function cannot be a task, or an option is unknown.
             ValueError: An option has an invalid value, or the name is taken.
 
         """
