@@ -1,4 +1,4 @@
-"""The observability guide's alert rules, run by promtool on the series of a real scrape."""
+"""The metrics guide's alert rules, run by promtool on the series of a real scrape."""
 
 import asyncio
 import json
@@ -18,7 +18,7 @@ from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 GIVEN = "ALKSTORE_TEST_PROMTOOL"
-PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/guides/metrics.md").read_text(encoding="utf-8")
 RULES = re.search(r"```yaml\n(groups:.*?)```", PAGE, re.DOTALL)[1]
 
 JOB = {"shard": "eu", "queue": "charge"}

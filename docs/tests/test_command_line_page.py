@@ -22,9 +22,10 @@ def test_walk(tmp_path):
 
 
 def test_every_command_is_on_it():
-    """With its parts."""
-    table = PAGE.read_text().partition("| Command | Does |\n")[2].partition("\n\n")[0]
-    for part in root.commands.values():
-        (row,) = [row for row in table.splitlines() if re.match(rf"\| `{part.name}[ `]", row)]
-        if isinstance(part, Group):
-            assert all(name in row for name in part.commands)
+    """The table lists exactly the commands and their subcommands."""
+    table = PAGE.read_text().partition("| To | Commands |\n")[2].partition("\n\n")[0]
+    listed = [re.split("[ /]", each) for each in re.findall("`(.+?)`", table)]
+    assert {name: set(parts) for name, *parts in listed} == {
+        name: set(command.commands if isinstance(command, Group) else ())
+        for name, command in root.commands.items()
+    }

@@ -1,4 +1,4 @@
-"""The tables of the page on observability name what there is, all of it."""
+"""The guides list every log event, metric and outcome."""
 
 import inspect
 import re
@@ -13,12 +13,13 @@ from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 PAGE = (ROOT / "docs/guides/observability.md").read_text(encoding="utf-8")
+METRICS = (ROOT / "docs/guides/metrics.md").read_text(encoding="utf-8")
 CORE = Path(inspect.getfile(alkstore_core)).parent
 
 
-def first_column(heading):
+def first_column(page, heading):
     """The names in the first column of the table after a line that begins so."""
-    table = PAGE[PAGE.index(heading) :].partition("\n\n")[0]
+    table = page[page.index(heading) :].partition("\n\n")[0]
     return {
         name
         for row in table.splitlines()[2:]
@@ -27,13 +28,14 @@ def first_column(heading):
 
 
 def test_log_events():
-    """The table lists exactly the events that core logs."""
+    """The page lists exactly the events that core logs."""
     source = "\n".join(path.read_text(encoding="utf-8") for path in CORE.rglob("*.py"))
     logged = set(re.findall(r'event\(\s*f?"([a-z_.{}]+)"', source))
     logged.remove("queue.{change}")
     logged |= {"queue.paused", "queue.resumed"}
 
-    assert logged == first_column("| Event, after")
+    items = re.findall(r"^\* (.+?): ", PAGE.partition("## Log events")[2], flags=re.MULTILINE)
+    assert logged == set(re.findall(r"`([\w.]+)`", " ".join(items)))
 
 
 async def test_metrics():
@@ -43,9 +45,9 @@ async def test_metrics():
     async with MemStore() as store:
         named = set(re.findall(r"# TYPE (\w+)", await metrics_text(store, registry=registry)))
 
-    assert named == first_column("| Metric | Labels")
+    assert named == first_column(METRICS, "| Metric | Labels")
 
 
 def test_outcomes():
     """Every outcome has a row."""
-    assert {str(outcome) for outcome in Outcome} == first_column("| Outcome | The job")
+    assert {str(outcome) for outcome in Outcome} == first_column(PAGE, "| Outcome | The job")

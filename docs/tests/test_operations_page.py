@@ -24,7 +24,7 @@ def test_command(line):
     """The command line understands it."""
     rest = shlex.split(line, comments=True)
     command, context = root, None
-    while isinstance(command, click.Group):
+    while isinstance(command, click.Group) and rest:
         name, found, rest = command.resolve_command(
             context or click.Context(command, info_name="alkstore"), rest
         )

@@ -67,7 +67,7 @@ class Fleet(FleetSearch, FleetAccess):
         """Stop workers from claiming a queue's jobs. Return false if it was already paused.
 
         Running jobs finish and enqueueing continues. The pause survives restarts. It does not
-        affect workers of release 0.1 or direct calls of `claim_one` and `claim_batch`.
+        affect direct calls of `claim_one` and `claim_batch`.
         """
         return await set_paused(self._records, self._source(queue).name, paused=True)
 
@@ -100,7 +100,7 @@ class Fleet(FleetSearch, FleetAccess):
         return await source.cancel(job_id)
 
     async def run_now(self, queue: str | JobSource, job_id: int) -> bool:
-        """Make a delayed job or a waiting retry ready. Return false for any other job.
+        """Make a delayed job or a pending retry ready. Return false for any other job.
 
         This does not end a wait for a group, a sleep, a signal or children: such a job goes back to
         waiting.
@@ -182,8 +182,7 @@ class Fleet(FleetSearch, FleetAccess):
     async def pause_schedule(self, name: str, *, kind: ScheduleKind | None = None) -> bool | None:
         """Stop a periodic task or task schedule from enqueuing jobs. Its existing jobs still run.
 
-        The pause survives deploys and saving the schedule again. Workers of releases 0.2 and 0.3
-        ignore the pause of a periodic task.
+        The pause survives deploys and saving the schedule again.
 
         Args:
             name: The name of the periodic task or task schedule.
@@ -224,7 +223,8 @@ class Fleet(FleetSearch, FleetAccess):
         A task without a live worker is listed while it has jobs, or attempts in the period.
 
         Args:
-            period: How many seconds of attempts to cover: whole minutes, at most one day.
+            period: How many seconds of attempts to cover: whole minutes, at most one day. Run times
+                can reach five minutes further back for an hour, or an hour for a day.
 
         Raises:
             InvalidArgument: `period` breaks these rules.
@@ -268,7 +268,7 @@ class Fleet(FleetSearch, FleetAccess):
         ]
 
     async def job(self, queue: str | JobSource, job_id: int) -> JobDetails | None:
-        """Return a live, dead or kept job with its progress and tracebacks, or `None`.
+        """Return a job in any state with its progress and tracebacks, or `None`.
 
         This covers the newest 100,000 kept jobs of a task or store. `task_job` finds any of them.
         """
@@ -320,7 +320,8 @@ class Fleet(FleetSearch, FleetAccess):
     async def timeline(self, ref: str) -> list[TimelineEvent]:
         """Return the attempts, steps, waits and children of the job with a `TaskRef.id`, in order.
 
-        It has the last 25 failed attempts and the first 100 children; `workflow` lists the rest.
+        It has the last 25 failed attempts of the job, the last 25 of its steps, and the first 100
+        children; `workflow` lists the rest.
         It is empty for a job that has not started, or that `task_job` does not find.
         """
         return await read_timeline(self._records, ref) if is_ref(ref := stored_ref(ref)) else []

@@ -51,7 +51,7 @@ class FleetSearch(FleetAccess):
         timeout: float | None = TIMEOUT_S,  # noqa: ASYNC109 - it ends the search between steps.
         **filters: Unpack[Filters],
     ) -> list[JobSummary]:
-        """Find waiting, running, dead and finished jobs, the most recently enqueued first.
+        """Find pending, running, dead and finished jobs, the most recently enqueued first.
 
         Args:
             where: The filters as one value.
@@ -123,7 +123,7 @@ class FleetSearch(FleetAccess):
     async def cancel_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Cancel each matching job that is waiting or running, as `cancel` does."""
+        """Cancel each matching job that is pending or running, as `cancel` does."""
         return await self._act("cancel", _combined(where, filters), every=all)
 
     async def redrive_matching(

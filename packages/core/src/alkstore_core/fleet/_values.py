@@ -82,7 +82,7 @@ class HistoryPoint:
     depth: int | None
     """The highest sampled number of ready jobs; `None` if no worker was running to sample it."""
     wait_mean_s: float | None
-    """The mean time from ready to claimed; `None` if no job started."""
+    """The mean time from ready to claimed, from whole-second times; `None` if no job started."""
     wait_max_s: int | None
 
 
@@ -112,7 +112,12 @@ class KeptJob:
 
 @frozen(kw_only=True)
 class TimelineEvent:
-    """One attempt, step, wait or child of a job. A time or worker that is not known is `None`."""
+    """One attempt, step, wait or child of a job. A time or worker that is not known is `None`.
+
+    Times have millisecond precision, except the start of a running or crashed attempt. A workflow's
+    attempt includes its waits, and a redrive starts again at attempt 1. Errors are cut after 500
+    characters; an attempt that a middleware ended with `retry` has none.
+    """
 
     kind: Literal["attempt", "step", "wait", "child"]
     name: str
@@ -136,7 +141,7 @@ class JobDetails:
     """A job with its progress, failed attempts and result."""
 
     queue: str
-    """The job's queue. For a live, dead or kept job in a named queue, it is `TASK@QUEUE`."""
+    """The job's queue. For a stored or kept job in a named queue, it is `TASK@QUEUE`."""
     job: Job | None
     """The stored job, or `None` if it was a task's job and has finished."""
     ref: str | None

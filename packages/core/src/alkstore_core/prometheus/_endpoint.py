@@ -61,7 +61,7 @@ def metrics_app(
     Run it on the event loop that opened the store. If the store is not open, or the database fails
     or takes more than 20 seconds, it responds with 503 and the reason, so Prometheus records `up
     0`. Concurrent scrapes share one result. There is no authentication: expose it only to your
-    monitoring system.
+    monitoring system. For a shard, mount another with its store, `shard` and `registry=None`.
 
     Raises:
         ValueError: `limit` is below 1.
