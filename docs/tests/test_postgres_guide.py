@@ -1,4 +1,4 @@
-"""What the Postgres guide shows in other languages than Python holds as well."""
+"""What the Postgres guides show in other languages than Python holds as well."""
 
 import configparser
 import os
@@ -17,8 +17,10 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 from wheelhouse import ROOT
 
 PAGE = ROOT / "docs/guides/postgres.md"
+POOLERS = PAGE.with_name("poolers.md")
+OPERATIONS = PAGE.with_name("postgres-operations.md")
 ENGINE_TESTS = ROOT / "packages/postgres/tests"
-ROLES, *QUERIES = [body for _, _, body in fences(PAGE, "sql")]
+ROLES, *QUERIES = [body for page in (PAGE, OPERATIONS) for _, _, body in fences(page, "sql")]
 
 
 def test_roles():
@@ -72,14 +74,18 @@ def test_commands(postgres_url):
     assert 4 == len(commands)
     for command in commands:
         done = subprocess.run(
-            shlex.split(command), env=environment, capture_output=True, text=True, check=False
+            shlex.split(command, comments=True),
+            env=environment,
+            capture_output=True,
+            text=True,
+            check=False,
         )
         assert 0 == done.returncode, done.stderr
 
 
 def test_pgbouncer():
     """PgBouncer is tried with the mode that the page shows."""
-    (body,) = [body for _, _, body in fences(PAGE, "ini")]
+    (body,) = [body for _, _, body in fences(POOLERS, "ini")]
     shown = configparser.ConfigParser()
     shown.read_string(body)
     source = (ENGINE_TESTS / "pgbouncer.py").read_text()
