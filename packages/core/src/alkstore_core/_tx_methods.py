@@ -141,7 +141,7 @@ class TxOps(ABC):
             await session.save_offset(*request)
 
     async def get_job_tx(self, queue: str | Queue, job_id: int) -> Job | None:
-        """Return a live or dead job of this queue, or `None` if there is no such job."""
+        """Return a pending, running or dead job of this queue, or `None`."""
         request = requests.get_job(queue, job_id, self._runtime)
         async with self._use_session() as session:
             return await session.get_job(*request)

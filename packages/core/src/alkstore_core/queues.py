@@ -206,7 +206,7 @@ class JobSource:
         return await self._runtime.session().delete_job(self._name, number)
 
     async def get_job(self, job_id: int) -> Job | None:
-        """Return a live or dead job of this queue, or `None`."""
+        """Return a pending, running or dead job of this queue, or `None`."""
         return await self._runtime.session().get_job(self._name, check_i64("job_id", job_id))
 
     async def sweep_expired(self) -> int:
@@ -241,7 +241,7 @@ class JobSource:
     async def jobs(
         self, state: JobState | str | None = None, limit: int = 100, after_id: int = 0
     ) -> list[Job]:
-        """List up to `limit` jobs after `after_id` in id order; live ones by default.
+        """List up to `limit` jobs after `after_id` in id order; pending and running by default.
 
         Raises:
             InvalidArgument: `state` is not a `JobState`.

@@ -250,12 +250,12 @@ class Store:
         return await self._runtime.session().list_schedules()
 
     async def queues(self) -> list[str]:
-        """Return the sorted names of queues with live or dead jobs, excluding outboxes."""
+        """Return the sorted names of queues (not outboxes) with pending, running or dead jobs."""
         names = await self._runtime.session().names("queue")
         return sorted(name for name in names if not name.startswith(RESERVED_PREFIX))
 
     async def outboxes(self) -> list[str]:
-        """Return the sorted names of outboxes with live or dead messages."""
+        """Return the sorted names of outboxes with pending, running or dead messages."""
         prefix = backing_queue("")
         names = await self._runtime.session().names("queue")
         return sorted(name.removeprefix(prefix) for name in names if name.startswith(prefix))
