@@ -57,7 +57,7 @@ def test_conforms(place):
     assert ALL_HELD == states(report)
     canonical = report["canonical"]
     assert "conforms" == canonical["verdict"]
-    assert "0.3" == canonical["contract"]
+    assert "0.4" == canonical["contract"]
     assert 64 == len(canonical["suite"]["digest"])
     assert ("fake-engine", "1.0") == (canonical["engine"]["name"], canonical["engine"]["version"])
     assert 64 == len(canonical["engine"]["digest"])
@@ -256,10 +256,10 @@ def test_optimized(place):
     [
         "alkstore-core",
         "alkstore-core>=0.1.0",
-        "alkstore-core>=0.3,<0.5",
-        "alkstore-core<0.4",
-        "alkstore-core>=0.4,<0.5",
-        "alkstore-core>=0.3,<1,!=0.4.*",
+        "alkstore-core>=0.4,<0.6",
+        "alkstore-core<0.5",
+        "alkstore-core>=0.5,<0.6",
+        "alkstore-core>=0.4,<1,!=0.5.*",
         None,
     ],
 )
@@ -271,7 +271,7 @@ def test_core_is_not_pinned(place, core):
     assert "alkstore-core" in reason
 
 
-@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.3.0,<0.4", "Alkstore_Core==0.3.*"])
+@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.4.0,<0.5", "Alkstore_Core==0.4.*"])
 def test_core_is_pinned(place, core):
     """Every way to ask for just this contract's core will do."""
     place.engine(core=core)
@@ -522,7 +522,7 @@ def test_markdown(place):
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
-    assert page.startswith("# fake-engine 1.0, contract 0.3\n\n**does not conform.**\n")
+    assert page.startswith("# fake-engine 1.0, contract 0.4\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
     told = "failed: ValueError: a \\| b"

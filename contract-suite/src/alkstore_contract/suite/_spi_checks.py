@@ -12,7 +12,7 @@ from alkstore_contract.suite._direct import direct
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
 
 
 @_prop("spi.list_unreported")

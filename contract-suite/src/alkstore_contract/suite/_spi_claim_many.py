@@ -97,7 +97,7 @@ async def limits(case: Case) -> None:
     expect_equal(ready, [0, 1, 2, 1, 4], "ready jobs left in each queue")
 
 
-@_prop("spi.claim_ahead", cases=EXTREME)
+@_prop("spi.claim_ahead", since="0.4", cases=EXTREME)
 async def ahead(case: Case, mode: str) -> None:
     """`claim_ahead` neither takes nor passes a job that must not be prefetched."""
     await case.advance(WIDE)

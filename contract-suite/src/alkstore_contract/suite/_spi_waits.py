@@ -25,7 +25,7 @@ from alkstore_core.spi import FollowUp, Settlement, Topic, Wait, WaitDelay, Wait
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
 
-_prop = functools.partial(prop, decided="Queues/Job control", since="0.3")
+_prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
 
 
 @_prop("spi.waits.stored", cases=EXTREME)
