@@ -40,4 +40,5 @@ def test_install(source, tmp_path):
     environment |= {"GIT_CONFIG_GLOBAL": "/dev/null", "PIP_COMPILE": "0"}
     command = ["bash", "-ec", "\n".join(steps)]
     printed = subprocess.check_output(command, cwd=tmp_path, env=environment, text=True)
-    assert "mail about tea" == printed.splitlines()[-1]
+    assert "mail about tea" in printed.splitlines()
+    assert "succeeded" in printed

@@ -1,6 +1,7 @@
 """Tutorial and pages of the frameworks: whoever follows one gets what it shows."""
 
 import re
+import shlex
 import shutil
 import socket
 from importlib.metadata import distribution
@@ -14,6 +15,8 @@ from wheelhouse import ROOT
 
 TUTORIAL = ROOT / "docs/tutorial.md"
 FRAMEWORKS = sorted((ROOT / "docs/frameworks").glob("*.md"))
+# The other Django pages continue from django.md.
+INSTALLING = [page for page in FRAMEWORKS if not page.stem.startswith("django-")]
 
 CURL = Path(__file__).with_name("curl.py")
 
@@ -41,6 +44,11 @@ def test_tutorial(tmp_path, request):
     here = tmp_path / "newcomer"
     here.mkdir()
     environment = postgres(TUTORIAL, installing(tmp_path), request)
+    checkout = tmp_path / "checkout"
+    shutil.copytree(ROOT / "packages", checkout / "packages")
+    shutil.copy(ROOT / "pyproject.toml", checkout)
+    # Without the prebuilt wheels, which would hide a missing path.
+    environment |= {"CHECKOUT": str(checkout), "PIP_FIND_LINKS": ""}
     walk(TUTORIAL, tmp_path, here, environment, patience=540)
 
 
@@ -70,15 +78,19 @@ def test_a_walk_that_does_not_begin_says_why(tmp_path):
         walk(page, tmp_path, tmp_path, surroundings(tmp_path), patience=60)
 
 
-@pytest.mark.parametrize("page", FRAMEWORKS, ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", INSTALLING, ids=lambda page: page.stem)
 def test_framework_installs(page):
-    """What a page installs is what its walk runs on."""
+    """A page installs alkstore from a checkout, and only packages that its walk runs on."""
     lines = [
         line
         for _, language, _, body in blocks(page)
         if language == "bash"
         for line in re.findall(r"^pip install (.+)$", body, flags=re.MULTILINE)
     ]
-    assert lines
-    for name in " ".join(lines).replace("'", "").split():
-        assert distribution(Requirement(name).name)
+    names = shlex.split(" ".join(lines))
+    assert not any(name.startswith("alkstore") for name in names)
+    required = [Requirement(name.replace("$CHECKOUT/packages/", "alkstore-")) for name in names]
+    assert {"alkstore-core", "alkstore-sqlite", "alkstore-mem"} <= {r.name for r in required}
+    for requirement in required:
+        extras = distribution(requirement.name).metadata.get_all("Provides-Extra", [])
+        assert requirement.extras <= set(extras)
