@@ -4,6 +4,7 @@ import re
 import subprocess
 import sys
 
+import pytest
 from test_examples import fences
 
 from wheelhouse import ROOT
@@ -11,11 +12,12 @@ from wheelhouse import ROOT
 PAGE = ROOT / "docs/guides/testing.md"
 
 
-def test_the_pages_tests_pass(tmp_path):
+@pytest.mark.parametrize(("name", "fewest"), [("testing.md", 6), ("eager.md", 1)])
+def test_the_pages_tests_pass(tmp_path, name, fewest):
     """Each block with a test is a module of a suite with the configuration that is shown."""
     (configuration,) = [body for _, _, body in fences(PAGE, "toml")]
     (tmp_path / "pyproject.toml").write_text(configuration)
-    blocks = [body for _, _, body in fences(PAGE, "python") if "def test_" in body]
+    blocks = [body for _, _, body in fences(PAGE.with_name(name), "python") if "def test_" in body]
     for number, body in enumerate(blocks):
         (tmp_path / f"test_block_{number}.py").write_text(body)
     expected = sum(len(re.findall(r"^(?:async )?def test_", b, re.MULTILINE)) for b in blocks)
@@ -30,4 +32,4 @@ def test_the_pages_tests_pass(tmp_path):
 
     assert 0 == done.returncode, done.stdout + done.stderr
     assert f"{expected} passed" in done.stdout
-    assert 6 <= expected
+    assert fewest <= expected

@@ -4,7 +4,10 @@ from alkstore_core._codec.structuring import has_fields, unstructure
 from alkstore_core._joined_store import JoinedStore, is_joined, loop_is_running
 from alkstore_core._records import Records, ref_of
 from alkstore_core._runtime.lifecycle import Runtime
+from alkstore_core._runtime.transaction import OpenTx
+from alkstore_core._state.flows.layout import parent_of
 from alkstore_core.support.shards import in_shard
+from alkstore_core.tasks._definition.run_mode import RunMode
 from alkstore_core.tasks._refs.waiters import fail_waiters
 from alkstore_core.tasks._stores.stores import call, call_sync
 from alkstore_core.worker._loop.handlers import Callee
@@ -20,9 +23,11 @@ __all__ = [
     "Drain",
     "Host",
     "JoinedStore",
+    "OpenTx",
     "Records",
     "Route",
     "Run",
+    "RunMode",
     "Runtime",
     "ScheduleRunner",
     "TaskExecutor",
@@ -36,6 +41,7 @@ __all__ = [
     "in_shard",
     "is_joined",
     "loop_is_running",
+    "parent_of",
     "ref_of",
     "unstructure",
 ]

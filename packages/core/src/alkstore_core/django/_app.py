@@ -9,11 +9,18 @@ import logging
 from typing import TYPE_CHECKING, Any, cast
 
 from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+from django.core.signals import setting_changed
 from django.utils.module_loading import autodiscover_modules
 
 from alkstore_core.django._admin_mail import mailing_in_thread
 from alkstore_core.django._aliases import backend_of, own_aliases
-from alkstore_core.django._connections import event_middleware, job_middleware, managing_connections
+from alkstore_core.django._connections import (
+    event_middleware,
+    in_worker,
+    job_middleware,
+    managing_connections,
+)
 from alkstore_core.django._health_checks import check_reused_connections
 from alkstore_core.django._hooks import SettingsHooks
 from alkstore_core.django._settings import (
@@ -25,7 +32,7 @@ from alkstore_core.django._settings import (
 )
 from alkstore_core.django._shards import DjangoShards, in_chosen_shard
 from alkstore_core.django._stores import DjangoSource
-from alkstore_core.django._testing import empty_on_rollback
+from alkstore_core.django._testing import alias_being_created, empty_on_rollback
 from alkstore_core.support.validation import checked_middlewares
 from alkstore_core.worker import App
 
@@ -37,6 +44,7 @@ if TYPE_CHECKING:
     from alkstore_core.jobs import JobHandle
     from alkstore_core.store import Store
     from alkstore_core.sync import SyncStore
+    from alkstore_core.tasks._definition.run_mode import RunMode
     from alkstore_core.worker import CallNext, Runner
 
 _log = logging.getLogger("alkstore_core.django")
@@ -73,6 +81,8 @@ class DjangoApp(App):
         if shards := {alias: DjangoSource() for alias in project_shards()}:
             DjangoShards(self._source, shards)
         self._sources: list[DjangoSource] = [self._source, *shards.values()]
+        self._eager: RunMode | None = None
+        setting_changed.connect(self._setting_changed)
 
     @property
     def store(self) -> SyncStore[Any]:
@@ -175,6 +185,29 @@ class DjangoApp(App):
     def _starts_without_store(self) -> bool:
         # Check the setting too, because `_lifespan` is `None` until `discover` has run.
         return super()._starts_without_store() and setting("LIFESPAN") is None
+
+    @property
+    def _mode(self) -> RunMode:
+        # While a test database is created, the other aliases may still point to the real ones.
+        if len(self._modes) > 1 or not setting("EAGER") or in_worker() or alias_being_created():
+            return super()._mode
+        if self._eager is None:
+            try:
+                testing = importlib.import_module("alkstore_mem.testing")
+            except ModuleNotFoundError as error:
+                raise ImproperlyConfigured(
+                    "ALKSTORE['EAGER'] needs alkstore-mem; install it"
+                ) from error
+            self._eager = cast("RunMode", testing.eager(self))
+        return self._eager
+
+    @property
+    def _is_eager(self) -> bool:
+        return self._mode is not self._modes[0]
+
+    def _setting_changed(self, **change: object) -> None:
+        if change["setting"] == "ALKSTORE":
+            self._eager = None  # Each `override_settings` is a block of its own.
 
     def _current_source(self) -> DjangoSource:
         return cast("DjangoSource", self._source.current())

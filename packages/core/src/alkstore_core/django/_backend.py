@@ -7,6 +7,7 @@ job names. Priorities therefore apply across all the functions in a queue.
 # ruff: noqa: SLF001 - the backend registers its queues with the App.
 from __future__ import annotations
 
+import contextlib
 import threading
 import time
 from datetime import UTC, timedelta
@@ -39,7 +40,7 @@ from alkstore_core.tasks._stores.stores import call_sync
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
 
-    from alkstore_core.worker import Task
+    from alkstore_core.worker import Task, TaskRef
 
 _OPTIONS: Final = (
     *("max_attempts", "backoff", "timeout", "visibility_timeout", "keep_result", "keep_dead"),
@@ -104,8 +105,16 @@ class AlkstoreBackend(BaseTaskBackend):
         queue = self.queue_task(task.queue_name).using(
             priority=int(task.priority), run_at=run_at, headers=headers_for(task.module_path)
         )
-        result = to_result(queue.enqueue_sync(call).id, new_state(call), task)
-        task_enqueued.send(type(self), task_result=result)
+
+        def announce(ref: TaskRef[Any]) -> Any:
+            result = to_result(ref.id, new_state(call), task)
+            task_enqueued.send(type(self), task_result=result)
+            return result
+
+        result = queue.bind(call)._enqueue_sync(announce)
+        if self.app._is_eager:
+            with contextlib.suppress(TaskResultDoesNotExist):  # It has expired already.
+                result.refresh()
         return result
 
     def get_result(self, result_id: str) -> Any:

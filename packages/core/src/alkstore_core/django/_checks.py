@@ -31,6 +31,7 @@ _SAMPLE_TIMES: Final = range(1_767_225_600, 1_798_761_600, 5 * 86_400 + 7 * 3600
 def check_settings(**_: object) -> list[Any]:
     """Return the problems in the `ALKSTORE` setting and the databases and functions it names."""
     try:
+        project_app()._mode  # noqa: B018, SLF001 - this validates `EAGER`.
         return [*_check_databases(), *_check_paths(), *_check_backends(), *_check_time_zone()]
     except ImproperlyConfigured as error:
         return [checks.Error(str(error), id="alkstore.E001")]

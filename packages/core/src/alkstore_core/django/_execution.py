@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core._policy.error_text import storable_error
@@ -21,6 +21,8 @@ from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+    from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 
 _RETRY_PAUSES_S = (0.1, 1, 2, 4, 8)
 
@@ -57,14 +59,14 @@ def run_task(call: dict[str, Any]) -> Any:
         raise
     except BaseException as error:
         retried = isinstance(error, Retry) or backend.retries_errors
-        policy = backend.queue_task(task.queue_name)._task.policy  # noqa: SLF001 - internal.
+        policy = cast("TaskAttempt", job._stored())._task.policy  # noqa: SLF001 - internal.
         final = ending_of(job.job, error, policy=policy).outcome is Outcome.DEAD
         result = _insist(save, _failed(error, final=final))
         if result.status == "FAILED":
             # Send the signal inside `except`, so that receivers can read `sys.exc_info()`.
             with logging_death_once():
                 task_finished.send_robust(type(backend), task_result=result)
-        if retried or isinstance(error, Fail) or in_worker():
+        if retried or isinstance(error, Fail) or in_worker() or backend.app._is_eager:  # noqa: SLF001
             raise
         # This is a test using `drain`, which re-raises any exception other than `Fail`. Django
         # expects a task's error in its result instead, so convert the error to `Fail`.

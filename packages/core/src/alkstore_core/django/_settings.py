@@ -39,6 +39,7 @@ _DEFAULTS: Final[dict[str, Any]] = {
     "ON_ENQUEUE": (),
     "ON_DEAD": None,
     "KEEP_FINISHED": None,
+    "EAGER": False,
 }
 # These keys of a database's `OPTIONS` configure Django or psycopg. They are not connection
 # parameters, so they are left out of the URL.
@@ -64,8 +65,8 @@ def setting(name: str) -> Any:
         isinstance(value, str) or not isinstance(value, Iterable)
     ):
         raise ImproperlyConfigured(f"ALKSTORE[{name!r}] must be a list, not {value!r}")
-    if name == "PREFETCH" and not isinstance(value, bool):
-        raise ImproperlyConfigured(f"ALKSTORE['PREFETCH'] must be True or False, not {value!r}")
+    if isinstance(_DEFAULTS[name], bool) and not isinstance(value, bool):
+        raise ImproperlyConfigured(f"ALKSTORE[{name!r}] must be True or False, not {value!r}")
     if name == "DATABASE" and value not in connections:
         raise ImproperlyConfigured(f"ALKSTORE['DATABASE'] is {value!r}, which is not in DATABASES")
     if name == "TIME_ZONE" and value is not None:

@@ -77,6 +77,11 @@ def test_keep_finished(run):
     assert "Ran 1 test" in run("django", "test", "shop.finished_cases", SHOP_KEEP="7d")
 
 
+def test_eager(run):
+    """The setting runs the App's tasks and those of `django.tasks` as they are enqueued."""
+    assert "Ran 14 tests" in run("django", "test", "shop.eager_cases")
+
+
 def test_settings(run):
     """The hooks and the time zone apply to every kind of task, and bad values are reported."""
     assert "Ran 7 tests" in run("django", "test", "shop.settings_cases")

@@ -15,7 +15,7 @@ from sqlalchemy import text
 
 from alkstore_core import ManualClock
 from alkstore_core.worker import App, current_job
-from alkstore_mem.testing import drain
+from alkstore_mem.testing import drain, eager
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
@@ -111,6 +111,36 @@ async def test_every_isolation_level(sites, kind):
     async with connect(kind, site.address) as client:
         for level in [None] if "sqlite" in kind else LEVELS:
             await _check_level(site, client, level)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+async def test_eager_waits_for_the_commit(sites, kind):
+    """An eager job sees the rows of its transaction, and does not run after a rollback."""
+    site, name, seen = _site(sites, kind), secrets.token_hex(6), []
+    app = App(f"sqlite:///{site.address}" if "sqlite" in kind else site.address)
+    await app.open()
+
+    @app.task(name=name)
+    async def check(label: str) -> None:
+        seen.append((label, await _booked(current_job(), name)))
+
+    async def write(label):
+        await client.execute(f"INSERT INTO ledger VALUES ('{name}')")
+        await done(_method(site, check.using(tx=client.subject), "enqueue", client.subject)(label))
+
+    async with contextlib.AsyncExitStack() as stack:
+        stack.push_async_callback(app.close)
+        client = await stack.enter_async_context(connect(kind, site.address))
+        async with eager(app):
+            with contextlib.suppress(KeyError):
+                async with client.transaction():
+                    await write("rolled back")
+                    raise KeyError
+            async with client.transaction():
+                await write("committed")
+                assert seen == []
+            assert bool(seen) == kind.startswith(("connection", "scoped", "prepared"))
+    assert seen == [("committed", 1)]
 
 
 @pytest.mark.parametrize("driver", DRIVERS)

@@ -8,7 +8,8 @@ import contextlib
 import functools
 import itertools
 import queue
-from typing import TYPE_CHECKING, Any, cast
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core import ManualClock, Store, open_store
 from alkstore_core.support.native_threads import SPAWN
@@ -32,10 +33,18 @@ from alkstore_mem.testing._waiting import Waits
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterator
+    from contextlib import AbstractAsyncContextManager
+
+    from alkstore_core.testing_support import Route
+
+DRAINING: Final[ContextVar[tuple[App, ...]]] = ContextVar("alkstore_draining", default=())
+"""The Apps whose drain has called the current code."""
 
 
 class AppDrain:
     """One call of `drain` for an App or for one of its tasks."""
+
+    fires_schedules = True
 
     def __init__(self, subject: App | Task[..., Any, Any], options: Options) -> None:
         self._app = subject if isinstance(subject, App) else cast("App", subject._app)
@@ -137,7 +146,16 @@ class AppDrain:
 
     def _application_loop(self) -> asyncio.AbstractEventLoop | None:
         loops = (source.application_loop for source in self._app._source.all())
-        return next((loop for loop in loops if loop is not None), None)
+        blocked = asyncio.get_running_loop() if loop_is_running() else None
+        return next((loop for loop in loops if loop not in {None, blocked}), None)
+
+    def _definition(self, task: Any) -> Any:
+        """Return the definition with which a task's jobs run."""
+        return task
+
+    def _jobs(self, store: Store, routes: list[Route]) -> AbstractAsyncContextManager[Drain]:
+        """Provide the object that claims and completes jobs."""
+        return contextlib.nullcontext(Drain(store, routes))
 
     def _url(self, store: Store) -> str | None:
         found = None if isinstance(store, JoinedStore) else self._source.configured
@@ -169,8 +187,12 @@ class AppDrain:
         async with contextlib.AsyncExitStack() as stack:
             stack.callback(threads.close)
             stack.callback(SPAWN.reset, SPAWN.set(spawn))
+            is_nested = app in DRAINING.get()
+            stack.callback(DRAINING.reset, DRAINING.set((*DRAINING.get(), app)))
             stack.enter_context(self._source.serving(store))
-            executor_of = functools.cache(lambda task: TaskExecutor(task, host, app._middlewares))
+            executor_of = functools.cache(
+                lambda task: TaskExecutor(self._definition(task), host, app._middlewares)
+            )
             routing = app._routing([task.name for task in self._tasks])
             routing.served_tasks()  # Check their names.
             routes = routing.routes(store, executor_of, routing.possible_names())
@@ -182,9 +204,10 @@ class AppDrain:
                     source = store.queue(name) if kind == "queue" else store.outbox(name).backing
                     (own,) = worker._intake.routes.values()
                     routes.append(handler_route(source, own.executor.label, own.executor.call))
-            jobs = Drain(store, routes)
+            jobs = await stack.enter_async_context(self._jobs(store, routes))
             draining = Draining(store, jobs, self._options, attempt=asyncio.ensure_future)
-            if isinstance(clock := store._runtime.engine.clock, ManualClock):
+            clock = store._runtime.engine.clock
+            if self.fires_schedules and isinstance(clock, ManualClock):
                 # Start the schedules at the clock's initial time. Periodic tasks then come due even
                 # if the test advanced the clock before calling `drain`.
                 tasks = app._tasks.values()
@@ -197,6 +220,6 @@ class AppDrain:
 
                 await fire_due(clock._start)
                 draining.periodic = lambda: fire_due(clock.now())
-            if app._lifespan is not None:
+            if app._lifespan is not None and not is_nested:
                 await stack.enter_async_context(app._lifespan(original))
             return await (draining.run() if store is not original else waits.drain(draining))

@@ -29,6 +29,8 @@ class Owner(ABC):
     is_async = False
     is_per_thread = False
     """Whether each thread gets its own connection, so that calls can overlap."""
+    transaction: object = None
+    """SQLAlchemy's outermost transaction, once a call has joined it."""
 
     @property
     @abstractmethod
@@ -118,7 +120,6 @@ class SqlAlchemyOwner(Owner):
         self.is_async: bool = not isinstance(target, (Connection, Session))
         self._target = target
         self._engine = engine
-        self._root: object = None
         self._adapter: Adapter | None = None
         self._connection: Connection
         self._in_own_transaction = False
@@ -126,7 +127,7 @@ class SqlAlchemyOwner(Owner):
     @property
     def in_transaction(self) -> bool:
         target = self._sync_target()
-        if self._adapter is not None and target.get_transaction() is self._root:
+        if self._adapter is not None and target.get_transaction() is self.transaction:
             return not self._in_own_transaction and self._adapter.in_transaction
         bind = target.get_bind() if isinstance(target, Session) else target
         if isinstance(bind, Engine):
@@ -146,7 +147,7 @@ class SqlAlchemyOwner(Owner):
         if self._adapter is None:
             self._connection = connection
             self._adapter = self._adapt(connection)
-            self._root = target.get_transaction()
+            self.transaction = target.get_transaction()
         return self._adapter
 
     def began(self) -> None:
@@ -157,7 +158,7 @@ class SqlAlchemyOwner(Owner):
 
     def check(self, target: Connection | Session) -> None:
         """Raise `DatabaseError` if the joined transaction has ended."""
-        if self._root is not None and target.get_transaction() is not self._root:
+        if self.transaction is not None and target.get_transaction() is not self.transaction:
             raise DatabaseError(
                 "the transaction that this object joined has ended; call store.join again for "
                 "each new transaction"

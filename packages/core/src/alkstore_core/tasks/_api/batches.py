@@ -17,6 +17,7 @@ from alkstore_core.tasks._stores import destination, stores
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
+    from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._refs.refs import TaskRef
 
 R = TypeVar("R")
@@ -25,8 +26,9 @@ R = TypeVar("R")
 class Batch(Generic[R]):
     """Calls that share a store and a transaction. All are validated before any is written."""
 
-    def __init__(self, source: stores.StoreSource, calls: Iterable[Call[R]], tx: object) -> None:
-        self._source = source
+    def __init__(self, app: Catalog, calls: Iterable[Call[R]], tx: object) -> None:
+        self._source = source = app._source
+        self._mode = app._mode
         self._calls = list(calls)
         for position, call in enumerate(self._calls):
             if not isinstance(call, Call):
@@ -51,7 +53,9 @@ class Batch(Generic[R]):
             return []
         source = _only({await destination.choose(self._source, self._tx, s) for s in self._shards})
         jobs = self._jobs(target := await destination.find(source, self._tx))
-        holders = await destination.write(target, functools.partial(write_many, jobs=jobs))
+        async with self._mode.writing(source, target, refs := [job.ref for job in jobs]):
+            holders = await destination.write(target, functools.partial(write_many, jobs=jobs))
+            refs += holders
         return list(map(Call._ref, self._calls, jobs, holders, itertools.repeat(source)))
 
     def enqueue_sync(self) -> list[TaskRef[R]]:
@@ -60,7 +64,9 @@ class Batch(Generic[R]):
             return []
         source = _only({destination.choose_sync(self._source, self._tx, s) for s in self._shards})
         jobs = self._jobs(target := destination.find_sync(source, self._tx))
-        holders = destination.write_sync(target, functools.partial(write_many, jobs=jobs))
+        with self._mode.writing_sync(source, target, refs := [job.ref for job in jobs]):
+            holders = destination.write_sync(target, functools.partial(write_many, jobs=jobs))
+            refs += holders
         return list(map(Call._ref, self._calls, jobs, holders, itertools.repeat(source)))
 
     def _jobs(self, target: object) -> list[NewJob]:

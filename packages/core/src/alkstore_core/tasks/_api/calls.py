@@ -17,6 +17,7 @@ from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
 from alkstore_core.tasks._stores import destination, stores
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from datetime import timedelta
     from zoneinfo import ZoneInfo
 
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions
 
+T = TypeVar("T")
 R_co = TypeVar("R_co", covariant=True)
 
 
@@ -61,20 +63,30 @@ class Call(Child[R_co]):
 
     def enqueue_sync(self) -> TaskRef[R_co]:
         """Call `enqueue` from synchronous code."""
+        return self._enqueue_sync(lambda ref: ref)
+
+    def _enqueue_sync(self, then: Callable[[TaskRef[R_co]], T]) -> T:
+        """Enqueue the call, and pass its ref to `then` before eager mode runs the job."""
         source = destination.choose_sync(self._source, tx := self._options.get("tx"), self._shard)
         target = destination.find_sync(source, tx)
         job = self._job(stores.clock_of(target))
-        if isinstance(target, Store):
-            return self._ref(job, job.commit_sync(target), source)
-        return self._ref(job, stores.in_tx_sync(target, job.write), source)
+        with self._app._mode.writing_sync(source, target, refs := [job.ref]):  # noqa: SLF001
+            if isinstance(target, Store):
+                refs.append(job.commit_sync(target))
+            else:
+                refs.append(stores.in_tx_sync(target, job.write))
+            return then(self._ref(job, refs[-1], source))
 
     async def _enqueue(self) -> TaskRef[R_co]:
         source = await destination.choose(self._source, tx := self._options.get("tx"), self._shard)
         target = await destination.find(source, tx)
         job = self._job(stores.clock_of(target))
-        if isinstance(target, Store):
-            return self._ref(job, await stores.call(target, job.commit), source)
-        return self._ref(job, await stores.in_tx(target, job.write), source)
+        async with self._app._mode.writing(source, target, refs := [job.ref]):  # noqa: SLF001
+            if isinstance(target, Store):
+                refs.append(await stores.call(target, job.commit))
+            else:
+                refs.append(await stores.in_tx(target, job.write))
+        return self._ref(job, refs[-1], source)
 
     async def schedule(
         self,

@@ -83,11 +83,11 @@ class TaskRegistry(Catalog):
             InvalidArgument: The calls belong to different stores or transactions.
 
         """
-        return await Batch(self._source, calls, tx).enqueue()
+        return await Batch(self, calls, tx).enqueue()
 
     def enqueue_many_sync(self, calls: Iterable[Call[R]], *, tx: object = None) -> list[TaskRef[R]]:
         """Call `enqueue_many` from synchronous code."""
-        return Batch(self._source, calls, tx).enqueue_sync()
+        return Batch(self, calls, tx).enqueue_sync()
 
     async def send(
         self,

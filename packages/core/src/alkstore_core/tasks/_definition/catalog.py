@@ -5,6 +5,8 @@ from __future__ import annotations
 import weakref
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core.tasks._definition.run_mode import RunMode
+
 if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition, TaskOptions
     from alkstore_core.tasks._definition.hooks import Hooks
@@ -23,7 +25,12 @@ class Catalog:
         self._hooks = hooks
         self._tasks: dict[str, Definition] = {}
         self._keep_finished: int | None = None
+        self._modes = [RunMode()]
         CATALOGS.add(self)
+
+    @property
+    def _mode(self) -> RunMode:
+        return self._modes[-1]
 
     def _default_timezone(self) -> str | None:
         """Return the default time zone of periodic tasks and schedules. `None` means UTC."""

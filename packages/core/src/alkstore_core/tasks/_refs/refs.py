@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from alkstore_core._records import Records
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._definition.run_mode import RunMode
     from alkstore_core.tasks._stores.stores import StoreSource
 
 R_co = TypeVar("R_co", covariant=True)
@@ -76,6 +77,7 @@ class TaskRef(Generic[R_co]):
 
         """
         store = await self._home.open()
+        await self._mode.before_result(store)
         if isinstance(store, JoinedStore) and not (await self.status()).finished:
             # Wait on the underlying store, because a store joined to the caller's connection cannot
             # wait for notifications.
@@ -87,6 +89,7 @@ class TaskRef(Generic[R_co]):
     def result_sync(self, timeout: float | timedelta | None = None) -> R_co:
         """Call `result` from synchronous code."""
         store = self._home.open_sync()
+        self._mode.before_result_sync(store)
         if isinstance(store, JoinedStore) and not self.status_sync().finished:
             store = store.original
         task = self._task.name if self._task else call_sync(store, self._task_name)
@@ -123,18 +126,28 @@ class TaskRef(Generic[R_co]):
 
         """
         signal = Signal(self._ref, name, value)
-        taken = await destination.save(self._source, tx, self._home.name, signal.write)
+        source = await destination.choose(self._source, tx, self._home.name)
+        target = await destination.find(source, tx)
+        async with self._mode.writing(source, target, [self._ref]):
+            taken = await destination.write(target, signal.write)
         return await call(await self._home.open(), signal.has_job) if taken is None else taken
 
     def signal_sync(self, name: str, value: object = None, *, tx: object = None) -> bool:
         """Call `signal` from synchronous code."""
         signal = Signal(self._ref, name, value)
-        taken = destination.save_sync(self._source, tx, self._home.name, signal.write)
+        source = destination.choose_sync(self._source, tx, self._home.name)
+        target = destination.find_sync(source, tx)
+        with self._mode.writing_sync(source, target, [self._ref]):
+            taken = destination.write_sync(target, signal.write)
         return call_sync(self._home.open_sync(), signal.has_job) if taken is None else taken
 
     @property
     def _source(self) -> StoreSource:
         return self._app._source  # noqa: SLF001 - the ref's own App
+
+    @property
+    def _mode(self) -> RunMode:
+        return self._app._mode  # noqa: SLF001 - the ref's own App
 
     @property
     def _home(self) -> StoreSource:

@@ -1,0 +1,36 @@
+"""The hooks through which `alkstore_mem.testing.eager` runs an App's jobs without a worker."""
+
+# ruff: noqa: ARG002 - the subclass uses the arguments.
+from __future__ import annotations
+
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from alkstore_core.store import Store
+    from alkstore_core.tasks._stores.stores import StoreSource
+
+
+class RunMode:
+    """The default mode, which leaves all jobs to workers."""
+
+    def writing(
+        self, source: StoreSource, target: object, refs: list[str]
+    ) -> AbstractAsyncContextManager[None]:
+        """Wrap an enqueue or a signal, which writes to a store or a transaction handle.
+
+        The block adds to `refs` the existing jobs that it finds under a unique key.
+        """
+        return nullcontext()
+
+    def writing_sync(
+        self, source: StoreSource, target: object, refs: list[str]
+    ) -> AbstractContextManager[None]:
+        """Call `writing` from synchronous code."""
+        return nullcontext()
+
+    async def before_result(self, store: Store) -> None:
+        """Prepare for a caller that is about to wait for a job's result."""
+
+    def before_result_sync(self, store: Store) -> None:
+        """Call `before_result` from synchronous code."""

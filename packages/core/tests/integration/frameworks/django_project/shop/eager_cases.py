@@ -1,0 +1,95 @@
+"""`EAGER` runs each job as it is enqueued."""
+
+import pytest
+from django.core import checks
+from django.db import IntegrityError, transaction
+from django.test import TestCase, TransactionTestCase, override_settings
+
+from alkstore_core.django import app
+from alkstore_mem.testing import assert_enqueued
+from shop import jobs, tasks
+from shop.api import signals
+from shop.models import Note, notes
+
+eagerly = override_settings(ALKSTORE={"EAGER": True})
+
+
+@app.task(keep_result=60)
+def ask(text: str) -> str:
+    """Wait for the result of another job."""
+    return tasks.write.enqueue_sync(text).result_sync(10)
+
+
+@app.task
+def violate() -> None:
+    """Abort the current transaction."""
+    Note.objects.create(text=None)
+
+
+class Cases:
+    """The tests for both kinds of test case."""
+
+    def test_only_while_set(self):
+        """Each override leaves the jobs from before it alone."""
+        for count in 1, 2:
+            tasks.write.enqueue_sync("older")
+            with eagerly:
+                tasks.chain.enqueue_sync("tea")
+            assert notes() == ["chain", "tea"] * count
+            assert_enqueued(tasks.write, count=count)
+
+    @eagerly
+    async def test_async(self):
+        """Async code runs its jobs too, and a job can wait for another."""
+        assert await (await ask.enqueue("tea")).result() == "TEA"
+        assert (await jobs.add.aenqueue(1, 2)).return_value == 3
+
+    @eagerly
+    def test_atomic(self):
+        """A job runs inside the block, and rolls back with it."""
+        with transaction.atomic():
+            assert ask.enqueue_sync("tea").result_sync() == "TEA"
+            transaction.set_rollback(True)
+        assert notes() == []
+
+    @eagerly
+    def test_exception(self):
+        """Each kind of task raises its own exception after one attempt."""
+        retrying = jobs.spoil.using(backend="retrying")
+        for enqueue in tasks.spoil.enqueue_sync, jobs.spoil.enqueue, retrying.enqueue:
+            with self.assertLogs(level="ERROR"), pytest.raises(KeyError):
+                enqueue("x")
+        assert notes() == ["x"] * 3
+
+    def test_database_error(self):
+        """An error that aborts the transaction is not hidden by alkstore's next statement."""
+        violate.enqueue_sync()
+        with eagerly, pytest.raises(IntegrityError), transaction.atomic():
+            violate.enqueue_sync()
+        assert_enqueued(violate, count=1)
+
+    @eagerly
+    def test_signals(self):
+        """The signals of `django.tasks` keep their order, and the result is up to date."""
+        order, seen = [signals.task_enqueued, signals.task_started, signals.task_finished], []
+
+        def receive(signal, **_):
+            seen.append(signal)
+
+        for signal in order:
+            signal.connect(receive)
+            self.addCleanup(signal.disconnect, receive)
+        assert (jobs.add.enqueue(1, 2).return_value, seen) == (3, order)
+
+    @override_settings(ALKSTORE={"EAGER": "False"})
+    def test_text_is_rejected(self):
+        """Text from an environment variable does not turn the mode on."""
+        assert "alkstore.E001" in [each.id for each in checks.run_checks()]
+
+
+class RolledBack(Cases, TestCase):
+    """Runs in a transaction."""
+
+
+class Committed(Cases, TransactionTestCase):
+    """Runs in autocommit mode."""

@@ -1,0 +1,188 @@
+"""`eager` runs each job as it is enqueued. `test_flows_on_drivers.py` tries every driver."""
+
+import asyncio
+import contextlib
+import sqlite3
+import threading
+
+import pytest
+from sqlalchemy import create_engine, orm, text
+
+from alkstore_core import CodecError
+from alkstore_core.worker import App, DeadJob, Fail, TaskFailed, current_job
+from alkstore_mem.testing import drain, eager
+
+
+class Recording:
+    """Provides an App with a task that records its calls."""
+
+    def define(self, app):
+        """Declare the tasks."""
+        self.app, self.seen = app, []
+
+        @app.task(name="note", keep_result=60)
+        def note(value: str) -> str:
+            self.seen.append(value)
+            if value == "bad":
+                raise KeyError(value)
+            if value == "fail":
+                raise Fail(value)
+            return value.upper()
+
+        @app.task(name="spread")
+        async def spread(values: list[str]) -> None:
+            await app.enqueue_many(map(note.bind, values))
+
+        self.note, self.spread = note, spread
+
+
+class TestAsync(Recording):
+    """An async caller, on every engine."""
+
+    @pytest.fixture(autouse=True)
+    def _app(self, store):
+        self.define(App(store))
+
+    async def test_every_way_to_enqueue(self):
+        """The job and the jobs that it enqueues have run when the call returns."""
+        with eager(self.app):
+            await self.spread.enqueue(["a", "b"])
+            assert self.seen == ["a", "b"]
+            await self.app.send("note", {"value": "c"})
+            assert self.seen[2:] == ["c"]
+            await self.app.enqueue_many(map(self.note.using(group="g").bind, "de"))
+            assert self.seen[3:] == ["d", "e"]
+
+    async def test_other_jobs_stay_pending(self):
+        """Jobs from before and after the block keep their attempts and their order."""
+        await self.app.enqueue_many(map(self.note.bind, "ab"))
+        with eager(self.app):
+            await self.note.enqueue("eager")
+        await self.note.enqueue("c")
+        assert self.seen == ["eager"]
+        handled = await drain(self.app)
+        assert [(each.result, each.job.attempts) for each in handled] == [(c, 1) for c in "ABC"]
+
+    async def test_exception(self):
+        """The caller gets the exception, and no retry is left to hold a key or fail later."""
+
+        @self.app.task
+        def alert(dead: DeadJob) -> None:
+            self.seen.append(f"dead {dead.arguments['value']}")
+
+        self.app.on_dead = alert
+        with eager(self.app):
+            with pytest.raises(Fail):
+                await self.note.using(unique_key=1).enqueue("fail")
+            with pytest.raises(KeyError):
+                await self.spread.enqueue(["bad", "good"])
+        assert sorted(self.seen) == ["bad", "dead bad", "dead fail", "fail", "good"]
+        assert await drain(self.app, advance=True) == []
+
+    async def test_wrong_arguments(self):
+        """Arguments that are checked only when the job runs do not fail silently."""
+        with eager(self.app), pytest.raises((CodecError, TypeError)):
+            await self.app.send("note", {"other": 1})
+
+    async def test_time(self, clock):
+        """A delayed job waits for `drain`, and an enqueue fires no schedule."""
+        with eager(self.app):
+            await self.spread.using(delay=60).enqueue(["late"])
+            assert self.seen == []
+            assert len(await drain(self.app, advance=True)) == 2
+            self.app.task(lambda: self.seen.append("cron"), name="cron", every=10)
+            await clock.advance(60)
+            await self.note.enqueue("now")
+        assert self.seen == ["late", "now"]
+
+    async def test_workflow(self):
+        """A workflow catches the errors of its steps and children, and a signal continues it."""
+
+        @self.app.task
+        async def order() -> None:
+            job = current_job()
+            with contextlib.suppress(TaskFailed):
+                await job.step("step", lambda: 1 / 0)
+            with contextlib.suppress(TaskFailed):
+                await job.call("first", self.note.bind("bad"))
+            await job.call("second", self.note.bind(await job.wait_for("go")))
+
+        with eager(self.app):
+            ref = await order.enqueue()
+            assert self.seen == ["bad"]
+            with pytest.raises(TaskFailed, match="fail"):
+                await ref.signal("go", "fail")
+
+    async def test_concurrent_callers(self):
+        """Each caller gets the exception of its own job."""
+        with eager(self.app):
+            calls = map(self.note.enqueue, ["a", "bad", "b"])
+            results = await asyncio.gather(*calls, return_exceptions=True)
+        assert [isinstance(each, KeyError) for each in results] == [False, True, False]
+
+    async def test_own_transaction(self, store):
+        """The commit of `store.transaction()` runs the job."""
+        with eager(self.app):
+            async with store.transaction() as tx:
+                await self.note.using(tx=tx).enqueue("a")
+                assert self.seen == []
+            assert self.seen == ["a"]
+
+
+class TestSync(Recording):
+    """A synchronous caller, on an App with a shard."""
+
+    @pytest.fixture(autouse=True)
+    def _app(self, tmp_path):
+        self.path = tmp_path / "a.db"
+        self.define(App(f"sqlite:///{self.path}", shards={"eu": f"sqlite:///{tmp_path}/eu.db"}))
+        self.app.open_sync()
+        with eager(self.app):
+            yield
+        self.app.close_sync()
+
+    def test_shards_and_threads(self):
+        """A plain function runs in the caller's thread, and its job on another shard runs too."""
+
+        @self.app.task
+        def forward() -> None:
+            self.seen.append(threading.get_ident())
+            self.note.using(shard=None).enqueue_sync("main")
+
+        forward.using(shard="eu").enqueue_sync()
+        assert self.seen == [threading.get_ident(), "main"]
+
+    async def test_inside_an_event_loop(self):
+        """A blocking enqueue does not wait for the event loop that it blocks."""
+        await self.note.enqueue("a")
+        self.spread.enqueue_sync(["b"])
+        assert self.seen == ["a", "b"]
+
+    def test_session(self):
+        """A task can use the session that enqueued it, and an exception leaves that usable."""
+        engine = create_engine(f"sqlite:///{self.path}")
+        with orm.Session(engine) as session:
+            read = self.app.task(
+                lambda: self.seen.append(session.scalar(text("SELECT 1"))), name="r"
+            )
+            with session.begin():
+                read.using(tx=session).enqueue_sync()
+            self.note.using(tx=session).enqueue_sync("bad")
+            with pytest.raises(KeyError):
+                session.commit()
+            assert (self.seen, session.scalar(text("SELECT 2"))) == ([1, "bad"], 2)
+        engine.dispose()
+
+    def test_own_transaction(self):
+        """The commit of a synchronous handle runs the job."""
+        with self.app.store.transaction() as tx:
+            self.note.using(tx=tx).enqueue_sync("a")
+            assert self.seen == []
+        assert self.seen == ["a"]
+
+    def test_result_after_a_drivers_commit(self):
+        """Waiting for the result runs a job whose commit could not be observed."""
+        with contextlib.closing(sqlite3.connect(self.path)) as connection, connection:
+            connection.execute("BEGIN")
+            ref = self.note.using(tx=connection).enqueue_sync("a")
+        assert ref.result_sync(10) == "A"
