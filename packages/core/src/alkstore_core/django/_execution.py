@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from alkstore_core._joined_store import JoinedStore
 from alkstore_core._policy.error_text import storable_error
@@ -21,8 +21,6 @@ from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
 
 _RETRY_PAUSES_S = (0.1, 1, 2, 4, 8)
 
@@ -59,7 +57,7 @@ def run_task(call: dict[str, Any]) -> Any:
         raise
     except BaseException as error:
         retried = isinstance(error, Retry) or backend.retries_errors
-        policy = cast("TaskAttempt", job._stored())._task.policy  # noqa: SLF001 - internal.
+        policy = job._stored().policy  # noqa: SLF001 - internal.
         final = ending_of(job.job, error, policy=policy).outcome is Outcome.DEAD
         result = _insist(save, _failed(error, final=final))
         if result.status == "FAILED":

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
 
     from alkstore_core.store import Store
+    from alkstore_core.support.decision import RetryPolicy
     from alkstore_core.values import Job
 
 R_co = TypeVar("R_co", covariant=True)
@@ -55,6 +56,11 @@ class JobContext(ABC):
     """The asyncio task of an async function, while that is running."""
     branches: Any
     """The worker's `Branches`, or `None` until the function starts an asyncio task or timeout."""
+
+    @property
+    @abstractmethod
+    def policy(self) -> RetryPolicy:
+        """The policy that decides whether this attempt is retried."""
 
     @abstractmethod
     def progressed(self) -> None:

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
     from alkstore_core._history import History
+    from alkstore_core.support.decision import RetryPolicy
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import Child, When, Work
     from alkstore_core.worker._loop.state import Run
@@ -51,6 +52,10 @@ class TaskAttempt(JobContext):
         self._sessions: weakref.WeakKeyDictionary[Any, weakref.WeakSet[Any]] | None = None
         self.interruptible: asyncio.Task[Any] | None = None
         self.interrupter: Interrupter | None = None
+
+    @property
+    def policy(self) -> RetryPolicy:
+        return self._task.policy
 
     def cancel(self) -> None:
         """Cancel an async task function. Interrupt a synchronous one, or ask it to return."""
