@@ -59,8 +59,8 @@ class Fleet(FleetSearch, FleetAccess):
     a named queue's name covers the jobs of all its tasks, and `TASK@QUEUE` covers one task in one
     named queue. For an outbox, pass `store.outbox(name).backing`; results use that handle's `name`.
 
-    On an engine or schema of release 0.1, only `stats`, `job`, `cancel` and `run_schedule` work.
-    The other methods raise `NotSupported`.
+    If the engine or schema cannot store task state, only `stats`, `job`, `cancel` and
+    `run_schedule` work. The other methods raise `NotSupported`.
     """
 
     async def pause(self, queue: str | JobSource) -> bool:
