@@ -270,7 +270,7 @@ def test_job_is_done(served, visit):
 
     handle = served.do(work(served.store))
     browser = visit("job?queue=q&id=1")
-    wait(browser, lambda b: text(b, "#fields dd") == "processing")
+    wait(browser, lambda b: text(b, "#fields dd") == "running")
     served.do(handle.ack())
     wait(browser, lambda b: text(b, "#live-state") == "No longer exists")
 
@@ -547,7 +547,7 @@ def test_overview_leads_with_problems(served, visit):
         browser = visit()
         metrics = {"width": 390, "height": 800, "deviceScaleFactor": 1, "mobile": True}
         browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", metrics)
-        wait(browser, lambda b: text(b, "#idle") == "30 tasks without jobs")
+        wait(browser, lambda b: text(b, "#idle") == "30 idle tasks")
         assert browser.execute_script("return document.documentElement.scrollHeight") < 1600
         assert browser.find_element(By.CSS_SELECTOR, "#attention li").location["y"] < 400
         press(browser, "#attention a")
@@ -637,7 +637,7 @@ def test_a_workflow(visit, served):
     assert text(browser, "#steps tbody th") == NASTY
     assert "Run now" not in text(browser, "#control")
     served.do(approve())
-    wait(browser, lambda _: "51 delayed" in text(browser, "#workflow"))
+    wait(browser, lambda _: "51 pending" in text(browser, "#workflow"))
     assert browser.execute_script("return window.hacked") is None
     press(browser, "#next")
     assert len(browser.find_elements(By.CSS_SELECTOR, "#children tbody tr")) == 1

@@ -65,7 +65,7 @@ async def test_overdue_schedule(look, store, clock):
 async def test_nothing(look):
     """An empty store is said to be empty."""
     page = (await look("/")).text
-    assert 1 == page.count('class="empty"')
+    assert 1 == page.count('class="empty')
     assert not any(heading in page for heading in ("Periodic", "Streams", "Locks"))
 
 
@@ -78,16 +78,16 @@ async def test_jobs_by_state(look, store, clock):
     await queue.enqueue("old", EnqueueOpts(expires=5))
     await clock.advance(10)
     assert [
-        '1 processing, 4 min 50 s left worker-1 1 of 3 0 {"n":1}',
-        '2 waiting for the end of its delay (due in 1 min 20 s ) 0 of 3 7 "due"',
-        '3 expired , 5 s ago 0 of 3 0 "old"'.replace(" ,", ","),
+        '1 running, 4 min 50 s left worker-1 1 of 3 0 {"n":1}',
+        '2 pending, waiting for the end of its delay (due in 1 min 20 s ) 0 of 3 7 "due"',
+        '3 dead (expired), 5 s ago 0 of 3 0 "old"',
     ] == [row.replace(" ,", ",") for row in rows((await look("/queue", queue="q")).text)]
     pending = rows((await look("/queue", queue="q", state="pending")).text)
     assert ["2", "3"] == [row.split()[0] for row in pending]
     await clock.advance(300)
     page = (await look("/queue", queue="q", state="processing")).text
-    assert ["1 lease expired, waiting for a claim"] == [
-        row.replace(" ,", ",")[:36] for row in rows(page)
+    assert ["1 pending (claim expired), waiting for a claim"] == [
+        row.replace(" ,", ",")[:46] for row in rows(page)
     ]
 
 

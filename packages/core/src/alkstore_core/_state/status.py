@@ -27,7 +27,8 @@ if TYPE_CHECKING:
 
 State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
 
-_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
+TASK_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
+"""The `State` for each `Job.standing` that is not pending."""
 
 # Finds the `result` key. It cannot match inside a JSON string, where quotes are escaped.
 _RESULT_KEY = re.compile(r',\s*"result":')
@@ -98,8 +99,8 @@ async def read_status(
         last_error = "expired" if standing == "expired" else job.last_error
         # If the job is dead but has a stored outcome, report the outcome: the job did finish, but
         # its worker crashed before acknowledging it.
-        if not outcome or _STATES.get(standing) != "failed":
-            state = _STATES.get(standing, "pending")
+        if not outcome or TASK_STATES.get(standing) != "failed":
+            state = TASK_STATES.get(standing, "pending")
     progress, message = parts.get("progress", (None, None))
     status = TaskStatus(
         state=state,
@@ -187,7 +188,7 @@ async def iter_outcomes(
         ref, standing = ref_of(job), job.standing(now)
         if not is_queue_of(task, job.queue) or ref not in outcomes:
             continue
-        if _STATES.get(standing) == "failed":
+        if TASK_STATES.get(standing) == "failed":
             error = "expired" if standing == "expired" else job.last_error
             outcomes[ref] = {"state": "failed", "error": error}
         else:

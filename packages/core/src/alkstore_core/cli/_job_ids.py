@@ -12,6 +12,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reading import is_selected
 from alkstore_core.headers import is_ref
 from alkstore_core.support.shards import split_id
+from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from alkstore_core import Store
@@ -38,7 +39,7 @@ async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
         return given
     details = await task_job(store, jobs, given)
     if details.job is None:
-        raise Refused(f"job {given} has finished: {details.status.state}")
+        raise Refused(f"job {given} has ended: {state_label(details.status.state)}")
     return details.job.id
 
 

@@ -18,6 +18,8 @@ from alkstore_core.support.durations import to_seconds, unix_time
 from alkstore_core.support.names import check_label
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import split_id
+from alkstore_core.support.states import STATES as WORDS
+from alkstore_core.support.states import SYNONYMS, state_label
 from alkstore_core.tasks._api.task import Task
 
 if TYPE_CHECKING:
@@ -26,13 +28,7 @@ if TYPE_CHECKING:
 Moment: TypeAlias = float | datetime | timedelta
 
 STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
-_SYNONYMS: Final = {
-    "waiting": "pending",
-    "processing": "running",
-    "completed": "succeeded",
-    "dead": "failed",
-    "canceled": "cancelled",
-}
+"""The values of `JobSummary.state`."""
 _LAST_TIME: Final = 2.0**53
 
 
@@ -75,10 +71,10 @@ def _name(value: str | Task[..., Any, Any] | None) -> str | None:
 
 def _states(value: str | Iterable[str] | None) -> tuple[str, ...]:
     given = [*value] if isinstance(value, Iterable) and not isinstance(value, str) else [value]
-    states = {_SYNONYMS.get(name, name) for name in map(str.lower, map(str, given))}
-    if value is not None and states.difference(STATES):
-        raise InvalidArgument(f"state must be among {', '.join(STATES)}, not {quoted(value)}")
-    return tuple(state for state in STATES if state in states)
+    states = {SYNONYMS.get(name, name) for name in map(str.lower, map(str, given))}
+    if value is not None and states.difference(WORDS):
+        raise InvalidArgument(f"state must be among {', '.join(WORDS)}, not {quoted(value)}")
+    return tuple(state for state in STATES if state_label(state) in states)
 
 
 def _stored(value: Any) -> Any:
@@ -158,7 +154,7 @@ class JobFilter:
     queue: str | None = field(default=None, converter=_name)
     """A named queue, `TASK@QUEUE`, a plain queue or an outbox."""
     state: tuple[str, ...] = field(default=None, converter=_states)
-    """One or more of `pending`, `running`, `succeeded`, `failed` (or `dead`) and `cancelled`."""
+    """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`."""
     arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
     """Values by parameter name. They are compared in their stored form, as JSON."""
     headers: dict[str, str] = field(default=None, converter=_headers, hash=False)

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import json
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from alkstore_core._finished import as_job
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
-from alkstore_core._state.status import AttemptError, State, TaskStatus, read_status
+from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._reasons import explain
@@ -32,8 +32,6 @@ if TYPE_CHECKING:
     from alkstore_core.spi import FinishedJob, StoredRecord
     from alkstore_core.tasks._schedules.stored import Schedule
     from alkstore_core.values import Job
-
-_STATES: Final[dict[str, State]] = {"processing": "running", "dead": "failed", "expired": "failed"}
 
 
 def worker_info(stored: StoredRecord) -> WorkerInfo:
@@ -84,7 +82,7 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
     with contextlib.suppress(NotSupported):
         errors = [AttemptError(**json.loads(s.value)) async for s in records.scan(failures_of(job))]
     status = TaskStatus(
-        state=_STATES.get(job.standing(await records.store.now()), "pending"),
+        state=TASK_STATES.get(job.standing(await records.store.now()), "pending"),
         attempts=job.attempts,
         errors=tuple(sorted(errors, key=lambda error: error.attempt)),
         last_error=job.last_error,

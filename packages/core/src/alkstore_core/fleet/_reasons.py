@@ -26,6 +26,7 @@ from alkstore_core._state.waits import (
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._causes import CauseKind, Causes
 from alkstore_core.support.names import is_own_worker_id
+from alkstore_core.support.states import COUNTS, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -51,7 +52,6 @@ _CHECKPOINTS: Final = {
     "gather": "the children of",
     "call": "the child of",
 }
-_STATES: Final = {"processing": "running", "lapsed": "claim expired", "delayed": "waiting"}
 
 WaitKind = Literal["delay", "lost_worker", Reason, CauseKind]
 
@@ -266,7 +266,8 @@ class _Facts:
     def _name(self, job: Job) -> str:
         state: str = job.standing(self.now)
         is_lost = state == "processing" and self._lost(job)
-        state = "its worker is not reporting" if is_lost else _STATES.get(state, state)
+        label = COUNTS[state] if state in {"lapsed", "expired"} else state_label(state)
+        state = "its worker is not reporting" if is_lost else label
         return f"job {job.id} of {job.queue!r} ({state})"
 
 

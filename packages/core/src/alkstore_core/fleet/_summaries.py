@@ -14,6 +14,7 @@ from alkstore_core._codec import accelerated
 from alkstore_core._keeping import django_call
 from alkstore_core._records import ref_of
 from alkstore_core._state import keys
+from alkstore_core._state.status import TASK_STATES
 from alkstore_core.errors import CodecError
 from alkstore_core.fleet._filter import readings
 from alkstore_core.payload import decode_payload
@@ -28,8 +29,6 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.spi import FinishedJob
     from alkstore_core.values import Job
-
-_STATES: Final[dict[str, State]] = {"processing": "running", "dead": "failed", "expired": "failed"}
 
 # Characters that no JSON encoder escapes, and that do not separate values.
 _PLAIN: Final = re.compile(r"[A-Za-z0-9_.@-]{1,100}")
@@ -84,14 +83,14 @@ def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSum
         task=task,
         queue=queue,
         engine_queue=job.queue,
-        state=_STATES.get(standing, "pending"),
+        state=TASK_STATES.get(standing, "pending"),
         arguments=_without_call(arguments) if ref else arguments,
         headers={k: v for k, v in (job.headers or {}).items() if not keys.is_reserved(k)},
         enqueued_at=job.created_at,
-        started_at=job.claimed_at if standing in _STATES else None,
+        started_at=job.claimed_at if standing in TASK_STATES else None,
         finished_at=job.expires_at if standing == "expired" else job.died_at,
         attempts=job.attempts,
-        worker=job.worker_id if standing in _STATES else None,
+        worker=job.worker_id if standing in TASK_STATES else None,
         error="expired" if standing == "expired" else job.last_error,
     )
 

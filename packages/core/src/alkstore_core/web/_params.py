@@ -12,6 +12,7 @@ from starlette.requests import ClientDisconnect
 
 from alkstore_core._selection import Selection, select
 from alkstore_core.integers import I64_MAX
+from alkstore_core.support.states import QUEUE_FILTERS
 from alkstore_core.web._filters import kind_and_name, url
 
 if TYPE_CHECKING:
@@ -25,8 +26,6 @@ Form = dict[str, list[str]]
 
 FORM_LIMIT: Final = 64 * 1024
 MAX_FIELDS: Final = 1_000
-
-STATES: Final = ("pending", "processing", "dead")
 
 
 @frozen(kw_only=True)
@@ -106,12 +105,12 @@ def required(what: str, text: str | None) -> int:
 
 
 def state(text: str | None) -> str | None:
-    """Parse the state filter. `None` means all live jobs."""
+    """Parse the state filter into a `JobState` value. `None` means pending and running jobs."""
     if not text:
         return None
-    if text not in STATES:
-        raise HTTPException(400, f"The state must be one of {', '.join(STATES)}.")
-    return text
+    if text not in QUEUE_FILTERS:
+        raise HTTPException(400, "The state must be one of pending, running, dead.")
+    return QUEUE_FILTERS[text]
 
 
 async def form(request: Request) -> Form:

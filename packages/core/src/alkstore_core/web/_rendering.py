@@ -15,6 +15,7 @@ from alkstore_core import __version__
 from alkstore_core._ids import new_id
 from alkstore_core.fleet._reasons import due_time
 from alkstore_core.support.formatting import percent, run_time, since
+from alkstore_core.support.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
 
@@ -140,6 +141,10 @@ def _environment() -> Environment:
         since=since,
     )
     environment.globals.update(
+        COUNTS=COUNTS,
+        count_by_label=count_by_label,
+        event_label=event_label,
+        state_label=state_label,
         distance=shown.distance,
         url=shown.url,
         version=__version__,

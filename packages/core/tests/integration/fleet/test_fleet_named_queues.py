@@ -278,7 +278,7 @@ async def test_job_commands(store, cli, tasks, jobs):
     assert ["send@urgent", "send@mail"] == [j["queue"] for j in first["jobs"] + second["jobs"]]
     assert second["next_after"] is None
     assert "digest@mail" in await cli("jobs mail")
-    assert "'idle' has no live jobs" in await cli("jobs idle")
+    assert "'idle' has no pending or running jobs" in await cli("jobs idle")
     assert "send@mail" in await cli(f"jobs mail --id {jobs['send@mail']}")
     ref = await tasks["send"].using(delay=600).enqueue()
     assert "belongs to 'send@mail', not 'urgent'" in await cli(f"cancel urgent {ref.id}", 1)

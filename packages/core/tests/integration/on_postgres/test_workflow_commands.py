@@ -65,7 +65,7 @@ async def test_commands(tmp_path, monkeypatch):
         assert re.search(r"waiting for +signal 'go'", shown[0])
         assert re.search(r"start +step +done +1 +null", shown[0])
         assert r"its turn in group '\x1b[31m'" in shown[1]
-        assert "3: 1 succeeded, 1 dead, 1 delayed" in shown[2]
+        assert "3: 1 succeeded, 1 dead, 1 pending" in shown[2]
         assert re.search(r"^parent +[0-9a-f]{32}", shown[3], re.MULTILINE)
         assert "waiting for its turn in group" in shown[4]
         job = await cli("jobs", "work", "--id", "3", "--after", "2", "--json")

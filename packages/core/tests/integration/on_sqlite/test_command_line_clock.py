@@ -118,10 +118,10 @@ def test_jobs_and_status_agree(do, alkstore, clock):
     mail = json.loads(alkstore("status", "--json").stdout)["queues"][1]
     assert (1, 1, 0) == (mail["lapsed"], mail["expired"], mail["ready"])
     shown = alkstore("jobs", "mail").stdout
-    assert "lapsed 7s ago" in shown
+    assert "claim expired 7s ago" in shown
     assert "expired 8s ago" in shown
-    assert "processing, lapsed" in alkstore("jobs", "mail", "--id", 1).stdout
-    assert "delayed" in alkstore("jobs", "later").stdout
+    assert "pending (claim expired)" in alkstore("jobs", "mail", "--id", 1).stdout
+    assert "the end of its delay" in alkstore("jobs", "later").stdout
 
 
 def test_a_payload_does_not_flood_the_terminal(do, alkstore):

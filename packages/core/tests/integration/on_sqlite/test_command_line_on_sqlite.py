@@ -338,9 +338,14 @@ def test_a_name_that_holds_nothing_is_said_to(do, alkstore):
     assert "did you mean 'orders'?" in alkstore("stream", "read", "order").stderr
     assert "did you mean 'mail'?" in alkstore("sweep", "mial").stderr
     nothing = alkstore("jobs", "later", "--state", "processing")
-    assert "'later' has no processing jobs; 1 live and 0 dead in total\n" == nothing.stderr
+    assert (
+        "'later' has no running jobs; 1 pending or running and 0 dead in total\n" == nothing.stderr
+    )
     nothing = alkstore("dead", "list", "mail", "--after", 5)
-    assert "'mail' has no dead jobs above id 5; 4 live and 2 dead in total\n" == nothing.stderr
+    assert (
+        "'mail' has no dead jobs above id 5; 4 pending or running and 2 dead in total\n"
+        == nothing.stderr
+    )
     assert "an outbox, not a queue: add --outbox\n" in alkstore("jobs", "hooks").stderr
     assert "a queue, not an outbox: omit" in alkstore("jobs", "mail", "--outbox").stderr
 
@@ -362,9 +367,9 @@ def test_a_dead_job_is_told_as_it_died(do, alkstore):
     assert all(line.startswith(" " * 12) for line in lines[place + 1 :][:2])
     titles = [line.split("  ")[0] for line in lines]
     assert "died" in titles
-    assert "claim ends" not in titles
+    assert "claim expires" not in titles
     assert "visibility timeout 300 s" in lines[titles.index("options")]
-    assert "claim ends" in alkstore("jobs", "mail", "--id", 5).stdout
+    assert "claim expires" in alkstore("jobs", "mail", "--id", 5).stdout
 
 
 def test_a_schedule_whose_time_has_passed_is_overdue(do, sql, alkstore):

@@ -60,7 +60,7 @@ def test_run_now_and_cancel(store):
     assert cli("run-now q 1") == "job 1 is ready\n"
     assert "it is ready" in cli("run-now q 1", 1)
     assert cli("cancel q 1 --json") == {"id": 1}
-    assert "no waiting or running job 1" in cli("cancel q 1", 1)
+    assert "no pending or running job 1" in cli("cancel q 1", 1)
     assert "no schedule or periodic task" in cli("run-now s", 1)
     store.schedule("s", "@every 1d", "q", None)
     assert SyncFleet(store).job("q", cli("run-now s --json")["id"]).status.state == "pending"
@@ -138,7 +138,7 @@ def test_a_job_by_its_ref(store):
     assert "Invalid value for 'ID'" in cli("cancel t nonsense", 2)
     assert cli(f"cancel t {ref.id} --json") == {"id": 1}
     assert cli(f"jobs t --id {ref.id} --json")["state"] == "cancelled"
-    assert "has finished: cancelled" in cli(f"run-now t {ref.id}", 1)
+    assert "has ended: cancelled" in cli(f"run-now t {ref.id}", 1)
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"
 
 

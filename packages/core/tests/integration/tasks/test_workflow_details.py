@@ -129,7 +129,7 @@ class TestDetails(OnEveryEngine):
             shown = await text(f"/job?ref={first.id}")
             assert "waiting for the children of '<b>all'" in shown
             assert "Group <b>g" in shown
-            assert "1 dead , 1 delayed" in shown
+            assert "1 dead , 1 pending" in shown
             assert "its turn in group '<b>g'" in await text(f"/job?ref={second.id}")
             shown = await text("/queue?queue=parent")
             assert "waiting for its turn in group" in shown
@@ -140,7 +140,7 @@ class TestDetails(OnEveryEngine):
             assert (refused.status_code, "waiting for its turn" in refused.text) == (409, True)
             assert 'queue="parent",state="delayed"} 2.0' in await metrics_text(store)
             await clock.advance(31)
-            assert "State expired" in await text(f"/job?ref={second.id}")
+            assert "State dead (expired)" in await text(f"/job?ref={second.id}")
 
 
 @pytest.mark.parametrize("traced_sender", [True, False])

@@ -35,7 +35,7 @@ _PAGE = 1000
 
 @click.group()
 def dead() -> None:
-    """List, show, redrive and purge jobs that failed permanently.
+    """List, show, redrive and purge dead jobs.
 
     QUEUE is a queue, a task, a named queue or TASK@QUEUE.
     """

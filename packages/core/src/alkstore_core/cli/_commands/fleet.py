@@ -21,6 +21,7 @@ from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import outbox_behind
+from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -59,12 +60,15 @@ def resume(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
 @json_option
 @url_option
 def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_json: bool) -> None:
-    """Cancel a waiting or running job.
+    """Cancel a pending or running job.
 
     ID is the job's number or a task's ref.id.
 
-    A waiting job is deleted. A running async task is interrupted immediately, and an async queue
-    handler at its next heartbeat. A function that runs in a thread cannot be interrupted.
+    A pending job does not start. A running async task is interrupted immediately. A plain (def)
+    task is interrupted only if it has interrupt=True; otherwise it continues, and can check
+    current_job().cancelled.
+
+    An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
     number = run(_cancel(url, queue, number, outbox=outbox))
     _report(f"job {number} cancelled", {"id": number}, as_json=as_json)
@@ -156,7 +160,7 @@ async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool)
         number = await job_number(store, jobs, given)
         if not await Fleet(store).cancel(await jobs.locate(number), number):
             await mention_absence(store, "outbox" if outbox else "queue", name)
-            raise Refused(f"{name!r} has no waiting or running job {number}")
+            raise Refused(f"{name!r} has no pending or running job {number}")
     return number
 
 
@@ -177,7 +181,9 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
             raise Refused(f"job {number} cannot run now: it is waiting for {reason}")
         if not await fleet.run_now(source, number):
             job = await source.get_job(number)
-            state = "" if job is None else f"; it is {job.standing(await store.now())}"
+            standing = job.standing(await store.now()) if job else ""
+            label = standing if standing == "ready" else state_label(standing)
+            state = f"; it is {label}" if job else ""
             state += f", waiting for {reason}" if job and reason else ""
             raise Refused(f"{name!r} has no delayed job {number}{state}")
         for other in jobs.pauses(source.name, await fleet.paused()):

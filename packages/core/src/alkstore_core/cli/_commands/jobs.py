@@ -40,6 +40,7 @@ from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reasons import due_time, explain
 from alkstore_core.support.formatting import since
+from alkstore_core.support.states import COUNTS, QUEUE_FILTERS, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -51,19 +52,17 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._values import TimelineEvent
 
 _STYLES: Final = {"dead": "red", "lapsed": "yellow", "expired": "yellow"}
-_WORDS: Final = {"dead": "died", "processing": "claim expires"}
-"""For each job status, the word that precedes the time in the "when" column, as in "died 2h ago".
-
-For a status that is not listed here, the word is the status itself.
-"""
+_WORDS: Final = COUNTS | {"dead": "died", "processing": "claim expires"}
+"""For each `Job.standing`, the words before the time in the "when" column, as in "died 2h ago"."""
 
 
 @click.command(short_help="List the jobs of a queue, or show one.")
 @click.argument("queue")
 @click.option(
     "--state",
-    type=click.Choice([str(state) for state in JobState]),
-    help="List only jobs in this state. Default: all except dead.",
+    type=click.Choice(list(QUEUE_FILTERS)),
+    help="List only pending, running or dead jobs; processing means running, and failed means "
+    "dead. Default: pending and running.",
 )
 @click.option(
     "--limit", type=LIMIT, default=100, show_default=True, help="Maximum number of jobs to list."
@@ -98,7 +97,11 @@ def jobs(
 ) -> None:
     """List the jobs of QUEUE in id order, or show one with --id.
 
-    QUEUE is a queue, a task, a named queue or TASK@QUEUE.
+    QUEUE is a queue, a task, a named queue or TASK@QUEUE. For succeeded and cancelled jobs, use
+    `alkstore search`.
+
+    A job whose claim has expired stays in the running list until a worker takes it over. An expired
+    job moves to the dead list at the next sweep.
     """
     if number is not None:
         run(show_one(url, queue, number, outbox=outbox, as_json=as_json, dead=False, after=after))
@@ -141,12 +144,13 @@ async def show_page(
     async with opened(url) as store:
         source = await selected(store, name, outbox=outbox)
         name = name if outbox else source.name
-        page = await source.jobs(state, limit + 1, after)
+        page = await source.jobs(state and QUEUE_FILTERS[state], limit + 1, after)
         if not page and not await mention_absence(store, "outbox" if outbox else "queue", name):
             stats = await source.stats()
             above = f" above id {after}" if after else ""
-            counts = f"{live(stats)} live and {stats.dead} dead in total"
-            say(f"{name!r} has no {state or 'live'} jobs{above}; {counts}")
+            counts = f"{live(stats)} pending or running and {stats.dead} dead in total"
+            wanted = state_label(state) if state else "pending or running"
+            say(f"{name!r} has no {wanted} jobs{above}; {counts}")
         now = await store.now()
         rows = list(zip(page[:limit], await explain(store, page[:limit]), strict=True))
     following = page[limit - 1].id if len(page) > limit else None
@@ -279,7 +283,7 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
         (
             str(job.id),
             *([job.queue] if with_queue else []),
-            Text(standing := job.standing(now), style=_STYLES.get(standing, "")),
+            Text(state_label(standing := job.standing(now)), style=_STYLES.get(standing, "")),
             str(job.priority),
             f"{job.attempts}/{job.max_attempts}",
             _when(job, reason, standing, now),
@@ -304,7 +308,7 @@ def _sheet(page: Iterable[tuple[Job, WaitReason | None]], now: int, *, with_queu
 def _when(job: Job, reason: WaitReason | None, standing: str, now: int) -> str:
     parts = []
     if standing != "delayed":
-        moment, word = since(job, standing), _WORDS.get(standing, standing)
+        moment, word = since(job, standing), _WORDS[standing]
         parts.append(word if moment is None else f"{word} {until(moment, now)}")
     if reason:
         parts.append(f"waiting for {reason}")
@@ -320,8 +324,7 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     yield "id", str(job.id)
     if ref := ref_of(job):
         yield "ref", shown(ref_id(ref))
-    standing = job.standing(now)
-    yield "state", standing if standing == job.state else f"{job.state}, {standing}"
+    yield "state", state_label(job.standing(now))
     yield "attempts", f"{job.attempts} of {job.max_attempts}"
     yield "priority", str(job.priority)
     yield "created", moment(job.created_at)
@@ -337,7 +340,7 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     if job.state is JobState.DEAD:
         yield "died", moment(job.died_at)
     else:
-        yield "claim ends", moment(job.claim_expires_at)
+        yield "claim expires", moment(job.claim_expires_at)
     options = (
         f"visibility timeout {job.visibility_timeout_s} s, backoff from {job.backoff_base_s} s"
     )

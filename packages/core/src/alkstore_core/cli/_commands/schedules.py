@@ -30,6 +30,7 @@ from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
+from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -230,7 +231,8 @@ def _next_run(schedule: PeriodicTask | TaskSchedule, now: int) -> str:
 def _last_run(run: LastRun | None, now: int) -> str:
     if run is None:
         return "-"
-    text = f"{until(min(run.at, now - 1), now)}{' (extra)' if run.manual else ''}: {run.state}"
+    state = state_label(run.state)
+    text = f"{until(min(run.at, now - 1), now)}{' (extra)' if run.manual else ''}: {state}"
     if run.skipped_at is not None and run.state != "skipped":
         text += f", next skipped {until(min(run.skipped_at, now - 1), now)}"
     return f"{text}, {run.error[:100]}" if run.error and run.state != "expired" else text

@@ -25,6 +25,7 @@ from alkstore_core.cli._target import mention_shards, ref_id
 from alkstore_core.cli._task_names import full_name
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Plan
+from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -48,7 +49,7 @@ _STAYS_DEAD: Final = (
 
 _COLUMNS: Final = (
     *(Column("job"), Column("task", long=True, wrap=True), Column("queue"), Column("state")),
-    *(Column("enqueued"), Column("finished"), Column("worker", long=True)),
+    *(Column("enqueued"), Column("ended"), Column("worker", long=True)),
     *(Column("arguments", long=True), Column("waiting for, or error", long=True)),
 )
 
@@ -66,7 +67,7 @@ def _ref(text: str) -> str:
     "--state",
     multiple=True,
     metavar="STATE",
-    help="pending, running, succeeded, failed or cancelled. Can be repeated.",
+    help="pending, running, succeeded, dead or cancelled. Can be repeated.",
 )
 @click.option(
     "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
@@ -81,7 +82,7 @@ def _ref(text: str) -> str:
 @click.option("--limit", type=LIMIT, help=f"Maximum number of jobs to list.  [default: {_PAGE}]")
 @click.option("--after", metavar="CURSOR", help="Continue after the previous page.")
 @click.option("--count", is_flag=True, help="Print the number of matches.")
-@click.option("--cancel", is_flag=True, help="Cancel the matches that are waiting or running.")
+@click.option("--cancel", is_flag=True, help="Cancel the matches that are pending or running.")
 @click.option("--redrive", is_flag=True, help="Redrive the matches that are dead.")
 @click.option("--rerun", is_flag=True, help="Run the finished and dead matches again, as new jobs.")
 @click.option("--delete", is_flag=True, help="Delete the matches that are kept finished jobs.")
@@ -100,7 +101,7 @@ def search(
     as_json: bool,
     **options: Any,
 ) -> None:
-    """List the waiting, running, dead and finished jobs that match all filters, newest first.
+    """List the pending, running, dead and finished jobs that match all filters, newest first.
 
     Finished jobs are found only if their App or task sets keep_finished.
 
@@ -148,7 +149,7 @@ def search(
 def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
     """Enqueue a new job with the same call as a finished or dead one, and print its ref.
 
-    REF is a task's ref.id. If a job with the same unique key is waiting or running, nothing is
+    REF is a task's ref.id. If a job with the same unique key is pending or running, nothing is
     enqueued and that job's ref is printed.
     """
 
@@ -215,7 +216,8 @@ def _fields(job: JobSummary) -> dict[str, Any]:
 def _row(job: JobSummary) -> list[str]:
     return [
         ref_id(job.ref) if job.ref else str(job.id),
-        *(job.task or "-", job.queue or "-", job.state, iso_time(int(job.enqueued_at))),
+        *(job.task or "-", job.queue or "-", state_label(job.state)),
+        iso_time(int(job.enqueued_at)),
         iso_time(None if job.finished_at is None else int(job.finished_at)),
         job.worker or "-",
         json.dumps(job.arguments, ensure_ascii=False)[:1000],

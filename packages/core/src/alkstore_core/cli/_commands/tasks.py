@@ -49,7 +49,7 @@ def tasks(
 
     A task without a live worker is listed while it has jobs, or attempts in the period.
 
-    "backlog" counts the jobs that wait for a worker now. "failed" is the share of attempts that
+    "backlog" counts the jobs that wait for a worker now. "failures" is the share of attempts that
     failed, including retries. Workers of release 0.2 record no run times.
     """
     found, now = run(_read(url, PERIODS[period]))
@@ -58,7 +58,7 @@ def tasks(
         emit({"at": now, "period_s": PERIODS[period], "tasks": [_fields(task) for task in listed]})
     elif listed:
         columns = [Column(title, long=True, wrap=True) for title in ("name", "queue")]
-        numbers = ("workers", "backlog", "dead", "succeeded", "failed", "mean", "p95")
+        numbers = ("workers", "backlog", "dead", "succeeded", "failures", "mean", "p95")
         columns += [Column(title, right=True) for title in numbers]
         show(Sheet(f"Tasks in the last {period}", columns, map(_row, listed)))
     else:

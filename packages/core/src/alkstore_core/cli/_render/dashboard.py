@@ -9,6 +9,7 @@ from rich.text import Text
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import age, count, rate, until
 from alkstore_core.cli._render.tables import Column, Sheet
+from alkstore_core.support.states import COUNTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
@@ -89,7 +90,7 @@ def schedules_sheet(
 
 def _queues(title: str, queues: Iterable[QueueOverview], rates: Rates | None) -> Sheet:
     columns = [_NAME]
-    names = ("ready", "delayed", "processing", "lapsed", "expired", "dead", "oldest")
+    names = (*COUNTS.values(), "oldest")
     columns += [Column(name, right=True) for name in names]
     if rates is not None:
         columns += [Column("backlog/s", right=True), Column("dead/s", right=True)]

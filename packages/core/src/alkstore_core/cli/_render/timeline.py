@@ -10,6 +10,7 @@ from alkstore_core.cli._render.escaping import lines, shown
 from alkstore_core.cli._render.numbers import age, iso_time, until
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
+from alkstore_core.support.states import event_label, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
@@ -30,7 +31,8 @@ def timeline_sheet(events: Sequence[TimelineEvent]) -> Sheet:
     rows = [
         (
             each.name if each.kind == "attempt" else f"{each.kind} {each.name}",
-            *(each.state, _precise(each.started_at), _took(each.started_at, each.finished_at)),
+            event_label(each.kind, each.state),
+            *(_precise(each.started_at), _took(each.started_at, each.finished_at)),
             *(each.worker or "-", each.error or "-"),
         )
         for each in events
@@ -54,7 +56,7 @@ def finished_fields(details: JobDetails, now: int) -> Iterator[tuple[str, str]]:
         yield "id", str(kept.id)
     yield "ref", shown(ref_id(details.ref or ""))
     yield "task", shown(kept.task if kept else details.queue)
-    yield "state", status.state
+    yield "state", state_label(status.state)
     yield "attempts", str(status.attempts)
     if kept:
         yield "queue", shown(kept.queue or "-")

@@ -9,6 +9,7 @@ import attrs
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
+from alkstore_core.support.states import count_by_label, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -34,7 +35,7 @@ def workflow_fields(flow: WorkflowDetails) -> Iterator[tuple[str, str]]:
     if flow.child_count:
         counted = sum(flow.child_states.values())
         sample = f"; in a sample of {counted:,}" if counted < flow.child_count else ""
-        states = ", ".join(f"{count:,} {state}" for state, count in flow.child_states.items())
+        states = ", ".join(f"{n:,} {state}" for state, n in count_by_label(flow.child_states))
         yield "children", f"{flow.child_count:,}{sample}: {states}"
 
 
@@ -53,7 +54,14 @@ def workflow_sheets(flow: WorkflowDetails) -> Iterator[Sheet]:
         columns = [Column("ref"), Column("id", right=True), Column("step", long=True)]
         columns += [Column("task", long=True, wrap=True), state, error]
         children = [
-            (ref_id(c.ref), str(c.id or "-"), c.step, c.task or "-", c.state, c.error or "-")
+            (
+                ref_id(c.ref),
+                str(c.id or "-"),
+                c.step,
+                c.task or "-",
+                state_label(c.state),
+                c.error or "-",
+            )
             for c in flow.children
         ]
         yield Sheet("Children", columns, children)

@@ -12,6 +12,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.support.states import state_label
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
@@ -73,7 +74,7 @@ class JobPages:
             visit,
             now=now,
             source=source,
-            state=state,
+            state=state and state_label(state),
             after=after,
             stats=stats,
             group=group,

@@ -16,9 +16,9 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
-from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._search import TIMEOUT_S, find_kept
+from alkstore_core.support.states import STATES, SYNONYMS
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
@@ -154,6 +154,7 @@ class SearchPages:
             now=now,
             fields=fields,
             states=STATES,
+            state=",".join(SYNONYMS.get(each, each) for each in fields.get("state", ())),
             names=sorted({*names, *kept}),
             jobs=jobs[:PAGE],
             after=after,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._records import Records
 from alkstore_core._selection import total
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
@@ -61,6 +62,7 @@ class StorePages:
             saved = await Fleet(self._store).task_schedules(limit=_FIRST_SCHEDULES)
             runs = await Fleet(self._store).last_runs()
         last = [*runs.values(), *(t.last_run for t in periodic), *(s.last_run for s in saved)]
+        busy = [q for q in seen.queues if q.stats != total(()) or q.paused_by]
         idle = [q for q in seen.queues if q.stats == total(()) and not q.paused_by]
         return self._pages.page(
             "overview.html",
@@ -68,7 +70,8 @@ class StorePages:
             now=seen.at,
             seen=seen,
             attention=attention,
-            busy=[q for q in seen.queues if q.stats != total(()) or q.paused_by],
+            busy=busy,
+            kept=[] if busy else sorted(await Records(self._store).reader().finished_tasks()),
             idle=idle,
             runs=runs,
             stored=await stored_refs(self._store, last),
