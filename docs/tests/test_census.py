@@ -1,14 +1,17 @@
 """The demo, run as `make demo` runs it, on a few small packages."""
 
 import os
+import re
 import shlex
 import shutil
 import subprocess
 import sys
 
+import httpx
 import pytest
 
 from alkstore_core import open_store
+from alkstore_core.web import status_app
 from wheelhouse import ROOT
 
 CENSUS = ROOT / "docs/examples/stdlib-census"
@@ -32,7 +35,7 @@ def demo(tmp_path, *options, directory=CENSUS):
 
 @pytest.mark.parametrize("engine", ["sqlite", "postgres"])
 async def test_demo(engine, tmp_path, request):
-    """The totals are right despite the kill, and the last line names the run's database."""
+    """The totals are right despite the kill, and the printed command and links show the run."""
     options = ["--url", request.getfixturevalue("postgres_url")] if engine == "postgres" else []
     ran = demo(tmp_path, *options)
 
@@ -40,10 +43,23 @@ async def test_demo(engine, tmp_path, request):
     rows = [line.split() for line in ran.stdout.splitlines()]
     assert ["total", "6", "18", "12"] in rows
     assert "killed by SIGKILL" in next(tmp_path.glob("*/worker.log")).read_text()
-    _, command, flag, url = shlex.split(ran.stdout.splitlines()[-1])
+    _, command, flag, url = shlex.split(re.search(r".* web .*", ran.stdout)[0])
     assert ("web", "--url") == (command, flag)
     async with open_store(options[1] if options else url) as store:
         assert 2 == len(await store.stream("counted").read_since(0, 10))
+        links = re.findall(r"http://\S+", ran.stdout)
+        transport = httpx.ASGITransport(status_app(store, token=None, insecure_without_token=True))
+        async with httpx.AsyncClient(transport=transport) as client:
+            overview, jobs, killed, workflow = [
+                " ".join(re.sub(r"<[^>]*>", " ", (await client.get(link)).text).split())
+                for link in (links[0].removesuffix("jobs"), *links)
+            ]
+    assert "No jobs" not in overview
+    assert "finished jobs of census.count_files , census.count_package" in overview
+    assert 4 == len(re.findall(r"census\.count_\w+ \d+ succeeded", jobs))
+    assert re.search(r"Timeline .* crashed .* attempt \d+ succeeded", killed)
+    for event in ("step list done", "child census.count_files succeeded", "step publish done"):
+        assert event in workflow
 
 
 def test_demo_fails_without_once(tmp_path):

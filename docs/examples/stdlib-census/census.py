@@ -10,6 +10,7 @@ import uuid
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import asdict, dataclass
+from datetime import timedelta
 from pathlib import Path
 
 from sqlalchemy import Table, Update, insert, select, update
@@ -51,7 +52,7 @@ async def lifespan(_: Store) -> AsyncIterator[None]:
         await engine.dispose()
 
 
-app = App(concurrency=4, lifespan=lifespan)  # uses ALKSTORE_URL
+app = App(concurrency=4, lifespan=lifespan, keep_finished=timedelta(days=7))  # uses ALKSTORE_URL
 
 
 # 1. Rows and jobs commit together.

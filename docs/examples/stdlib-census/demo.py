@@ -12,6 +12,7 @@ from pathlib import Path
 from sqlalchemy import make_url
 
 ALKSTORE = Path(sysconfig.get_path("scripts"), "alkstore")
+PAGE = "http://127.0.0.1:8484"  # where `alkstore web` listens by default
 
 
 def main() -> int:
@@ -38,13 +39,16 @@ def main() -> int:
     from scenario import run  # noqa: PLC0415 - the application reads ALKSTORE_URL on import
 
     try:
-        passed = asyncio.run(run(ALKSTORE, directories, output))
+        passed, refs = asyncio.run(run(ALKSTORE, directories, output))
     except KeyboardInterrupt:
         return 130
     if make_url(url).password:
         url = str(make_url(url))  # hides the password
     print(f"\nThe workers' log is {output}/worker.log. To see this run on the status page:\n")
     print(" ", shlex.join([str(ALKSTORE), "web", "--url", url]))
+    print(f"\nThen open:\n\n  {'Every job':<25}{PAGE}/jobs")
+    for description, ref in refs.items():
+        print(f"  {description:<25}{PAGE}/job?ref={ref}")
     return 0 if passed else 1
 
 

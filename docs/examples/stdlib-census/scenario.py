@@ -8,6 +8,8 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 
+from alkstore_core import open_store
+from alkstore_core.fleet import Fleet
 from audit import recount
 from census import FILES_PER_JOB, app, start_census
 from database import engine, metadata
@@ -16,8 +18,11 @@ PROCESSES = 3
 TIMEOUT_S = 300
 
 
-async def run(alkstore: Path, directories: list[Path], output: Path) -> bool:
-    """Run one census with its files in `output`, and return whether every check passed."""
+async def run(alkstore: Path, directories: list[Path], output: Path) -> tuple[bool, dict[str, str]]:
+    """Run one census with its files in `output`.
+
+    Return whether every check passed, and the refs of the jobs to look at, by description.
+    """
     expected = [recount(directory) for directory in directories]
     totals = {key: sum(counts[key] for counts in expected) for key in expected[0]}
     report, unwanted = output / "report.json", output / "rolled-back.json"
@@ -45,6 +50,8 @@ async def run(alkstore: Path, directories: list[Path], output: Path) -> bool:
             while not report.exists():  # noqa: ASYNC110 - another process writes it
                 await asyncio.sleep(0.1)
         states = {(await job.status()).state for job in rolled_back}
+        async with open_store(os.environ["ALKSTORE_URL"]) as store:
+            refs = await killed_job(Fleet(store), output / "killed")
     finally:
         await app.close()
         await engine.dispose()
@@ -63,7 +70,16 @@ async def run(alkstore: Path, directories: list[Path], output: Path) -> bool:
     print()
     for claim, passed in checks.items():
         print("  ok    " if passed else "  FAILED", claim)
-    return all(checks.values())
+    return all(checks.values()), refs
+
+
+async def killed_job(fleet: Fleet, marker: Path) -> dict[str, str]:
+    """Return the refs of the job that `crash.py` has recorded and of its workflow."""
+    with suppress(FileNotFoundError):
+        ref = (await asyncio.to_thread(marker.readlink)).name
+        if (flow := await fleet.workflow(ref)) and flow.parent:
+            return {"The job that was killed": ref, "Its workflow's timeline": flow.parent}
+    return {}
 
 
 def print_row(name: str, counts: dict[str, int]) -> None:
