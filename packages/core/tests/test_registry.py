@@ -29,9 +29,11 @@ def installed(monkeypatch):
     def install(*pairs):
         entries = [EntryPoint(name, value, "alkstore.engines") for name, value in pairs]
         monkeypatch.setattr(registry, "entry_points", EntryPoints(entries).select)
+        registry._entry.cache_clear()
 
     install()
-    return install
+    yield install
+    registry._entry.cache_clear()
 
 
 @pytest.mark.parametrize(

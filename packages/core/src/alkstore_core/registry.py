@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import weakref
 from importlib.metadata import entry_points
@@ -60,7 +61,7 @@ def open_store(url: str, *, clock: Clock | None = None) -> Store:
         raise InvalidArgument(
             "a store URL must start with a scheme, such as sqlite:///app.db, postgresql://… or mem:"
         )
-    store = _factory(match[1].lower())(url, clock=clock)
+    store = _load(_entry(match[1].lower()))(url, clock=clock)
     if not isinstance(store, Store):
         raise DatabaseError(f"the engine's factory returned {type(store).__name__}, not a Store")
     if clock is None and url.lower() != "mem:":
@@ -68,7 +69,8 @@ def open_store(url: str, *, clock: Clock | None = None) -> Store:
     return store
 
 
-def _factory(scheme: str) -> Any:
+@functools.cache  # Finding entry points reads the metadata of every installed package.
+def _entry(scheme: str) -> EntryPoint:
     base = scheme.partition("+")[0]
     family = _ALIASES.get(base, base)
     installed = entry_points(group=GROUP)
@@ -80,7 +82,7 @@ def _factory(scheme: str) -> Any:
                 f"several engines are registered for the scheme {name!r}: {', '.join(owners)}"
             )
         for entry in found.values():
-            return _load(entry)
+            return entry
     if family in KNOWN:
         raise DatabaseError(
             f"the engine for {family!r} is not installed: pip install {KNOWN[family]}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import time
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from sqlalchemy.dialects import sqlite
 
@@ -44,6 +44,8 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", bound=SqlSession)
 
+_compiler: Final = Compiler(sqlite.dialect(paramstyle="qmark"))
+
 
 class SqliteEngine(SqlEngine):
     """The engine for one database file.
@@ -62,7 +64,7 @@ class SqliteEngine(SqlEngine):
         self.busy_timeout = opts.busy_timeout
         self.clock = clock
         self._opts = opts
-        self._compiler = Compiler(sqlite.dialect(paramstyle="qmark"))
+        self._compiler = _compiler
         self._identity: FileIdentity
         self._records_gate: RecordsGate | None = None
         self._revision = 0
