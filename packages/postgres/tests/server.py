@@ -246,10 +246,10 @@ class Databases:
         self._connection = psycopg.connect(url, autocommit=True)
 
     @contextlib.contextmanager
-    def empty(self):
+    def empty(self, template="template1"):
         """The URL of a database that exists as long as the block runs."""
         name = f"alkstore_test_{secrets.token_hex(6)}"
-        self._do("CREATE DATABASE {}", name)
+        self._do("CREATE DATABASE {} TEMPLATE {}", name, template)
         try:
             yield self._url._replace(path=f"/{name}").geturl()
         finally:
@@ -259,8 +259,8 @@ class Databases:
         """Leave the server."""
         self._connection.close()
 
-    def _do(self, command, name) -> None:
-        self._connection.execute(sql.SQL(command).format(sql.Identifier(name)))
+    def _do(self, command, *names) -> None:
+        self._connection.execute(sql.SQL(command).format(*map(sql.Identifier, names)))
 
 
 def main() -> int:

@@ -8,10 +8,12 @@ server, PgBouncer and proxy are those of the Postgres engine's tests.
 import re
 import sys
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 
 from alkstore_core import ManualClock, open_store
+from alkstore_core.sync import SyncStore
 
 PACKAGES = Path(__file__).parents[3]
 sys.path += [str(PACKAGES / "postgres/tests"), str(PACKAGES / "sqlite/tests")]
@@ -35,6 +37,23 @@ def pytest_collection_modifyitems(items):
             if item.parent in seen and not POOLER_SENSITIVE.search(item.nodeid):
                 item.add_marker(pytest.mark.repeat)
             seen.add(item.parent)
+
+
+@pytest.fixture(scope="session")
+def migrated(databases):
+    """The name of a Postgres database that has alkstore's tables and nothing else."""
+    with databases.empty() as url:
+        with SyncStore(open_store(url)):
+            pass
+        yield urlsplit(url).path[1:]
+
+
+@pytest.fixture
+def postgres_url(databases, request):
+    """An empty database. For `store`, copy the tables, which is faster than migrating."""
+    is_opened = {"store", "url"} <= set(request.fixturenames)
+    with databases.empty(request.getfixturevalue("migrated") if is_opened else "template1") as url:
+        yield url
 
 
 @pytest.fixture(params=ENGINES)
