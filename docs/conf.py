@@ -41,7 +41,7 @@ nitpick_ignore_regex = [
     # Core has a class of this name, which others mean; this one is documented without an entry.
     (r"py:class", r"alkstore_localstores\._queue\.messages\.QueueStats"),
     # Internal protocols that only type checkers use.
-    (r"py:class", r"alkstore_.*\.(Scope|TaskDecorator|Child|RendersURL|DjangoTask)"),
+    (r"py:class", r"alkstore_.*\.(Scope|TaskDecorator|Child|RendersURL|DjangoTask|Eager)"),
 ]
 
 # Other sites are asked at night, by `-b linkcheck`: for a page, not for a place in it.

@@ -22,6 +22,8 @@ from alkstore_core.sync import SyncStore
 from alkstore_core.tasks._stores.stores import StoreSource
 
 if TYPE_CHECKING:
+    from collections.abc import Generator
+
     from alkstore_core.clock import Clock
     from alkstore_core.store import Store
 
@@ -139,6 +141,19 @@ class DjangoSource(StoreSource):
             # With shards, this runs in a short-lived thread. Nothing else would close that thread's
             # connection.
             connection.close()
+
+    @contextlib.contextmanager
+    def as_test_transaction(self) -> Generator[None]:
+        """Allow checkpoints and `atomic(durable=True)` in a job that runs in its caller's block."""
+        blocks = [b for each in connections.all(initialized_only=True) for b in each.atomic_blocks]
+        blocks = [block for block in blocks if not block._from_testcase]  # noqa: SLF001
+        for block in blocks:
+            block._from_testcase = True  # noqa: SLF001
+        try:
+            yield
+        finally:
+            for block in blocks:
+                block._from_testcase = False  # noqa: SLF001
 
     async def open(self) -> Store:
         if self._override() is None:

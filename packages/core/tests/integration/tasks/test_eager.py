@@ -6,11 +6,12 @@ import sqlite3
 import threading
 
 import pytest
-from sqlalchemy import create_engine, orm, text
+from sqlalchemy import create_engine, event, orm, text
 
 from alkstore_core import CodecError
 from alkstore_core.worker import App, DeadJob, Fail, TaskFailed, current_job
 from alkstore_mem.testing import drain, eager
+from alkstore_sqlite import prepare_engine
 
 
 class Recording:
@@ -63,6 +64,14 @@ class TestAsync(Recording):
         handled = await drain(self.app)
         assert [(each.result, each.job.attempts) for each in handled] == [(c, 1) for c in "ABC"]
 
+    async def test_duplicate_of_an_older_job(self):
+        """The holder of the key runs, but not the jobs that were enqueued after it."""
+        await self.note.using(unique_key=1).enqueue("holder")
+        await self.note.enqueue("other")
+        with eager(self.app):
+            await self.note.using(unique_key=1).enqueue("duplicate")
+        assert self.seen == ["holder"]
+
     async def test_exception(self):
         """The caller gets the exception, and no retry is left to hold a key or fail later."""
 
@@ -87,7 +96,9 @@ class TestAsync(Recording):
     async def test_time(self, clock):
         """A delayed job waits for `drain`, and an enqueue fires no schedule."""
         with eager(self.app):
-            await self.spread.using(delay=60).enqueue(["late"])
+            ref = await self.spread.using(delay=60).enqueue(["late"])
+            with pytest.raises(TimeoutError, match="eager mode does not wait"):
+                await ref.result()
             assert self.seen == []
             assert len(await drain(self.app, advance=True)) == 2
             self.app.task(lambda: self.seen.append("cron"), name="cron", every=10)
@@ -147,7 +158,7 @@ class TestSync(Recording):
         @self.app.task
         def forward() -> None:
             self.seen.append(threading.get_ident())
-            self.note.using(shard=None).enqueue_sync("main")
+            self.note.using(shard=None).enqueue_sync("main").result_sync(10)
 
         forward.using(shard="eu").enqueue_sync()
         assert self.seen == [threading.get_ident(), "main"]
@@ -171,6 +182,37 @@ class TestSync(Recording):
             with pytest.raises(KeyError):
                 session.commit()
             assert (self.seen, session.scalar(text("SELECT 2"))) == ([1, "bad"], 2)
+        engine.dispose()
+
+    def test_enqueue_during_the_commit(self):
+        """A job from a session's event runs once the session is usable again."""
+        engine = create_engine(f"sqlite:///{self.path}")
+        with orm.Session(engine) as session:
+            read = self.app.task(
+                lambda: self.seen.append(session.scalar(text("SELECT 1"))), name="r"
+            )
+            event.listen(
+                session, "before_commit", lambda s: read.using(tx=s.connection()).enqueue_sync()
+            )
+            session.commit()
+        assert self.seen == [1]
+        engine.dispose()
+
+    @pytest.mark.parametrize("joins", [False, True])
+    async def test_session_in_a_tests_transaction(self, joins):
+        """The session's commit counts, although the transaction around it never commits."""
+        engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
+        with engine.connect() as outer, contextlib.ExitStack() as stack:
+            outer.begin()
+            if joins:
+                stack.enter_context(self.app.use_store(self.app.store.join(outer)))
+            with orm.Session(outer, join_transaction_mode="create_savepoint") as session:
+                self.note.using(tx=session).enqueue_sync("rolled back")
+                session.rollback()
+                self.spread.using(tx=session).enqueue_sync(["a"])
+                assert self.seen == []
+                session.commit()
+        assert self.seen == ["a"]
         engine.dispose()
 
     def test_own_transaction(self):

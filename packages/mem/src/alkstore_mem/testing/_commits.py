@@ -9,23 +9,23 @@ from __future__ import annotations
 
 import functools
 import weakref
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
+from typing import Any, Final
 
-from sqlalchemy import RootTransaction, util
+from sqlalchemy import Connection, RootTransaction, util
+from sqlalchemy.ext.asyncio import AsyncConnection
 from sqlalchemy.orm import SessionTransaction
 
-from alkstore_core import TxHandle
-from alkstore_core.testing_support import OpenTx
-
-if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+from alkstore_core import Store, TxHandle
+from alkstore_core.testing_support import JoinedStore, OpenTx
 
 # SQLAlchemy 2.1 has renamed the function.
 _await: Final = vars(util).get("await_") or util.await_only
 
-_callbacks: Final[weakref.WeakKeyDictionary[object, dict[object, Callable[[], Any]]]] = (
-    weakref.WeakKeyDictionary()
-)
+_Callbacks = dict[object, Callable[[], Any]]
+_callbacks: Final[weakref.WeakKeyDictionary[object, _Callbacks]] = weakref.WeakKeyDictionary()
+_due: Final[ContextVar[_Callbacks | None]] = ContextVar("alkstore_after_commit", default=None)
 
 
 @functools.cache
@@ -37,23 +37,58 @@ def watch_commits() -> None:
         _wrap(cls, "__exit__")
 
 
+def is_visible(target: Any, store: Store) -> bool:
+    """Return whether `store` sees a write to a store or a transaction handle without a commit."""
+    if isinstance(target, Store) or not getattr(target, "in_transaction", True):
+        return True
+    if not isinstance(store, JoinedStore) or isinstance(handle := _unwrap(target), TxHandle):
+        return False
+    return _joined(handle) in {None, _joined(store._tx)}
+
+
 def after_commit(
-    handle: Any, blocking: Callable[[], None], awaited: Callable[[], Awaitable[None]]
+    target: object,
+    key: object,
+    blocking: Callable[[Store | None], None],
+    awaited: Callable[[Store | None], Awaitable[None]],
 ) -> bool:
     """Make the commit of a handle's transaction call `blocking`, or `awaited` if it is async.
 
+    A session may commit inside the transaction of a test. The function then gets a store that
+    joins that one. Each `key` is called once.
+
     Return false for a driver's own connection, whose commit cannot be observed.
     """
-    handle = handle if hasattr(handle, "_runtime") else handle._tx
-    callback: Callable[[], Any] = awaited
+    handle = _unwrap(target)
     if isinstance(handle, TxHandle):
-        transaction: object = handle._tx
-    elif (transaction := handle._owner.transaction) is not None:
-        callback = (lambda: _await(awaited())) if handle._owner.is_async else blocking
-    else:
+        _callbacks.setdefault(handle._tx, {})[key] = lambda: awaited(None)
+        return True
+    if (transaction := handle._owner.transaction) is None:
         return False
-    _callbacks.setdefault(transaction, {})[blocking] = callback
+    bind, store = getattr(_joined(handle), "bind", None), handle._store
+    call = (lambda outer: _await(awaited(outer))) if handle._owner.is_async else blocking
+
+    def callback() -> None:
+        is_open = isinstance(bind, Connection | AsyncConnection) and bind.in_transaction()
+        call(JoinedStore(store.join(bind)) if is_open else None)
+
+    _callbacks.setdefault(transaction, {})[key] = callback
     return True
+
+
+def forget(key: object) -> None:
+    """Remove the functions that wait under a key."""
+    for callbacks in list(_callbacks.values()):
+        callbacks.pop(key, None)
+
+
+def _unwrap(handle: Any) -> Any:
+    return handle if hasattr(handle, "_runtime") else handle._tx
+
+
+def _joined(handle: object) -> object:
+    """Return the SQLAlchemy session or connection that a handle has joined, if any."""
+    return getattr(getattr(handle, "_owner", None), "_target", None)
 
 
 def _wrap(cls: Any, name: str) -> None:
@@ -61,11 +96,17 @@ def _wrap(cls: Any, name: str) -> None:
 
     @functools.wraps(method)
     def wrapper(self: object, *args: object, **kwargs: object) -> None:
-        # Take the callbacks first, so that `__exit__` calls them and not the `commit` inside it.
-        callbacks = _callbacks.pop(self, {})
-        method(self, *args, **kwargs)
-        if name == "commit" or args[0] is None:
-            for callback in callbacks.values():
+        # These methods call each other. A session is usable again only after the outermost one.
+        outer = _due.get()
+        token = _due.set(due := {} if outer is None else outer)
+        try:
+            method(self, *args, **kwargs)
+        finally:
+            _due.reset(token)
+        if name == "commit":
+            due.update(_callbacks.pop(self, {}))
+        if outer is None:
+            for callback in due.values():
                 callback()
 
     setattr(cls, name, wrapper)

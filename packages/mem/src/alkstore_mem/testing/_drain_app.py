@@ -37,8 +37,8 @@ if TYPE_CHECKING:
 
     from alkstore_core.testing_support import Route
 
-DRAINING: Final[ContextVar[tuple[App, ...]]] = ContextVar("alkstore_draining", default=())
-"""The Apps whose drain has called the current code."""
+DRAINING: Final[ContextVar[dict[App, AppDrain]]] = ContextVar("alkstore_draining")
+"""The drains that have called the current code, by App."""
 
 
 class AppDrain:
@@ -187,8 +187,8 @@ class AppDrain:
         async with contextlib.AsyncExitStack() as stack:
             stack.callback(threads.close)
             stack.callback(SPAWN.reset, SPAWN.set(spawn))
-            is_nested = app in DRAINING.get()
-            stack.callback(DRAINING.reset, DRAINING.set((*DRAINING.get(), app)))
+            is_nested = app in DRAINING.get({})
+            stack.callback(DRAINING.reset, DRAINING.set({**DRAINING.get({}), app: self}))
             stack.enter_context(self._source.serving(store))
             executor_of = functools.cache(
                 lambda task: TaskExecutor(self._definition(task), host, app._middlewares)

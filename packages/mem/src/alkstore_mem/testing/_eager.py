@@ -6,17 +6,20 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import weakref
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core import Store
-from alkstore_core.testing_support import JoinedStore, RunMode
+from alkstore_core.testing_support import RunMode
 from alkstore_core.worker import App
-from alkstore_mem.testing._commits import after_commit, watch_commits
+from alkstore_mem.testing._commits import after_commit, forget, is_visible, watch_commits
 from alkstore_mem.testing._drain_app import DRAINING
 from alkstore_mem.testing._eager_drain import EagerDrain, Scope
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Generator
+
+    from alkstore_core import Store
+    from alkstore_core.worker import TaskRef, TaskStatus
 
 
 def eager(app: App) -> Eager:
@@ -57,6 +60,7 @@ class Eager(RunMode):
                 self._run_sync()
         finally:
             self._app._modes.remove(self)
+            forget(self)
 
     async def __aenter__(self) -> None:
         self.__enter__()
@@ -67,66 +71,76 @@ class Eager(RunMode):
                 await self._run()
         finally:
             self._app._modes.remove(self)
+            forget(self)
 
     @contextlib.contextmanager
     def writing_sync(self, source: Any, target: object, refs: list[str]) -> Generator[None]:
         """Run the jobs that a synchronous caller writes in the block."""
-        self._scope.refs.update(refs)
+        self._scope.new.update(refs)
         yield
-        self._scope.refs.update(refs)
-        if self._app in DRAINING.get():
+        self._scope.wanted.update(refs)
+        if self._is_in_job:
             return
-        if _is_visible(target) or isinstance(source.open_sync(), JoinedStore):
+        if is_visible(target, source.open_sync()):
             self._run_sync()
         else:
-            self._defer(target)
+            self._defer(source, target)
 
     @contextlib.asynccontextmanager
     async def writing(self, source: Any, target: object, refs: list[str]) -> AsyncGenerator[None]:
         """Run the jobs that an async caller writes in the block."""
-        self._scope.refs.update(refs)
-        is_nested = self._app in DRAINING.get()
-        now = not is_nested and (
-            _is_visible(target) or isinstance(await source.open(), JoinedStore)
-        )
+        self._scope.new.update(refs)
+        now = not self._is_in_job and is_visible(target, await source.open())
         async with self._lock() if now else contextlib.nullcontext():
             yield
-            self._scope.refs.update(refs)
+            self._scope.wanted.update(refs)
             if now:
                 await EagerDrain(self._app, self._scope).awaited(None)
-            elif not is_nested:
-                self._defer(target)
+            elif not self._is_in_job:
+                self._defer(source, target)
 
-    def before_result_sync(self, store: Store) -> None:
-        """Run a job that nothing else would run while the caller waits for it."""
-        if self._would_hang(store):
+    def before_result_sync(self, ref: TaskRef[object]) -> None:
+        """Run the job, because nothing else would while the caller waits for it."""
+        if self._is_pending(ref.status_sync()):
+            self._scope.wanted.add(ref._ref)
             self._run_sync()
+            self._check_ran(ref, ref.status_sync())
 
-    async def before_result(self, store: Store) -> None:
+    async def before_result(self, ref: TaskRef[object]) -> None:
         """Call `before_result_sync` from async code."""
-        if self._would_hang(store):
+        if self._is_pending(await ref.status()):
+            self._scope.wanted.add(ref._ref)
             await self._run()
+            self._check_ran(ref, await ref.status())
 
-    def _would_hang(self, store: Store) -> bool:
-        # On the application's connection, a drain runs no other job while one waits.
-        return isinstance(store, JoinedStore) if self._app in DRAINING.get() else self._runs_at_exit
+    def _is_pending(self, status: TaskStatus) -> bool:
+        # The test's own `drain` can move the clock, so leave the waits of its jobs to it.
+        drain = DRAINING.get({}).get(self._app)
+        return status.state == "pending" and isinstance(drain, EagerDrain | None)
 
-    def _defer(self, handle: object) -> None:
-        if not after_commit(handle, self._run_sync, self._run):
+    def _check_ran(self, ref: TaskRef[object], status: TaskStatus) -> None:
+        if self._is_pending(status):
+            raise TimeoutError(
+                f"job {ref.id!r} waits for a time, a signal or another job, and eager mode does "
+                "not wait; send the signal, or call drain(app, advance=True)"
+            )
+
+    @property
+    def _is_in_job(self) -> bool:
+        return self._app in DRAINING.get({})
+
+    def _defer(self, source: Any, handle: object) -> None:
+        blocking, awaited = partial(self._run_sync, source), partial(self._run, source)
+        if not after_commit(handle, self, blocking, awaited):
             self._runs_at_exit = True
 
-    def _run_sync(self) -> None:
-        EagerDrain(self._app, self._scope).blocking(None)
+    def _run_sync(self, source: Any = None, store: Store | None = None) -> None:
+        EagerDrain(self._app, self._scope, source).blocking(store)
 
-    async def _run(self) -> None:
-        async with contextlib.nullcontext() if self._app in DRAINING.get() else self._lock():
-            await EagerDrain(self._app, self._scope).awaited(None)
+    async def _run(self, source: Any = None, store: Store | None = None) -> None:
+        async with contextlib.nullcontext() if self._is_in_job else self._lock():
+            await EagerDrain(self._app, self._scope, source).awaited(store)
 
     def _lock(self) -> asyncio.Lock:
         """Return the lock that keeps concurrent callers from running each other's jobs."""
         return self._locks.setdefault(asyncio.get_running_loop(), asyncio.Lock())
-
-
-def _is_visible(target: object) -> bool:
-    """Return whether a write to a store or a transaction handle needs no later commit."""
-    return isinstance(target, Store) or not getattr(target, "in_transaction", True)

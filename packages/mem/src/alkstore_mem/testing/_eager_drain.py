@@ -3,15 +3,24 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import copy
 import math
+from concurrent.futures import ThreadPoolExecutor
 from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
 from alkstore_core import CodecError, DatabaseError, JobHandle
 from alkstore_core.support.decision import RetryPolicy
-from alkstore_core.testing_support import Drain, error_of, parent_of, ref_of
+from alkstore_core.testing_support import (
+    Drain,
+    JoinedStore,
+    error_of,
+    loop_is_running,
+    parent_of,
+    ref_of,
+)
 from alkstore_core.worker import Outcome
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Handled, Options
@@ -31,16 +40,20 @@ _NO_RETRY: Final = RetryPolicy(lambda _: False)
 class Scope:
     """The jobs of one `eager` block."""
 
-    refs: set[str] = Factory(set)
-    """The jobs that were enqueued or signalled in the block."""
+    new: set[str] = Factory(set)
+    """The refs of the jobs that were enqueued in the block."""
+    wanted: set[str | None] = Factory(set)
+    """The refs of the jobs that the block has signalled, awaited or found under a unique key."""
     _first: dict[str | None, float] = Factory(dict)
 
     def includes(self, shard: str | None, job: Job) -> bool:
-        """Return whether a job is one of `refs`, or is newer, as children and alerts are."""
+        """Return whether a job is wanted or as recent as the new ones, as their alerts are."""
         first = self._first.get(shard, math.inf)
-        if ref_of(job) in self.refs:
+        if (ref := ref_of(job)) in self.new:
             first = self._first[shard] = min(first, job.id)
-        return job.id >= first
+        if parent_of(job) in self.wanted:
+            self.wanted.add(ref)
+        return job.id >= first or ref in self.wanted
 
 
 class EagerDrain(AppDrain):
@@ -48,9 +61,9 @@ class EagerDrain(AppDrain):
 
     fires_schedules = False
 
-    def __init__(self, app: App, scope: Scope) -> None:
+    def __init__(self, app: App, scope: Scope, source: Any = None) -> None:
         super().__init__(app, Options(advance=False, collect_errors=True, limit=LIMIT))
-        self._scope = scope
+        self._scope, self._source = scope, source or self._source
         self._errors: list[BaseException] = []
 
     async def awaited(self, store: Store | None) -> list[Handled]:
@@ -60,6 +73,14 @@ class EagerDrain(AppDrain):
     def blocking(self, store: Store | None) -> list[Handled]:
         """Run the jobs for a synchronous caller."""
         return self._checked(super().blocking(store))
+
+    def _blocking(self, store: Store | None) -> list[Handled]:
+        found = store or self._source.open_sync()
+        if not (isinstance(found, JoinedStore) and found.blocks and loop_is_running()):
+            return super()._blocking(store)
+        # The drain needs an event loop of its own, and this thread already runs one.
+        with ThreadPoolExecutor(1) as thread:
+            return thread.submit(contextvars.copy_context().run, super()._blocking, found).result()
 
     def _checked(self, handled: list[Handled]) -> list[Handled]:
         if self._errors:
@@ -77,7 +98,10 @@ class EagerDrain(AppDrain):
             route.executor.policy = _NO_RETRY
         jobs = _ScopedJobs(store, routes, self._scope, self._source.name, self._errors)
         try:
-            yield jobs
+            with contextlib.ExitStack() as stack:
+                if isinstance(store, JoinedStore):
+                    await store.hop(stack.enter_context, self._source.as_test_transaction())
+                yield jobs
         finally:
             # If a job has aborted the test's transaction, the rollback undoes these claims.
             with contextlib.suppress(*([DatabaseError] if jobs.is_aborted else [])):
@@ -99,6 +123,8 @@ class _ScopedJobs(Drain):
         self.older: list[JobHandle] = []
         """An engine cannot claim a job by its id, so the jobs in the way are held until the end."""
         self.is_aborted = False
+        self._all_shares = self._shares
+        self._unchecked = {}  # No code is deployed between two enqueues.
 
     async def complete(self, run: Run, error: BaseException | None) -> Outcome:
         self.is_aborted = True
@@ -113,6 +139,15 @@ class _ScopedJobs(Drain):
         return outcome
 
     async def _next(self) -> Job | None:
+        # One query instead of a claim for each task.
+        used = set(await self._records.store.queues())
+        self._shares = [
+            share
+            for share in self._all_shares
+            if any(
+                name in used or not self._routes[name].executor.task_name for name in share.queues
+            )
+        ]
         while (job := await super()._next()) and not self._scope.includes(self._shard, job):
             self.older.append(JobHandle(self._records.runtime, job))
         return job

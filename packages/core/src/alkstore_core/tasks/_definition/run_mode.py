@@ -4,10 +4,9 @@
 from __future__ import annotations
 
 from contextlib import AbstractAsyncContextManager, AbstractContextManager, nullcontext
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource
 
 
@@ -19,7 +18,7 @@ class RunMode:
     ) -> AbstractAsyncContextManager[None]:
         """Wrap an enqueue or a signal, which writes to a store or a transaction handle.
 
-        The block adds to `refs` the existing jobs that it finds under a unique key.
+        `refs` are the new jobs. The block adds those that it signals or finds under a unique key.
         """
         return nullcontext()
 
@@ -29,8 +28,8 @@ class RunMode:
         """Call `writing` from synchronous code."""
         return nullcontext()
 
-    async def before_result(self, store: Store) -> None:
-        """Prepare for a caller that is about to wait for a job's result."""
+    async def before_result(self, ref: Any) -> None:
+        """Prepare for a caller that is about to wait for the result of a `TaskRef`."""
 
-    def before_result_sync(self, store: Store) -> None:
+    def before_result_sync(self, ref: Any) -> None:
         """Call `before_result` from synchronous code."""

@@ -77,7 +77,7 @@ class TaskRef(Generic[R_co]):
 
         """
         store = await self._home.open()
-        await self._mode.before_result(store)
+        await self._mode.before_result(self)
         if isinstance(store, JoinedStore) and not (await self.status()).finished:
             # Wait on the underlying store, because a store joined to the caller's connection cannot
             # wait for notifications.
@@ -89,7 +89,7 @@ class TaskRef(Generic[R_co]):
     def result_sync(self, timeout: float | timedelta | None = None) -> R_co:
         """Call `result` from synchronous code."""
         store = self._home.open_sync()
-        self._mode.before_result_sync(store)
+        self._mode.before_result_sync(self)
         if isinstance(store, JoinedStore) and not self.status_sync().finished:
             store = store.original
         task = self._task.name if self._task else call_sync(store, self._task_name)
@@ -128,7 +128,8 @@ class TaskRef(Generic[R_co]):
         signal = Signal(self._ref, name, value)
         source = await destination.choose(self._source, tx, self._home.name)
         target = await destination.find(source, tx)
-        async with self._mode.writing(source, target, [self._ref]):
+        async with self._mode.writing(source, target, refs := list[str]()):
+            refs.append(self._ref)
             taken = await destination.write(target, signal.write)
         return await call(await self._home.open(), signal.has_job) if taken is None else taken
 
@@ -137,7 +138,8 @@ class TaskRef(Generic[R_co]):
         signal = Signal(self._ref, name, value)
         source = destination.choose_sync(self._source, tx, self._home.name)
         target = destination.find_sync(source, tx)
-        with self._mode.writing_sync(source, target, [self._ref]):
+        with self._mode.writing_sync(source, target, refs := list[str]()):
+            refs.append(self._ref)
             taken = destination.write_sync(target, signal.write)
         return call_sync(self._home.open_sync(), signal.has_job) if taken is None else taken
 

@@ -193,6 +193,10 @@ class StoreSource:
         finally:
             del self._overrides[-1 - self._overrides[::-1].index(unwrapped)]
 
+    def as_test_transaction(self) -> contextlib.AbstractContextManager[None]:
+        """Make a framework treat this thread's open transactions like the one around a test."""
+        return contextlib.nullcontext()
+
     async def open(self) -> Store:
         """Return the store, opening it on first use."""
         if self.application_loop is None and _in_worker.get() is None:

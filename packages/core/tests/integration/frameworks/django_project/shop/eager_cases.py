@@ -6,6 +6,7 @@ from django.db import IntegrityError, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
 
 from alkstore_core.django import app
+from alkstore_core.worker import current_job
 from alkstore_mem.testing import assert_enqueued
 from shop import jobs, tasks
 from shop.api import signals
@@ -24,6 +25,14 @@ def ask(text: str) -> str:
 def violate() -> None:
     """Abort the current transaction."""
     Note.objects.create(text=None)
+
+
+@app.task
+def book() -> None:
+    """Use a checkpoint and a durable block, which an open `atomic` block normally forbids."""
+    with transaction.atomic(durable=True):
+        Note.objects.create(text="durable")
+    current_job().step_sync("step", lambda: Note.objects.create(text="step").id)
 
 
 class Cases:
@@ -60,6 +69,15 @@ class Cases:
             with self.assertLogs(level="ERROR"), pytest.raises(KeyError):
                 enqueue("x")
         assert notes() == ["x"] * 3
+
+    @eagerly
+    def test_workflow_in_atomic(self):
+        """The caller's block does not count as the job's own."""
+        with transaction.atomic():
+            book.enqueue_sync()
+            with pytest.raises(RuntimeError, match="durable"):
+                book()
+        assert notes() == ["durable", "step"]
 
     def test_database_error(self):
         """An error that aborts the transaction is not hidden by alkstore's next statement."""
