@@ -38,7 +38,7 @@ def pause(queue: str, url: str | None, *, outbox: bool, as_json: bool) -> None:
     """Stop workers from starting the jobs of a queue, task or named queue.
 
     Running jobs finish and enqueueing continues. The pause lasts until `alkstore resume`, across
-    restarts. Workers of release 0.1 and your own claim loops are not affected.
+    restarts. Your own claim loops are not affected.
     """
     _report(*run(_set_paused(url, queue, outbox=outbox, paused=True)), as_json=as_json)
 
@@ -107,7 +107,7 @@ def workers(url: str | None, *, as_json: bool) -> None:
 
     Of a worker with more than five queues and tasks, only the busiest are named; --json has all.
 
-    A killed worker stays listed for up to 45 seconds. Workers of release 0.1, stream consumers and
+    A killed worker stays listed for up to 45 seconds. Stream consumers and
     your own claim loops are not listed.
     """
     found, now = run(_workers(url))

@@ -50,7 +50,7 @@ def tasks(
     A task without a live worker is listed while it has jobs, or attempts in the period.
 
     "backlog" counts the jobs that wait for a worker now. "failures" is the share of attempts that
-    failed, including retries. Workers of release 0.2 record no run times.
+    failed, including retries.
     """
     found, now = run(_read(url, PERIODS[period]))
     listed = arrange(found, text, sort, reverse=reverse)
