@@ -47,9 +47,11 @@ endif
 endif
 
 # The tox environments that `make test-all` adds, longest first.
-EXTENDED := conformance-postgres,integration-slow,postgres-slow,celery-slow,conformance-sqlite,contract-suite-slow,lowest,docs-examples,localstores-slow,browser,sqlite-slow,compat-slow,sqlalchemy20,celery-lowest,core-py314,django6,wheels,runner,mem-py314
+EXTENDED := conformance-postgres,integration-slow,postgres-slow,celery-slow,conformance-sqlite,docs-examples,browser,sqlite-slow,compat-slow,wheels,runner
+# It adds these too, except in .ci/run, which has 30 minutes. The GitHub workflow runs them.
+FURTHER := contract-suite-slow lowest localstores-slow sqlalchemy20 django6 core-py314 celery-lowest mem-py314 alone-extended
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-ALL = $(EXTENDED),$(shell $(BIN)/tox list -d --no-desc | paste -sd, -),docs,alone,alone-extended
+ALL = $(EXTENDED),$(shell echo $(FURTHER) $$($(BIN)/tox list -d --no-desc) | tr " " ,),docs,alone
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
