@@ -78,6 +78,7 @@ def worker(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("ALKSTORE_URL", f"sqlite:///{tmp_path}/shop.db")
     monkeypatch.delenv("ALKSTORE_APP", raising=False)
+    monkeypatch.setenv("COLUMNS", "400")  # Narrow tables use several lines for a job.
     (tmp_path / "shop.py").write_text(SHOP)
     runpy.run_path("shop.py")["fill"]()
     command = ["alkstore", "worker", "shop:app"]

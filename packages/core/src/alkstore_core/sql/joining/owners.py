@@ -120,6 +120,7 @@ class SqlAlchemyOwner(Owner):
         self.is_async: bool = not isinstance(target, (Connection, Session))
         self._target = target
         self._engine = engine
+        self.transaction: object = None
         self._adapter: Adapter | None = None
         self._connection: Connection
         self._in_own_transaction = False

@@ -25,7 +25,7 @@ class Catalog:
         self._hooks = hooks
         self._tasks: dict[str, Definition] = {}
         self._keep_finished: int | None = None
-        self._modes = [RunMode()]
+        self._modes: list[RunMode] = [RunMode()]
         CATALOGS.add(self)
 
     @property
