@@ -78,7 +78,7 @@ async def test_jobs_by_state(look, store, clock):
     await queue.enqueue("old", EnqueueOpts(expires=5))
     await clock.advance(10)
     assert [
-        '1 running, 4 min 50 s left worker-1 1 of 3 0 {"n":1}',
+        '1 running, claim expires in 4 min 50 s worker-1 1 of 3 0 {"n":1}',
         '2 pending, waiting for the end of its delay (due in 1 min 20 s ) 0 of 3 7 "due"',
         '3 dead (expired), 5 s ago 0 of 3 0 "old"',
     ] == [row.replace(" ,", ",") for row in rows((await look("/queue", queue="q")).text)]
