@@ -162,15 +162,22 @@ def test_after_two_interruptions_the_thread_waits_its_turn(engine, blocking, int
 
 
 STORM = """
-import random, signal, threading, time
+import random, signal, sys, threading, time
 from dict_engine import DictEngine
 from alkstore_core import DatabaseError, ManualClock, Store
 from alkstore_core.sync import SyncStore
 
 main, armed, over = threading.main_thread().ident, False, False
 
-def handle(*_):
-    if armed:
+def report(unraisable):
+    # Python discards an interrupt that arrives in a weak reference's callback, and prints it.
+    if unraisable.exc_type is not KeyboardInterrupt:
+        sys.__unraisablehook__(unraisable)
+
+sys.unraisablehook = report
+
+def handle(_, frame):
+    if armed and frame.f_code is not report.__code__:
         raise KeyboardInterrupt
 
 signal.signal(signal.SIGINT, handle)
