@@ -21,17 +21,19 @@ WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.qu
 -- NEARBY_JOBS
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT min(alkstore.__alkstore_jobs.id) AS min_1
+WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id > $2::BIGINT) + $3::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+WHERE alkstore.__alkstore_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + $3::BIGINT ORDER BY alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0;
 
 -- NEARBY_PENDING
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT min(alkstore.__alkstore_jobs.id) AS min_1
+WHERE (alkstore.__alkstore_jobs.queue || '') = $1::VARCHAR AND alkstore.__alkstore_jobs.id > $2::BIGINT AND alkstore.__alkstore_jobs.id < (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id > $2::BIGINT) + $3::BIGINT AND alkstore.__alkstore_jobs.state != 'processing' ORDER BY alkstore.__alkstore_jobs.id
+WHERE alkstore.__alkstore_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + $3::BIGINT AND alkstore.__alkstore_jobs.state != 'processing' ORDER BY alkstore.__alkstore_jobs.id
  LIMIT $4::BIGINT OFFSET 0;
 
 -- LIVE_IDS
@@ -112,42 +114,52 @@ WHERE times.run_at IS NOT NULL OR times.deadline IS NOT NULL;
 
 -- QUEUE_NAMES
 WITH RECURSIVE ready(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
+(SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_1
+WHERE alkstore.__alkstore_jobs.state = 'ready' ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue > ready.name) AS anon_1
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue > ready.name ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM ready
 WHERE ready.name IS NOT NULL),
 delayed(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
+(SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_2
+WHERE alkstore.__alkstore_jobs.state = 'delayed' ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name) AS anon_2
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_2
 FROM delayed
 WHERE delayed.name IS NOT NULL),
 processing(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
+(SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_3
+WHERE alkstore.__alkstore_jobs.state = 'processing' ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue > processing.name) AS anon_3
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue > processing.name ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_3
 FROM processing
 WHERE processing.name IS NOT NULL),
 expiring(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
+(SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.expires_at IS NOT NULL UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_4
+WHERE alkstore.__alkstore_jobs.expires_at IS NOT NULL ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.expires_at IS NOT NULL AND alkstore.__alkstore_jobs.queue > expiring.name) AS anon_4
+WHERE alkstore.__alkstore_jobs.expires_at IS NOT NULL AND alkstore.__alkstore_jobs.queue > expiring.name ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_4
 FROM expiring
 WHERE expiring.name IS NOT NULL),
 dead(name) AS
-(SELECT min(alkstore.__alkstore_dead_jobs.queue) AS name
-FROM alkstore.__alkstore_dead_jobs UNION ALL SELECT (SELECT min(alkstore.__alkstore_dead_jobs.queue) AS min_5
+(SELECT (SELECT alkstore.__alkstore_dead_jobs.queue
+FROM alkstore.__alkstore_dead_jobs ORDER BY alkstore.__alkstore_dead_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_dead_jobs.queue
 FROM alkstore.__alkstore_dead_jobs
-WHERE alkstore.__alkstore_dead_jobs.queue > dead.name) AS anon_5
+WHERE alkstore.__alkstore_dead_jobs.queue > dead.name ORDER BY alkstore.__alkstore_dead_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_5
 FROM dead
 WHERE dead.name IS NOT NULL)
  SELECT ready.name
@@ -164,17 +176,21 @@ WHERE dead.name IS NOT NULL;
 
 -- STREAM_NAMES
 WITH RECURSIVE published(name) AS
-(SELECT min(alkstore.__alkstore_events.stream) AS name
-FROM alkstore.__alkstore_events UNION ALL SELECT (SELECT min(alkstore.__alkstore_events.stream) AS min_1
+(SELECT (SELECT alkstore.__alkstore_events.stream
+FROM alkstore.__alkstore_events ORDER BY alkstore.__alkstore_events.stream
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_events.stream
 FROM alkstore.__alkstore_events
-WHERE alkstore.__alkstore_events.stream > published.name) AS anon_1
+WHERE alkstore.__alkstore_events.stream > published.name ORDER BY alkstore.__alkstore_events.stream
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM published
 WHERE published.name IS NOT NULL),
 consumed(name) AS
-(SELECT min(alkstore.__alkstore_consumers.stream) AS name
-FROM alkstore.__alkstore_consumers UNION ALL SELECT (SELECT min(alkstore.__alkstore_consumers.stream) AS min_2
+(SELECT (SELECT alkstore.__alkstore_consumers.stream
+FROM alkstore.__alkstore_consumers ORDER BY alkstore.__alkstore_consumers.stream
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_consumers.stream
 FROM alkstore.__alkstore_consumers
-WHERE alkstore.__alkstore_consumers.stream > consumed.name) AS anon_2
+WHERE alkstore.__alkstore_consumers.stream > consumed.name ORDER BY alkstore.__alkstore_consumers.stream
+ LIMIT 1 OFFSET 0) AS anon_2
 FROM consumed
 WHERE consumed.name IS NOT NULL)
  SELECT published.name

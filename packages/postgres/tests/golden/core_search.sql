@@ -90,10 +90,12 @@ FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS J
 
 -- TASKS
 WITH RECURSIVE tasks(name) AS
-(SELECT min(alkstore.__alkstore_finished_jobs.task) AS name
-FROM alkstore.__alkstore_finished_jobs UNION ALL SELECT (SELECT min(alkstore.__alkstore_finished_jobs.task) AS min_1
+(SELECT (SELECT alkstore.__alkstore_finished_jobs.task
+FROM alkstore.__alkstore_finished_jobs ORDER BY alkstore.__alkstore_finished_jobs.task
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_finished_jobs.task
 FROM alkstore.__alkstore_finished_jobs
-WHERE alkstore.__alkstore_finished_jobs.task > tasks.name) AS anon_1
+WHERE alkstore.__alkstore_finished_jobs.task > tasks.name ORDER BY alkstore.__alkstore_finished_jobs.task
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM tasks
 WHERE tasks.name IS NOT NULL)
  SELECT tasks.name

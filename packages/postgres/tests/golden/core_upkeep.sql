@@ -25,11 +25,13 @@ WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.exp
 
 -- WITH_DUE_JOBS
 WITH RECURSIVE delayed(name) AS
-(SELECT min(alkstore.__alkstore_jobs.queue) AS name
+(SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(alkstore.__alkstore_jobs.queue) AS min_1
+WHERE alkstore.__alkstore_jobs.state = 'delayed' ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT alkstore.__alkstore_jobs.queue
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name) AS anon_1
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue > delayed.name ORDER BY alkstore.__alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM delayed
 WHERE delayed.name IS NOT NULL)
  SELECT queues.name

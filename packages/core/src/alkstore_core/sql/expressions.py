@@ -89,6 +89,14 @@ def without_payload(table: Table) -> Select[Any]:
     return select(*columns, table.c.get("died_at", job_columns[-1]))
 
 
+def lowest(column: ColumnElement[Any], *conditions: ColumnElement[bool]) -> Select[Any]:
+    """Select the lowest value of an indexed column with one index lookup, or no row.
+
+    For `min()`, Postgres may read every matching row if its statistics say that there are few.
+    """
+    return select(column).where(*conditions).order_by(column).limit(ONE).offset(ZERO)
+
+
 def up_to(limit: str, chosen: Select[int]) -> Select[int]:
     """Add a LIMIT whose value is the bind parameter named `limit`.
 

@@ -26,6 +26,7 @@ from alkstore_core.sql.expressions import (
     expired,
     job_columns,
     lapsed,
+    lowest,
     of_queue,
     unexpired,
     up_to,
@@ -91,7 +92,7 @@ _after_id = argument("after_id")
 # No index orders a queue's jobs by id. A primary key scan is cheapest if many of the next rows
 # belong to the queue, so `list_jobs` first scans the next `span` ids. If that finds too few jobs,
 # it reads the partial index of each job state instead.
-_next_id = select(func.min(jobs.c.id)).where(jobs.c.id > _after_id).correlate(None)
+_next_id = lowest(jobs.c.id, jobs.c.id > _after_id).correlate(None)
 _nearby = (
     select(*job_columns)
     .where(
@@ -153,11 +154,7 @@ def _first(column: Column[int], *conditions: ColumnElement[bool]) -> ScalarSelec
     # With `unexpired`, Postgres may combine two indexes and then sort all of a queue's jobs.
     is_unexpired = func.coalesce(jobs.c.expires_at > NOW, true())
     return (
-        select(column)
-        .where(*conditions, jobs.c.queue == _queues.text, is_unexpired)
-        .order_by(column)
-        .limit(ONE)
-        .offset(ZERO)
+        lowest(column, *conditions, jobs.c.queue == _queues.text, is_unexpired)
         .correlate(_queues.table)
         .scalar_subquery()
     )
@@ -185,12 +182,10 @@ NEXT_DUE = select(_times.queue, NOW, _times.run_at, _times.deadline).where(
 
 def distinct(name: str, column: Column[str], *conditions: ColumnElement[bool]) -> Select[Any]:
     """Select a column's distinct values with one index lookup per value (a loose index scan)."""
-    found = select(func.min(column).label("name")).where(*conditions).cte(name, recursive=True)
+    first = lowest(column, *conditions).correlate(None).scalar_subquery()
+    found = select(first.label("name")).cte(name, recursive=True)
     following = (
-        select(func.min(column))
-        .where(*conditions, column > found.c.name)
-        .correlate(found)
-        .scalar_subquery()
+        lowest(column, *conditions, column > found.c.name).correlate(found).scalar_subquery()
     )
     found = found.union_all(select(following).where(found.c.name.is_not(None)))
     return select(found.c.name).where(found.c.name.is_not(None))

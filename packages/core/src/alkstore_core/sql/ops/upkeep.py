@@ -10,10 +10,10 @@ from sqlalchemy import func, select, update
 from alkstore_core.sql.dialect import NOW, Elements, in_rows
 from alkstore_core.sql.expressions import (
     ONE,
-    ZERO,
     argument,
     as_json,
     expired,
+    lowest,
     of_queue,
     unexpired,
     up_to,
@@ -46,9 +46,9 @@ _queues = Elements("queues")
 def _any(
     column: Column[int], *conditions: ColumnElement[bool], queue: ColumnElement[str] = _queues.text
 ) -> ColumnElement[bool]:
-    # The order makes the planner use the index on `column`, even if it expects many rows.
-    first = select(column).where(column.table.c.queue == queue, *conditions).order_by(column)
-    found = first.limit(ONE).offset(ZERO).correlate_except(column.table)
+    found = lowest(column, column.table.c.queue == queue, *conditions).correlate_except(
+        column.table
+    )
     return found.scalar_subquery().is_not(None)
 
 
