@@ -33,7 +33,7 @@ async def test_opening_makes_nothing_twice():
     for _ in range(20):
         await use(MemStore())
 
-    assert 1 == _image.cache_info().misses
+    assert _image.cache_info().misses <= 1
     assert compiled == len(_compiler._done)
 
 
@@ -181,3 +181,20 @@ async def test_time_is_the_hosts_unless_a_clock_is_given(store):
 async def test_notify_has_no_limit(store):
     """A payload is checked and dropped, so its size does not matter."""
     await store.notify("c", "x" * 100_000)
+
+
+async def test_sqlite_without_serialization(monkeypatch):
+    """A store works on a build of SQLite that cannot serialize a database."""
+    monkeypatch.setattr(sqlite3, "Connection", object)
+    _image.cache_clear()
+    async with MemStore() as store:
+        assert 1 == await store.queue("q").enqueue("tea")
+    assert 0 == _image.cache_info().misses
+
+
+async def test_old_sqlite_is_rejected(monkeypatch):
+    """The error names the version that is needed."""
+    monkeypatch.setattr(sqlite3, "sqlite_version_info", (3, 34, 1))
+    with pytest.raises(DatabaseError, match=r"SQLite 3\.35 or later is required"):
+        async with MemStore():
+            pass

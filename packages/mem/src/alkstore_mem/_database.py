@@ -17,6 +17,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.sql.drivers.compile import drive
 from alkstore_core.sql.drivers.faults import refused
+from alkstore_core.sql.drivers.sqlite_wal import check_version
 from alkstore_core.sql.op import Result
 from alkstore_core.sql.tables import ddl
 
@@ -202,17 +203,26 @@ def _locked() -> Iterator[None]:
 
 
 def _connect() -> sqlite3.Connection:
+    check_version()
+    # The serialization functions are optional, and were off by default before SQLite 3.36.
+    if sqlite3.sqlite_version_info < (3, 36) or not hasattr(sqlite3.Connection, "deserialize"):
+        return _create()
     connection = _open()
     connection.deserialize(_image())
+    return connection
+
+
+def _create() -> sqlite3.Connection:
+    connection = _open()
+    for statement in ddl(sqlite.dialect()):
+        connection.execute(statement)
     return connection
 
 
 @functools.cache
 def _image() -> bytes:
     """Return a serialized empty database. Copying it is faster than creating the tables."""
-    with contextlib.closing(_open()) as connection:
-        for statement in ddl(sqlite.dialect()):
-            connection.execute(statement)
+    with contextlib.closing(_create()) as connection:
         return connection.serialize()
 
 

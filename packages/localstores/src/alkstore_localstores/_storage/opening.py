@@ -31,8 +31,8 @@ if TYPE_CHECKING:
 _NO_LINKS = frozenset({errno.EPERM, errno.ENOSYS, errno.ENOTSUP, errno.EOPNOTSUPP, errno.EMLINK})
 """Errors from file systems that do not support hard links."""
 
-_WAL_VERSIONS = slice(18, 20)
-"""The header bytes that select the journal mode. Both are 2 for WAL."""
+_WAL_VERSIONS = 18
+"""The offset of the two header bytes that select the journal mode. Both are 2 for WAL."""
 
 
 class Opener:
@@ -194,18 +194,21 @@ def create_file(path: str, format_: Format) -> None:
     if _exists(path):
         return
     directory = os.path.dirname(path)  # noqa: PTH120
-    with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as memory:
-        make_tables(memory, format_)
-        content = bytearray(memory.serialize())
-    content[_WAL_VERSIONS] = b"\x02\x02"
     name = os.path.join(directory, f".{format_.file}-{uuid.uuid4().hex}")  # noqa: PTH118
     descriptor = os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o666)
     try:
         with open(descriptor, "wb") as file:  # noqa: PTH123
-            file.write(content)
+            with contextlib.closing(sqlite3.connect(name, isolation_level=None)) as draft:
+                # An incomplete file never gets its final name, so it needs no journal.
+                draft.executescript("PRAGMA journal_mode=OFF; PRAGMA synchronous=OFF")
+                make_tables(draft, format_)
+            file.seek(_WAL_VERSIONS)
+            file.write(b"\x02\x02")
             file.flush()
             os.fsync(descriptor)
         _give_name(name, path)
+    except sqlite3.OperationalError as error:
+        raise OSError(str(error)) from error  # A full or failing disk.
     finally:
         os.unlink(name)  # noqa: PTH108
     sync_directory(directory)
