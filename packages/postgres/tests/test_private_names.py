@@ -14,6 +14,11 @@ async def test_private_names_exist(postgres_url):
     async with engine.connect() as connection:
         assert connection.sync_connection._Connection__can_reconnect is True  # tx_connection.py
         raw = (await connection.get_raw_connection()).driver_connection
+        adapter = (await connection.get_raw_connection()).dbapi_connection
+        assert adapter._prepared_statement_cache is not None  # poolers.py
+        async with raw.transaction():
+            assert isinstance(raw._top_xact, type(raw.transaction()))  # tx_connection.py
+        assert callable(raw._introspect_types)  # hosts.py
         assert raw._transport.get_extra_info("socket") is not None  # hosts.py
         assert "off" == raw.get_settings().in_hot_standby  # hosts.py
         assert "off" == raw.get_settings().default_transaction_read_only  # hosts.py

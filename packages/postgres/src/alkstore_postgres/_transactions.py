@@ -58,7 +58,7 @@ class Transactions:
         timeout: float,
         describe: str,
     ) -> None:
-        """Register a listener on the engine. No connection is opened before `begin`."""
+        """Register listeners on the engine. No connection is opened before `begin`."""
         self._connections = connections
         self._compiler = compiler
         self._now = now
@@ -69,10 +69,12 @@ class Transactions:
         # Register a bound method, so that stores sharing an engine each add and remove a distinct
         # listener.
         event.listen(connections.engine.sync_engine, "invalidate", self._on_invalidate)
+        event.listen(connections.engine.sync_engine, "checkin", self._on_checkin)
 
     def close(self) -> None:
-        """Remove our listener from the engine, which may belong to the application."""
+        """Remove our listeners from the engine, which may belong to the application."""
         event.remove(self._connections.engine.sync_engine, "invalidate", self._on_invalidate)
+        event.remove(self._connections.engine.sync_engine, "checkin", self._on_checkin)
 
     async def begin(self) -> PostgresTxSession:
         """Begin at READ COMMITTED, whatever the database's default is.
@@ -86,7 +88,6 @@ class Transactions:
         while True:
             connection, raw = await self._connections.check_out(_start)
             connection.on_return = partial(self._connections.take_back, raw)
-            watch = RollbackWatch(raw)
             if raw.is_closed():
                 # Try again without counting an attempt, because a server restart leaves every
                 # pooled connection closed.
@@ -99,7 +100,7 @@ class Transactions:
                     await raw.execute("ROLLBACK", timeout=self._timeout)
                 await self._connections.reject_standby(raw)
                 await raw.execute(self._connections.begin(raw), timeout=self._timeout)
-                await connection.adopt(watch)
+                watch = await connection.adopt(raw)
                 break
             except BaseException as error:
                 was_dead = raw.is_closed() or unsent(error)
@@ -128,7 +129,9 @@ class Transactions:
             raise DatabaseError("nothing was committed: this transaction's connection was lost")
         try:
             watch.check()
-        except DatabaseError:
+            # This sends nothing, but runs the application's `commit` listeners.
+            await connection.commit()
+        except Exception:
             await self._roll_back(connection, raw)
             raise
         await _forget(connection)
@@ -177,6 +180,15 @@ class Transactions:
             raise refused(self._describe, error) from error
         await connection.close()
 
+    def _on_checkin(self, dbapi: Any, record: ConnectionPoolEntry) -> None:
+        """Close a connection that the application has returned to the pool in mid-transaction.
+
+        Its next user's transaction would otherwise be a savepoint in one that never commits.
+        """
+        if dbapi is not None and record.info.pop(_LOSE, None):
+            dbapi.driver_connection.terminate()
+            record.invalidate()
+
     def _on_invalidate(
         self,
         dbapi: object,  # noqa: ARG002 - SQLAlchemy's listener signature
@@ -213,8 +225,7 @@ async def _start(engine: AsyncEngine) -> tuple[TxConnection, asyncpg.Connection]
 
 async def _forget(connection: TxConnection) -> None:
     """Stop watching for rollback and invalidation, because the store is ending the transaction."""
-    if connection.watch is not None:
-        connection.watch.raw = None
+    connection.disown()
     if not connection.invalidated:
         (await connection.get_raw_connection()).info.pop(_LOSE, None)
 

@@ -7,7 +7,7 @@ import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from sqlalchemy import URL, AsyncAdaptedQueuePool, event, exc
+from sqlalchemy import URL, AsyncAdaptedQueuePool, CursorResult, event, exc
 from sqlalchemy.ext.asyncio import AsyncConnection, create_async_engine
 
 from alkstore_core.completion import to_the_end
@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     import aiosqlite
+    from sqlalchemy import Connection
     from sqlalchemy.pool import ConnectionPoolEntry
 
     from alkstore_core.spi import Topic
@@ -35,6 +36,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 _LOSE = "alkstore_sqlite_lose"
+_STREAMS = "alkstore_sqlite_streams"
 
 
 class Transactions:
@@ -72,6 +74,9 @@ class Transactions:
         )
         watch_connections(self._engine.sync_engine, opts.synchronous)
         event.listen(self._engine.sync_engine, "invalidate", self._on_invalidate)
+        event.listen(self._engine.sync_engine, "after_execute", _note_stream, named=True)
+        for name in ("commit", "rollback"):
+            event.listen(self._engine.sync_engine, name, _close_streams)
 
     async def begin(self) -> SqlTxSession:
         """Begin a transaction, retrying until the write lock is free.
@@ -143,12 +148,12 @@ class Transactions:
     async def _commit(self, connection: AsyncConnection, own: aiosqlite.Connection) -> None:
         try:
             if not in_transaction(own):
-                raise no_transaction()
+                raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
             await connection.commit()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
             raise commit_failed(self._path, error) from error
-        except AlkstoreError:
+        except Exception:
             # COMMIT was never sent, so the transaction may still be open. Discard the connection
             # instead of returning it to the pool.
             if not connection.closed:
@@ -174,6 +179,25 @@ class Transactions:
         finally:
             self._fairness.released(time.monotonic())
             await connection.close()
+
+
+def _note_stream(conn: Connection, result: Any, **_: object) -> None:
+    """Remember a result whose rows are fetched on demand, and forget those that have ended."""
+    if isinstance(result, CursorResult) and result.context.execution_options.get("stream_results"):
+        streams = [*conn.info.get(_STREAMS, ()), result]
+        conn.info[_STREAMS] = [stream for stream in streams if stream.cursor is not None]
+
+
+def _close_streams(connection: Connection) -> None:
+    """Close the streams of a transaction that is ending.
+
+    One with unread rows keeps its snapshot. After any other connection has written, this one could
+    then never take the write lock again.
+    """
+    if not connection.invalidated:
+        for stream in connection.info.pop(_STREAMS, ()):
+            if stream.cursor is not None:
+                stream.close()
 
 
 class AiosqliteDriver(Driver):

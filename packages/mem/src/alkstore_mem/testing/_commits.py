@@ -117,7 +117,15 @@ def _wrap_async(cls: Any) -> None:
 
     @functools.wraps(method)
     async def wrapper(self: object) -> None:
-        await method(self)
+        # The store commits `tx.connection` before it has finished with the transaction.
+        due: _Callbacks = {}
+        token = _due.set(due)
+        try:
+            await method(self)
+        finally:
+            _due.reset(token)
+        for callback in due.values():
+            await util.greenlet_spawn(callback)
         for callback in _callbacks.pop(self, {}).values():
             await callback()
 

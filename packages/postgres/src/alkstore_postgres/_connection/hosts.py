@@ -56,10 +56,23 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
 
     is_direct = False
     """Whether the connection is proved to have a session to itself, with the store's settings."""
+    _type_lookups = 0
 
     async def prepare(self, query: str, *, name: str | None = None, **options: Any) -> Any:
         """Prepare a statement for SQLAlchemy. On a session that may be shared, it gets no name."""
-        return await super().prepare(query, name=name if self.is_direct else "", **options)
+        if self.is_direct:
+            return await super().prepare(query, name=name, **options)
+        lookups = self._type_lookups
+        statement = await super().prepare(query, name="", **options)
+        if self._type_lookups != lookups:
+            # The lookup has replaced the unnamed statement. Before asyncpg 0.32, a cursor would
+            # run the lookup's query instead of this one.
+            return await super().prepare(query, name="", **options)
+        return statement
+
+    async def _introspect_types(self, *args: Any) -> Any:
+        self._type_lookups += 1
+        return await super()._introspect_types(*args)
 
     async def close(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - asyncpg's
         """Close gracefully, or abort after `timeout` seconds (one by default)."""

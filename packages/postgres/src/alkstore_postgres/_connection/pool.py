@@ -9,7 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import asyncpg
-from sqlalchemy import QueuePool, exc
+from sqlalchemy import QueuePool, event, exc
 from sqlalchemy.ext.asyncio import AsyncEngine, create_async_engine
 
 from alkstore_core import DatabaseError
@@ -29,7 +29,12 @@ from alkstore_postgres._connection.hosts import STANDBY, UnfitError, is_standby
 from alkstore_postgres._connection.lease import GRACE, Lease
 from alkstore_postgres._connection.overflow import OverflowGuard
 from alkstore_postgres._connection.own_pool import OwnPool
-from alkstore_postgres._connection.poolers import Connector, holds, is_direct
+from alkstore_postgres._connection.poolers import (
+    Connector,
+    disable_cache_if_shared,
+    holds,
+    is_direct,
+)
 from alkstore_postgres._connection.urls import application_name
 from alkstore_postgres._ops.eviction import mark_sql
 
@@ -94,7 +99,7 @@ def own_engine(url: str, opts: PostgresOpts) -> AsyncEngine:
     name = NAME if application_name(url) is None else None
     settings = None if opts.pgbouncer else {**_SETTINGS, "statement_timeout": _milliseconds(opts)}
     connector = Connector(url, opts.connect_timeout, name, settings)
-    return create_async_engine(
+    engine = create_async_engine(
         "postgresql+asyncpg://",
         async_creator=partial(open_for_pool, connector.connect),
         poolclass=ClosingPool,
@@ -105,6 +110,8 @@ def own_engine(url: str, opts: PostgresOpts) -> AsyncEngine:
         # No reset is needed: connections are only returned outside a transaction.
         pool_reset_on_return=None,
     )
+    event.listen(engine.sync_engine, "connect", disable_cache_if_shared)
+    return engine
 
 
 def _milliseconds(opts: PostgresOpts) -> str:

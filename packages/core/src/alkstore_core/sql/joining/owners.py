@@ -171,8 +171,8 @@ class SqlAlchemyOwner(Owner):
         base = dialect.loaded_dbapi.Error
         if not isinstance(error, base):
             return error
-        lost = connection.invalidated or dialect.is_disconnect(error, connection.connection, None)
-        if lost:
+        lost = connection.closed or connection.invalidated
+        if not lost and (lost := dialect.is_disconnect(error, connection.connection, None)):
             await self._run_sync(connection.invalidate, error)
         wrapped: Exception = DBAPIError.instance(
             None, None, error, base, connection_invalidated=lost, dialect=dialect
