@@ -1,8 +1,8 @@
 name: release
 
 # A tag vX.Y.Z publishes all distributions of that version. Each is trusted by the index through
-# OpenID Connect (publisher: this repository, this workflow, environment `release`), so no token
-# exists that could leak.
+# OpenID Connect (publisher: this repository, this workflow, environment `pypi-NAME`), so no
+# token exists that could leak. A failed job can run again; CONTRIBUTING.md has the steps.
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
@@ -21,9 +21,15 @@ jobs:
 
   publish:
     needs: [tests, wheels]
+    # PyPI allows one pending publisher for each workflow and environment, so each project has an
+    # environment of its own.
+    strategy:
+      fail-fast: false
+      matrix:
+        project: [core, sqlite, postgres, mem, celery, contract, localstores]
     runs-on: ubuntu-latest
     timeout-minutes: 15
-    environment: release
+    environment: pypi-${{ matrix.project }}
     permissions:
       id-token: write # what trusted publishing exchanges for a short-lived right to upload
       attestations: write
@@ -42,9 +48,12 @@ jobs:
               *) echo "$file is not of version $version" >&2; exit 1 ;;
             esac
           done
+      - name: Select this project's files
+        run: mkdir upload && mv dist/alkstore_${{ matrix.project }}-* upload/
       - uses: pypa/gh-action-pypi-publish@release/v1
         with:
-          packages-dir: dist/
+          packages-dir: upload/
+          skip-existing: true
           attestations: true
 
   announce:
@@ -58,6 +67,9 @@ jobs:
         with:
           name: distributions
           path: dist/
-      - run: gh release create "$GITHUB_REF_NAME" dist/* --repo "$GITHUB_REPOSITORY" --generate-notes --verify-tag
+      - run: |
+          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
+            gh release create "$GITHUB_REF_NAME" dist/* --generate-notes --verify-tag
         env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

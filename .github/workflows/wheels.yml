@@ -15,7 +15,7 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
         with:
@@ -34,3 +34,4 @@ jobs:
           name: distributions
           path: dist/
           if-no-files-found: error
+          overwrite: true

@@ -11,6 +11,7 @@ import time
 from pathlib import Path
 from types import SimpleNamespace
 
+import psutil
 import pytest
 from fake_kit import ENGINE, IDS, install_kit
 from rich.console import Console
@@ -36,8 +37,8 @@ def states(report):
 def alive(pid):
     """Say whether a process runs: one that was killed may wait for its parent to ask for it."""
     try:
-        return " Z " not in Path(f"/proc/{pid}/stat").read_text()
-    except OSError:
+        return psutil.Process(int(pid)).status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
         return False
 
 

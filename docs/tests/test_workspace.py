@@ -125,6 +125,13 @@ def test_known_to_tools(member):
     ]
 
 
+def test_every_member_is_published():
+    """The release workflow has an upload job for each distribution."""
+    workflow = (ROOT / ".github/workflows/release.yml").read_text()
+    projects = re.search(r"project: \[(.*)\]", workflow)[1].split(", ")
+    assert NAMES == {f"alkstore-{project}" for project in projects}
+
+
 @each_python
 def test_lock_covers(python):
     """Each declared requirement is locked, at a version that it admits."""

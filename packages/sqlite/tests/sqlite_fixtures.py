@@ -10,6 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+import psutil
 import pytest
 import pytest_asyncio
 
@@ -258,4 +259,4 @@ def scaled():
 @pytest.fixture
 def descriptors():
     """How many file descriptors this process has open."""
-    return lambda: len(list(Path("/proc/self/fd").iterdir()))
+    return psutil.Process().num_fds

@@ -6,9 +6,9 @@ import gc
 import statistics
 import threading
 import time
-from pathlib import Path
 from types import SimpleNamespace
 
+import psutil
 import pytest
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock, QueueOpts, StopToken
@@ -381,7 +381,7 @@ async def test_an_unread_receiver_costs_constant_memory(store, sql, scaled):
 
     def resident() -> int:
         gc.collect()
-        return int(Path("/proc/self/statm").read_text().split()[1]) * 4096
+        return psutil.Process().memory_info().rss
 
     async with store.listen("x") as unread, store.listen("x"):
         await flood(notifies // 10)

@@ -17,6 +17,7 @@ import termios
 import time
 from pathlib import Path
 
+import psutil
 import pytest
 from click.testing import CliRunner
 
@@ -687,23 +688,13 @@ def test_an_interrupted_command_has_the_status_of_its_signal(do, start):
     do(fill)
     process = start("status", "--watch-for", "600")
     # It is in its pause when it has the file open.
-    while not any("app.db" in name for name in _open_files(process.pid)):
+    while not any("app.db" in file.path for file in psutil.Process(process.pid).open_files()):
         assert process.poll() is None
         time.sleep(0.02)
     process.send_signal(signal.SIGINT)
     out, err = process.communicate(timeout=30)
 
     assert (130, "", "") == (process.returncode, out, err.strip())
-
-
-def _open_files(pid):
-    names = []
-    for link in Path(f"/proc/{pid}/fd").iterdir():
-        try:
-            names.append(str(link.readlink()))
-        except OSError:
-            continue
-    return names
 
 
 APP = """

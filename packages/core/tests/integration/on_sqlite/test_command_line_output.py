@@ -108,6 +108,7 @@ FULL = (
 )
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="/dev/full exists only on Linux")
 def test_a_full_disk_is_told_with_what_was_done(alkstore, path):
     """The job is in although its id could not be printed; a traceback says nothing of that."""
     told = alkstore("$A enqueue q 1 --create > /dev/full")

@@ -162,6 +162,7 @@ async def test_only_a_second_request_interrupts_the_clean_up(site):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("stage", ["importing", "running"])
+@pytest.mark.skipif(sys.platform != "linux", reason="PID namespaces exist only on Linux")
 async def test_process_one_stops_and_reaps_orphans(site, stage):
     """Where the kernel allows no PID namespace, a subreaper stands in for process 1."""
     real = shutil.which("unshare") and not subprocess.call([*NAMESPACE, "true"])  # noqa: ASYNC221
