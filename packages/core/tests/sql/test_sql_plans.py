@@ -158,7 +158,7 @@ def plan(db, statement):
     steps = db.connection.exec_driver_sql(f"EXPLAIN QUERY PLAN {sql}", (None,) * sql.count("?"))
     # Which index counts as covering, and whether joins are marked, depends on SQLite's version.
     return {
-        step.replace("COVERING ", "").removesuffix(" LEFT-JOIN")
+        step.replace("COVERING ", "").replace("TABLE ", "").removesuffix(" LEFT-JOIN")
         for *_, step in steps
         if "__alkstore" in step or "TEMP B-TREE" in step
     }

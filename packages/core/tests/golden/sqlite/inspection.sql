@@ -21,17 +21,19 @@ WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND _
 -- NEARBY_JOBS
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
 FROM __alkstore_jobs
-WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT min(__alkstore_jobs.id) AS min_1
+WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT __alkstore_jobs.id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.id > :after_id) + :span ORDER BY __alkstore_jobs.id
+WHERE __alkstore_jobs.id > :after_id ORDER BY __alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + :span ORDER BY __alkstore_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- NEARBY_PENDING
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
 FROM __alkstore_jobs
-WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT min(__alkstore_jobs.id) AS min_1
+WHERE +__alkstore_jobs.queue = :queue AND __alkstore_jobs.id > :after_id AND __alkstore_jobs.id < (SELECT __alkstore_jobs.id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.id > :after_id) + :span AND __alkstore_jobs.state != 'processing' ORDER BY __alkstore_jobs.id
+WHERE __alkstore_jobs.id > :after_id ORDER BY __alkstore_jobs.id
+ LIMIT 1 OFFSET 0) + :span AND __alkstore_jobs.state != 'processing' ORDER BY __alkstore_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- LIVE_IDS
@@ -112,42 +114,52 @@ WHERE times.run_at IS NOT NULL OR times.deadline IS NOT NULL;
 
 -- QUEUE_NAMES
 WITH RECURSIVE ready(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
+(SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_1
+WHERE __alkstore_jobs.state = 'ready' ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue > ready.name) AS anon_1
+WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue > ready.name ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM ready
 WHERE ready.name IS NOT NULL),
 delayed(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
+(SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_2
+WHERE __alkstore_jobs.state = 'delayed' ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name) AS anon_2
+WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_2
 FROM delayed
 WHERE delayed.name IS NOT NULL),
 processing(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
+(SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_3
+WHERE __alkstore_jobs.state = 'processing' ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue > processing.name) AS anon_3
+WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue > processing.name ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_3
 FROM processing
 WHERE processing.name IS NOT NULL),
 expiring(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
+(SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.expires_at IS NOT NULL UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_4
+WHERE __alkstore_jobs.expires_at IS NOT NULL ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.expires_at IS NOT NULL AND __alkstore_jobs.queue > expiring.name) AS anon_4
+WHERE __alkstore_jobs.expires_at IS NOT NULL AND __alkstore_jobs.queue > expiring.name ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_4
 FROM expiring
 WHERE expiring.name IS NOT NULL),
 dead(name) AS
-(SELECT min(__alkstore_dead_jobs.queue) AS name
-FROM __alkstore_dead_jobs UNION ALL SELECT (SELECT min(__alkstore_dead_jobs.queue) AS min_5
+(SELECT (SELECT __alkstore_dead_jobs.queue
+FROM __alkstore_dead_jobs ORDER BY __alkstore_dead_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_dead_jobs.queue
 FROM __alkstore_dead_jobs
-WHERE __alkstore_dead_jobs.queue > dead.name) AS anon_5
+WHERE __alkstore_dead_jobs.queue > dead.name ORDER BY __alkstore_dead_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_5
 FROM dead
 WHERE dead.name IS NOT NULL)
  SELECT ready.name
@@ -164,17 +176,21 @@ WHERE dead.name IS NOT NULL;
 
 -- STREAM_NAMES
 WITH RECURSIVE published(name) AS
-(SELECT min(__alkstore_events.stream) AS name
-FROM __alkstore_events UNION ALL SELECT (SELECT min(__alkstore_events.stream) AS min_1
+(SELECT (SELECT __alkstore_events.stream
+FROM __alkstore_events ORDER BY __alkstore_events.stream
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_events.stream
 FROM __alkstore_events
-WHERE __alkstore_events.stream > published.name) AS anon_1
+WHERE __alkstore_events.stream > published.name ORDER BY __alkstore_events.stream
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM published
 WHERE published.name IS NOT NULL),
 consumed(name) AS
-(SELECT min(__alkstore_consumers.stream) AS name
-FROM __alkstore_consumers UNION ALL SELECT (SELECT min(__alkstore_consumers.stream) AS min_2
+(SELECT (SELECT __alkstore_consumers.stream
+FROM __alkstore_consumers ORDER BY __alkstore_consumers.stream
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_consumers.stream
 FROM __alkstore_consumers
-WHERE __alkstore_consumers.stream > consumed.name) AS anon_2
+WHERE __alkstore_consumers.stream > consumed.name ORDER BY __alkstore_consumers.stream
+ LIMIT 1 OFFSET 0) AS anon_2
 FROM consumed
 WHERE consumed.name IS NOT NULL)
  SELECT published.name

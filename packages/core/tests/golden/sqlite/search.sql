@@ -90,10 +90,12 @@ FROM json_each(:queues) AS queues;
 
 -- TASKS
 WITH RECURSIVE tasks(name) AS
-(SELECT min(__alkstore_finished_jobs.task) AS name
-FROM __alkstore_finished_jobs UNION ALL SELECT (SELECT min(__alkstore_finished_jobs.task) AS min_1
+(SELECT (SELECT __alkstore_finished_jobs.task
+FROM __alkstore_finished_jobs ORDER BY __alkstore_finished_jobs.task
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_finished_jobs.task
 FROM __alkstore_finished_jobs
-WHERE __alkstore_finished_jobs.task > tasks.name) AS anon_1
+WHERE __alkstore_finished_jobs.task > tasks.name ORDER BY __alkstore_finished_jobs.task
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM tasks
 WHERE tasks.name IS NOT NULL)
  SELECT tasks.name

@@ -25,11 +25,13 @@ WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.expires_at IS NULL OR
 
 -- WITH_DUE_JOBS
 WITH RECURSIVE delayed(name) AS
-(SELECT min(__alkstore_jobs.queue) AS name
+(SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' UNION ALL SELECT (SELECT min(__alkstore_jobs.queue) AS min_1
+WHERE __alkstore_jobs.state = 'delayed' ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS name UNION ALL SELECT (SELECT __alkstore_jobs.queue
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name) AS anon_1
+WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue > delayed.name ORDER BY __alkstore_jobs.queue
+ LIMIT 1 OFFSET 0) AS anon_1
 FROM delayed
 WHERE delayed.name IS NOT NULL)
  SELECT queues.name
