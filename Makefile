@@ -47,12 +47,12 @@ endif
 endif
 
 # The tox environments that `make test-all` adds, longest first.
-EXTENDED := conformance-postgres,integration-slow,postgres-slow,celery-slow,conformance-sqlite,docs-examples,browser,sqlite-slow,compat-slow,wheels,runner
-# It adds these too, except in .ci/run, which has 30 minutes. The GitHub workflow runs them.
-FURTHER := contract-suite-slow lowest localstores-slow sqlalchemy20 django6 core-py314 celery-lowest mem-py314 alone-extended
+EXTENDED := integration-slow conformance-postgres postgres-slow postgres-lowest celery-slow \
+    conformance-sqlite docs-examples contract-suite-slow lowest sqlalchemy20 localstores-slow \
+    sqlite-slow compat-slow django6 browser newest celery-lowest wheels mem-py313 mem-slow runner
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-ALL = $(EXTENDED),$(shell echo $(FURTHER) $$($(BIN)/tox list -d --no-desc) | tr " " ,),docs,alone
-QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or once or slow)"
+ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc) | tr " " ,),types-public,docs,alone,alone-extended
+QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \
     env $$(.ci/tools detect) .ci/scratch $(BIN)/tox run-parallel --parallel $(JOBS) --parallel-no-spinner \
@@ -93,7 +93,7 @@ lint: $(VENV)/.dev ## Check style, the lock and the import rules
 	$(BIN)/tox run -e lint,imports
 
 types: $(VENV)/.dev ## Check types: mypy --strict, pyright --verifytypes
-	$(BIN)/tox run -e types
+	$(BIN)/tox run -e types,types-public
 
 docs: $(VENV)/.dev ## Build the documentation into docs/_build/html
 	$(BIN)/tox run -e docs

@@ -22,8 +22,6 @@ from wheelhouse import ROOT
 
 NONE_SELECTED = 5
 MOST_RETRIES = 3
-# These environments run tests on another interpreter or with other dependencies.
-VARIANTS = re.compile(r"-py3|lowest|sqlalchemy20")
 # Folders of core's tests that run only when they are named.
 SEPARATE_SUITES = {"browser", "compat", "integration"}
 
@@ -48,13 +46,11 @@ def selection(name: str, pattern: str | None, *, alone: bool) -> tuple[str, str 
     if name == "repeats":
         return "repeat", None
     marks = "alone and not repeat" if alone else "not alone and not repeat"
-    if VARIANTS.search(name):
-        marks += " and not once and not slow"
     if alone:
         return marks, r"mark\.alone"
     if name.endswith("-slow"):
         return f"{marks} and slow", r"mark\.slow"
-    if pattern is None and not VARIANTS.search(name):
+    if pattern is None:
         marks += " and not slow"
     return marks, pattern
 
@@ -93,7 +89,7 @@ def main() -> int:
     parser.add_argument("name")
     only = parser.add_mutually_exclusive_group()
     only.add_argument("--alone", action="store_true", help="run the tests marked `alone`")
-    only.add_argument("--matching", metavar="REGEX", help="run only the files that match")
+    only.add_argument("--matching", metavar="REGEX", help="run matching files, slow tests too")
     parser.add_argument("paths", nargs="+", type=Path)
     split = sys.argv.index("--")
     options = parser.parse_args(sys.argv[1:split])
@@ -108,6 +104,7 @@ def main() -> int:
         command = [
             *(sys.executable, "-m", "pytest", "-q", "-m", marks),
             *(() if options.alone else ("-n2", "--dist=worksteal")),
+            *("-o", f"pythonpath={ROOT / '.ci'}", "-p", "frozen_heap"),
             f"--config-file={ROOT / 'pyproject.toml'}",
             f"--rootdir={ROOT}",
             *tests,

@@ -30,13 +30,15 @@ def counts(path: Path) -> tuple[int, int, int]:
 
 
 def left_out(environments: dict[str, Any]) -> list[str]:
-    """Describe the skipped tests and environments."""
+    """Describe the skipped tests, databases and environments."""
     reasons = Counter(
         skip.get("message")
         for path in RESULTS.glob("*.xml")
         for skip in ET.parse(path).iter("skipped")  # noqa: S314 - our own pytest wrote it
     )
-    return [f"{reason} ({count} tests)" for reason, count in sorted(reasons.items())] + [
+    lines = [f"{reason} ({count} tests)" for reason, count in sorted(reasons.items())]
+    lines += [path.read_text().strip() for path in sorted(RESULTS.glob("*.missing"))]
+    return lines + [
         f"{name}: put its Python version on PATH to include it (see `make pythons`)"
         for name, environment in environments.items()
         if environment.get("result", {}).get("skipped")

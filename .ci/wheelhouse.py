@@ -108,6 +108,8 @@ def lowest(out: Path) -> str:
         # Each release of OpenTelemetry's SDK requires the same release of its API.
         "--group",
         "pyproject.toml:telemetry",
+        "--group",
+        "pyproject.toml:oldest",
         "--output-file",
         out,
     )

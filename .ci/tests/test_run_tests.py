@@ -91,11 +91,11 @@ def test_a_marker_in_a_shared_fixture_selects_every_file(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "marks", [(), ("slow",), ("once",), ("alone",), ("alone", "slow"), ("slow", "repeat")]
+    "marks", [(), ("slow",), ("alone",), ("alone", "slow"), ("slow", "repeat")]
 )
 def test_each_test_runs_in_one_environment(marks):
     """Whatever its markers, exactly one of a package's environments selects a test."""
-    names = {name: name in marks for name in ("alone", "once", "repeat", "slow")}
+    names = {name: name in marks for name in ("alone", "repeat", "slow")}
     selected = [
         eval(run_tests.selection(name, None, alone=name == "alone")[0], names)
         for name in ("core", "core-slow", "alone", "repeats")

@@ -24,7 +24,7 @@ concurrency:
 jobs:
   checks:
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
         with:
@@ -36,7 +36,7 @@ jobs:
       - run: .ci/tools require
       - run: make lint
       - run: make types
-      - run: make test LEGS=integration-slow,postgres-slow,celery-slow,celery-lowest,contract-suite-slow,localstores-slow,sqlite-slow,compat-slow,django6
+      - run: make test LEGS=postgres-slow,celery-slow,celery-lowest,contract-suite-slow,localstores-slow,sqlite-slow,mem-slow,compat-slow,django6
       - run: make test LEGS=workspace,wheels,runner,docs-examples,docs,alone-extended
       # Runners have a Chrome and its driver.
       - run: make test LEGS=browser ALKSTORE_TEST_CHROMIUM="$(command -v google-chrome)"
@@ -44,7 +44,7 @@ jobs:
   packages:
     name: tests on ${{ matrix.python }}, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 40
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -65,9 +65,9 @@ jobs:
           if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get install -y pgbouncer; fi
       - name: Test the built wheels
         run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres,alone"
-      - name: Test the local stores, whose guard is Linux'
+      - name: Test the local stores, earlier releases and the slow cases, which need Linux
         if: runner.os == 'Linux'
-        run: make test LEGS=localstores,compat
+        run: make test LEGS=localstores,compat,integration-slow
 
   lowest:
     runs-on: ubuntu-latest
@@ -79,7 +79,10 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.11"
-      - run: make test LEGS=lowest,lowest-others,sqlalchemy20,alone-lowest
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo apt-get install -y pgbouncer
+      - run: .ci/oldest install
+      - run: make test LEGS=lowest,postgres-lowest,lowest-others,sqlalchemy20,alone-lowest
 
   repeats:
     runs-on: ubuntu-latest

@@ -18,6 +18,7 @@ def place(tmp_path):
 
 
 @pytest.mark.parametrize("core", ["alkstore-core>=0.1.0,<0.2", "alkstore-core>=0.1.7,<0.3"])
+@pytest.mark.slow
 def test_older_contract(place, core):
     """The report covers contract 0.1 only, and cannot be passed off as one for 0.2."""
     place.engine(core=core)

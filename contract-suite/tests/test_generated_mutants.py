@@ -20,7 +20,7 @@ from alkstore_contract._runner.execute import run
 from alkstore_core.spi import Session
 from alkstore_core.spi._claims import ClaimSession
 
-pytestmark = [pytest.mark.once, pytest.mark.slow, pytest.mark.repeat, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.slow, pytest.mark.repeat, pytest.mark.timeout(900)]
 
 DAMAGE = {
     int: {

@@ -11,7 +11,7 @@ from alkstore_contract.harness import load_harness
 from alkstore_contract.machine import actors, histories, run_histories, whole
 from alkstore_core.sql.tables import jobs
 
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 HISTORIES = 90

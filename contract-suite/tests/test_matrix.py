@@ -14,7 +14,7 @@ from workers import Task, run_tasks
 
 from alkstore_core import DatabaseError
 
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 CUT = {"quick": 0.5, "process": 15.0, "model": 5.0, "again": 1.0}

@@ -2,7 +2,7 @@
 
 import pytest
 
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 
 CONFORMS = "4 of 4 properties held: conforms"

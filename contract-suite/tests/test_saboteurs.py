@@ -6,7 +6,7 @@ import pytest
 from faults import faults_of_tables
 from matrix import Matrix
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 def test_the_tables_are_whole():

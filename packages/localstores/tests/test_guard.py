@@ -15,7 +15,7 @@ from alkstore_localstores._storage.guard import Guard, _lock, is_live, is_locked
 from alkstore_localstores._storage.holders import refuse_live
 
 # Files and locks, whichever interpreter it is.
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 DRIVERS = ("sqlite3", "turso")
 INSERT = "INSERT INTO kv VALUES (?, CAST('v' AS BLOB), NULL, 'v')"
@@ -140,7 +140,6 @@ def test_a_turso_that_has_the_file_for_itself_is_not_joined(tmp_path, path, spaw
     assert ours.do("get", "k") == "A"
 
 
-@pytest.mark.once
 @pytest.mark.timeout(300)
 def test_three_hundred_opens_at_once(tmp_path, path, spawn):
     """Both drivers and Turso itself rush a stale file; whoever gets in keeps every row."""

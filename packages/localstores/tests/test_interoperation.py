@@ -13,7 +13,7 @@ from alkstore_localstores._storage.files import StoreFile
 from alkstore_localstores._storage.formats import KV, QUEUE
 
 # Files and locks, whichever interpreter it is.
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 INSERT = "INSERT INTO kv (key, value, expires_at, version) VALUES (?, CAST(? AS BLOB), NULL, 'v')"
 SEND = (
@@ -94,7 +94,6 @@ def test_what_we_wrote_is_read_by_the_other_engine(tmp_path, path, driver, spawn
     assert intact(path)
 
 
-@pytest.mark.once
 def test_kills_in_turn_lose_nothing(tmp_path, path, spawn):
     """Both drivers in turn, each killed in full flight: what was acknowledged is there."""
     last = -1

@@ -143,7 +143,7 @@ class Run:
         return token, live is not None and live.version == number
 
 
-@pytest.mark.once
+@pytest.mark.slow
 @settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
 @given(run=st.lists(calls, min_size=10, max_size=40))
 def test_a_store_is_a_dictionary_with_a_clock(driver, run):

@@ -94,7 +94,6 @@ async def consume(queue, ledger, chance) -> None:
                     ledger.confirmed("acked", message.payload)
 
 
-@pytest.mark.once
 @pytest.mark.parametrize(
     "drivers",
     [

@@ -74,6 +74,7 @@ def test_other_requests_arrive_as_they_were_sent(receipt, receipts, count, secon
 
 
 @given(st.lists(st.builds(QueueMessage, st.just("json"), values, texts, st.integers(1, 2**63))))
+@pytest.mark.slow
 def test_answers_arrive_as_they_were_given(messages):
     """Payloads keep their values, to the last digit."""
     found = read_messages(parse(write_messages(messages)))

@@ -10,7 +10,7 @@ from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.owner._admin import ask
 
 # Files and locks, whichever interpreter it is.
-pytestmark = [pytest.mark.once, pytest.mark.slow]
+pytestmark = pytest.mark.slow
 
 PROCESSES = 6
 MESSAGES = 300

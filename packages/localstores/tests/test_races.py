@@ -39,7 +39,7 @@ def at_once(actors, *order):
         return list(pool.map(lambda actor: actor.answer(), actors))
 
 
-@pytest.mark.once
+@pytest.mark.slow
 def test_of_many_processes_one_wins(tmp_path, driver, spawn):
     """Each of 200 keys that four processes want goes to one; each increment counts once."""
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]
@@ -52,7 +52,7 @@ def test_of_many_processes_one_wins(tmp_path, driver, spawn):
     assert actors[0].do("get", "count") == "100"
 
 
-@pytest.mark.once
+@pytest.mark.slow
 def test_processes_that_open_together_all_succeed(tmp_path, driver, spawn):
     """A process that is still opening or closing is not mistaken for an incompatible driver."""
     actors = [spawn("actor.py", "kv", driver, tmp_path) for _ in range(4)]

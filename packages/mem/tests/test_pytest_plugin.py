@@ -6,7 +6,7 @@ import sys
 import pytest
 
 pytest_plugins = ["pytester"]
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 ASYNC_TESTS = """
 import asyncio

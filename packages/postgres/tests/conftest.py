@@ -11,6 +11,12 @@ from alkstore_postgres._notify.signals import PostgresSignals
 
 
 @pytest.fixture
+def has_tables(request):
+    """Copy the tables if `store` would create them anyway."""
+    return "store" in request.fixturenames
+
+
+@pytest.fixture
 async def store(postgres_url):
     """An open store on the test's database."""
     async with PostgresStore(postgres_url) as store:

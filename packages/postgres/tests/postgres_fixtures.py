@@ -14,6 +14,9 @@ from pgbouncer import PgBouncer
 from proxy import Proxy
 from server import GIVEN_SERVER, Cluster, Databases
 
+from alkstore_core import open_store
+from alkstore_core.sync import SyncStore
+
 
 @pytest.fixture(scope="session")
 def cluster():
@@ -43,10 +46,25 @@ def databases(server_url):
     databases.close()
 
 
-@pytest.fixture
-def postgres_url(databases):
-    """The URL of a database that is this test's alone, and empty."""
+@pytest.fixture(scope="session")
+def migrated(databases):
+    """The name of a database that has alkstore's tables and nothing else."""
     with databases.empty() as url:
+        with SyncStore(open_store(url)):
+            pass
+        yield urlsplit(url).path[1:]
+
+
+@pytest.fixture
+def has_tables():
+    """Whether `postgres_url` starts with a copy of the tables, which is faster than migrating."""
+    return False
+
+
+@pytest.fixture
+def postgres_url(databases, has_tables, request):
+    """The URL of a database that is this test's alone, and empty."""
+    with databases.empty(request.getfixturevalue("migrated") if has_tables else "template1") as url:
         yield url
 
 

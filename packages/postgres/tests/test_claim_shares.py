@@ -17,7 +17,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._ops import claim_cursor, claim_shares, claims, promotion
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 NOW = 1_700_000_000
 JOBS = "alkstore.__alkstore_jobs"

@@ -4,6 +4,8 @@ import asyncio
 import shlex
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import asyncpg
 import pytest
@@ -16,20 +18,18 @@ from alkstore_postgres.cli import main
 
 
 @pytest.fixture
-def run(postgres_url):
+def run(postgres_url, monkeypatch, capsys):
     """Run the command on an empty database."""
 
     def run(*arguments, url=postgres_url):
-        command = [
-            sys.executable,
-            "-c",
-            "import sys; from alkstore_postgres.cli import main; sys.exit(main())",
-            *arguments,
-        ]
-        environment = {"ALKSTORE_POSTGRES_URL": url} if url else {}
-        return subprocess.run(
-            command, capture_output=True, text=True, env=environment, check=False, timeout=60
-        )
+        monkeypatch.setenv("ALKSTORE_POSTGRES_URL", url or "")
+        # The command starts an event loop, and the test's thread may already have one.
+        with ThreadPoolExecutor(1) as thread:
+            try:
+                status = thread.submit(main, arguments).result()
+            except SystemExit as exit_:
+                status = exit_.code
+        return subprocess.CompletedProcess(arguments, status, *capsys.readouterr())
 
     return run
 
@@ -50,6 +50,13 @@ def test_upgrade_current_check(run):
         after.returncode,
         after.stdout,
     )
+
+
+def test_installed_command(postgres_url):
+    """The script exits with the command's status and prints no warnings."""
+    command = [Path(sys.executable).with_name("alkstore-postgres"), "check", "--url", postgres_url]
+    done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60)
+    assert (1, "") == (done.returncode, done.stderr)
 
 
 def test_other_schema(run):

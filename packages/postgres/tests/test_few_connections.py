@@ -172,7 +172,7 @@ async def test_an_applications_engine_at_the_limit(limited_to):
     await engine.dispose()
 
 
-@pytest.mark.once
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "settings",
     [{"max_client_conn": "3"}, {"pool_mode": "session", "default_pool_size": "2"}],

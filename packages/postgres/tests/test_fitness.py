@@ -84,7 +84,7 @@ async def test_read_only_by_default(postgres_url, store_on, sql):
     assert "read-only by default" in await refusal(store_on(postgres_url))
 
 
-@pytest.mark.once
+@pytest.mark.slow
 async def test_a_standby(own_server, store_on):
     """A server in recovery is refused, migrated or not."""
     standby = own_server.standby()

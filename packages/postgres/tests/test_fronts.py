@@ -15,7 +15,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import claim_cursor as fronts
 from alkstore_postgres._ops import claims
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 JOBS = "alkstore.__alkstore_jobs"
 BEST = f"""

@@ -15,7 +15,7 @@ import pytest
 from alkstore_core._requests import SCHEDULES as SCHEDULES_TOPIC
 from alkstore_postgres._notify.channels import channel_of
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 _log = logging.getLogger(__name__)
 

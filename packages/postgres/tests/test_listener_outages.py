@@ -18,7 +18,7 @@ from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify import listener
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 X = Topic("channel", "x")

@@ -12,7 +12,7 @@ from alkstore_core.support.names import RECONNECTED
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify import listener, probe, signals
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(autouse=True)

@@ -13,7 +13,7 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 SECONDS = 10.0

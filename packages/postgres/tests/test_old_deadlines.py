@@ -11,7 +11,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import claim_cursor, claim_shares, claims
 
 pytestmark = [
-    pytest.mark.once,
+    pytest.mark.slow,
     pytest.mark.parametrize("queues", [{"a": 1}, {"a": 1, "b": 1}], ids=["one", "many"]),
 ]
 

@@ -20,7 +20,7 @@ from alkstore_postgres._ops import (
 )
 from alkstore_postgres._ops import offsets as _offsets
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 JOBS = "alkstore.__alkstore_jobs"

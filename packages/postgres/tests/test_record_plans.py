@@ -24,7 +24,7 @@ from alkstore_postgres._ops import (
     settling,
 )
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 TABLES = [
     f"alkstore.__alkstore_{name}" for name in ("jobs", "dead_jobs", "records", "finished_jobs")

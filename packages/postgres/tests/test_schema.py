@@ -37,7 +37,7 @@ from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.cli import main
 from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE, head, leave_out, scripts
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 HEAD = "0003"
@@ -120,7 +120,6 @@ async def test_made_and_kept(engine, name):
     assert HEAD == await revision_of(engine, name)
 
 
-@pytest.mark.slow
 async def test_eight_processes_make_one_schema(engine, postgres_url):
     """Eight processes that open an empty database at once all succeed; there is one version."""
     running = [opening(postgres_url) for _ in range(8)]

@@ -3,7 +3,7 @@
 import psycopg
 import pytest
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 def one(url, statement):

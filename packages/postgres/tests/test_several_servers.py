@@ -73,9 +73,8 @@ async def transact(store):
         return await tx.enqueue_tx("q", "tx"), await tx.publish_tx("s", "tx")
 
 
-@pytest.mark.once
-@pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
 @pytest.mark.slow
+@pytest.mark.parametrize("kind", ["url", "sqlalchemy-url", "engine"])
 async def test_failover(pair, kind):
     """The primary dies under load and the standby is promoted: calls, transactions, subscribers
     and receivers go on there, and whatever was acknowledged is there.
@@ -141,7 +140,7 @@ async def test_failover(pair, kind):
     await engine.dispose()
 
 
-@pytest.mark.once
+@pytest.mark.slow
 async def test_no_store_on_a_standby(own_server):
     """Where the URL leaves the choice open, and where an engine leads astray: never a standby."""
     standby = own_server.standby()

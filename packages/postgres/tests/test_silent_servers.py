@@ -15,7 +15,7 @@ from alkstore_postgres import _engine as engine
 from alkstore_postgres import _transactions as transactions
 from alkstore_postgres._connection import driver
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 KILL = """
 SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity

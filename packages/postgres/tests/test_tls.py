@@ -8,7 +8,7 @@ from pgbouncer import PgBouncer, program
 from alkstore_core import DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 def self_signed(home):

@@ -19,7 +19,7 @@ from alkstore_postgres import PostgresOpts, PostgresStore, _engine, _schema, cli
 from alkstore_postgres.migrations import as_sql, scripts
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 REF = "a" * 32
 WRITE = RecordWrite("k/%s", "\"100% 'é' $1 ?\"", "v", 2**62, REF)

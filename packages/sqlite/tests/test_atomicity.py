@@ -160,7 +160,7 @@ async def test_a_cancellation_leaves_none_of_the_five(way, ways, store, path, wi
 
 
 @pytest.mark.parametrize("way", HANDLES + BLOCKS + JOINED)
-@pytest.mark.once
+@pytest.mark.slow
 async def test_a_kill_before_the_commit_leaves_none_of_the_five(way, store, path, witness, spawn):
     """SIGKILL between the last write and the commit leaves nothing and blocks nobody."""
     child = spawn("five.py", path, way)

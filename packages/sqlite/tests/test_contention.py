@@ -9,7 +9,7 @@ import pytest_asyncio
 from alkstore_core import DatabaseError, EnqueueOpts
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 HAVE_TWIN = {

@@ -10,7 +10,7 @@ import pytest
 from alkstore_core import AlkstoreError
 from alkstore_sqlite import SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 @pytest.mark.alone

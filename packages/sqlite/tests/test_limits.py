@@ -9,7 +9,7 @@ import pytest
 from alkstore_core import AlkstoreError, DatabaseError, EnqueueOpts, QueueOpts
 from alkstore_sqlite import SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 
 FIRST = -(2**63)

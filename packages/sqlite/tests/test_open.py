@@ -25,7 +25,7 @@ async def enqueue_once(path) -> list[bytes]:
         return [job.payload for job in await store.queue("work").jobs()]
 
 
-@pytest.mark.once
+@pytest.mark.slow
 async def test_many_processes_open_one_new_file_at_once(tmp_path, spawn):
     """Eight processes open the same new file in the same moment, 25 times; all succeed."""
     openers = [spawn("opener.py") for _ in range(8)]

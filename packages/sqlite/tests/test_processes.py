@@ -52,7 +52,7 @@ async def start_worker(spawn, path, clock, number, form):
 
 
 @pytest.mark.timeout(240)
-@pytest.mark.once
+@pytest.mark.slow
 async def test_each_job_is_handled_once(path, spawn, shared_clock, integrity, scaled):
     """Six batch-claiming workers handle and ack each job of four producers exactly once."""
     each = scaled(300, 6000)
@@ -124,7 +124,7 @@ async def test_killed_workers_lose_no_job(path, spawn, shared_clock, integrity, 
     assert "ok" == integrity()
 
 
-@pytest.mark.once
+@pytest.mark.slow
 async def test_no_reader_skips_an_event(path, spawn, scaled):
     """A subscriber gets each promised event of four processes once, in ascending order."""
     count = scaled(150, 2000)

@@ -1,19 +1,17 @@
 """Fixtures for testing core's features on the real engines.
 
-`url` and `store` run a test on memory, SQLite, Postgres and, as a slow test, Postgres through
-PgBouncer. Most of the runs through PgBouncer are repeats; see `pytest_collection_modifyitems`. The
-server, PgBouncer and proxy are those of the Postgres engine's tests.
+`url` and `store` run a test on memory, SQLite, Postgres and Postgres through PgBouncer. `make test`
+runs only some of these; see `pytest_collection_modifyitems`. The server, PgBouncer and proxy are
+those of the Postgres engine's tests.
 """
 
 import re
 import sys
 from pathlib import Path
-from urllib.parse import urlsplit
 
 import pytest
 
 from alkstore_core import ManualClock, open_store
-from alkstore_core.sync import SyncStore
 
 PACKAGES = Path(__file__).parents[3]
 sys.path += [str(PACKAGES / "postgres/tests"), str(PACKAGES / "sqlite/tests")]
@@ -30,6 +28,22 @@ POOLER_SENSITIVE = re.compile(
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
+    """Divide the runs of each test among the tox environments."""
+    _mark_further_engines(items)
+    _mark_pooler_repeats(items)
+
+
+def _mark_further_engines(items):
+    """Mark a test as slow on each engine but the first that it runs on."""
+    first = {}
+    for item in items:
+        values = item.callspec.params.values() if hasattr(item, "callspec") else ()
+        engine = [v for v in values if isinstance(v, str) and v in {"mem", "sqlite", "postgres"}]
+        if engine and first.setdefault((item.parent, item.originalname), engine) != engine:
+            item.add_marker(pytest.mark.slow)
+
+
+def _mark_pooler_repeats(items):
     """Mark runs through PgBouncer as repeats, except sensitive ones and the first of each class."""
     seen = set()
     for item in items:
@@ -39,21 +53,10 @@ def pytest_collection_modifyitems(items):
             seen.add(item.parent)
 
 
-@pytest.fixture(scope="session")
-def migrated(databases):
-    """The name of a Postgres database that has alkstore's tables and nothing else."""
-    with databases.empty() as url:
-        with SyncStore(open_store(url)):
-            pass
-        yield urlsplit(url).path[1:]
-
-
 @pytest.fixture
-def postgres_url(databases, request):
-    """An empty database. For `store`, copy the tables, which is faster than migrating."""
-    is_opened = {"store", "url"} <= set(request.fixturenames)
-    with databases.empty(request.getfixturevalue("migrated") if is_opened else "template1") as url:
-        yield url
+def has_tables(request):
+    """Copy the tables if `store` would create them anyway."""
+    return {"store", "url"} <= set(request.fixturenames)
 
 
 @pytest.fixture(params=ENGINES)

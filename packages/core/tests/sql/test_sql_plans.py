@@ -1,6 +1,7 @@
 """How SQLite finds the rows: by the right index, whatever else is in the tables."""
 
 import random
+import re
 from collections import defaultdict
 
 import pytest
@@ -157,8 +158,9 @@ def plan(db, statement):
     sql = compiler.request(statement, defaultdict(type(None))).sql
     steps = db.connection.exec_driver_sql(f"EXPLAIN QUERY PLAN {sql}", (None,) * sql.count("?"))
     # Which index counts as covering, and whether joins are marked, depends on SQLite's version.
+    # Remove the words that differ between versions of SQLite.
     return {
-        step.replace("COVERING ", "").replace("TABLE ", "").removesuffix(" LEFT-JOIN")
+        re.sub(r"COVERING |TABLE (\w+ AS )?| LEFT-JOIN$", "", step)
         for *_, step in steps
         if "__alkstore" in step or "TEMP B-TREE" in step
     }

@@ -12,7 +12,12 @@ from alkstore_core import App, DatabaseError, EnqueueOpts, open_store
 from alkstore_mem.testing import eager
 from alkstore_postgres import PostgresOpts, PostgresStore
 
-POSTGRES_ROUTES = ["direct", "pooler", "declared pooler", "application engine"]
+POSTGRES_ROUTES = [
+    "direct",
+    "pooler",
+    pytest.param("declared pooler", marks=pytest.mark.slow),
+    pytest.param("application engine", marks=pytest.mark.slow),
+]
 
 
 class Database:

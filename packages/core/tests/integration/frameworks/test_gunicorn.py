@@ -94,6 +94,7 @@ def gunicorn(folder, options, **environment):
 
 
 @pytest.mark.parametrize(("url", "kind", "load", "open_at"), SETUPS, indirect=["url"])
+@pytest.mark.slow
 def test_django_under_gunicorn(tmp_path, url, kind, load, open_at):
     """Concurrent requests all commit, or fail with the remedy if SQLite was open at the fork."""
     config = tmp_path / "config.py"
@@ -152,6 +153,7 @@ with SyncStore(open_store(sys.argv[1])) as store:
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
+@pytest.mark.slow
 def test_gevent_timeouts_and_handlers(url):
     """A gevent timeout cancels a call, and handlers run in the application's hub."""
     assert output_of(GEVENT, url) == ["kept True 1"]

@@ -24,7 +24,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, TaskCancelled, current_job
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 TOKEN = "a-token-of-sixteen-characters"
 
@@ -115,7 +115,6 @@ async def test_once_while_handlers_hold_every_server_connection(pooled, level, p
             assert all(await asyncio.gather(*(ref.result() for ref in refs)))
 
 
-@pytest.mark.slow
 def test_django_with_a_supervised_worker(pooled, tmp_path):
     """`DATABASES` alone is enough to migrate, run jobs in its transactions and get results."""
     address = urlsplit(pooled)

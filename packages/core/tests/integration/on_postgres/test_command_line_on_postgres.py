@@ -97,6 +97,7 @@ def test_a_connection_error_hides_the_password():
         assert "hunter2" not in done.output
 
 
+@pytest.mark.slow
 def test_a_killed_copy_resumes(postgres_url, do, alkstore, tmp_path):
     """Until it is whole `doctor` says so; the same command finishes it, and the map is whole."""
     source, numbers = f"sqlite:///{tmp_path / 'app.db'}", tmp_path / "numbers.jsonl"

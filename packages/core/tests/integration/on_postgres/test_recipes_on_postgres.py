@@ -3,6 +3,8 @@
 import asyncio
 import json
 
+import pytest
+
 from alkstore_core import QueueOpts
 
 TABLES = """
@@ -12,6 +14,7 @@ CREATE TABLE report (id INTEGER PRIMARY KEY, token BIGINT, body TEXT);
 """
 
 
+@pytest.mark.slow
 async def test_two_processes_run_every_recipe(store, postgres_url, sql, spawn):
     """Nothing is doubled or lost."""
     await sql.execute(TABLES)

@@ -84,7 +84,7 @@ async def empty(queue, within):
             await asyncio.sleep(0.05)
 
 
-@pytest.mark.once
+@pytest.mark.slow
 @pytest.mark.timeout(400)
 async def test_killed_and_terminated_workers_lose_nothing(postgres_url, store, spawn):
     """SIGKILL and SIGTERM under load: each job handled to its end, by one handler at a time.

@@ -26,7 +26,7 @@ from alkstore_core.cli._commands import doctor_checks as examination
 from alkstore_core.cli._root import root
 from alkstore_sqlite import SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 MAIN = "from alkstore_core.cli import main; main()"
 COMMAND = [sys.executable, "-u", "-c", MAIN]

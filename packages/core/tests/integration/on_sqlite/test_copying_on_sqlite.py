@@ -76,9 +76,8 @@ async def buried(store):
     return found
 
 
-@pytest.mark.once
-@pytest.mark.timeout(900)
 @pytest.mark.slow
+@pytest.mark.timeout(900)
 async def test_a_copy_that_is_killed_ten_times_completes(
     path, elsewhere, clock, spawn, scaled, integrity
 ):

@@ -17,7 +17,7 @@ from alkstore_core.web import serve, status_app
 from alkstore_core.web._server import _OwnHost
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.once
+pytestmark = pytest.mark.slow
 
 TOKEN = "a-token-of-sixteen-characters"
 MAIN = "from alkstore_core.cli import main; main()"

@@ -102,9 +102,8 @@ async def emptied(store, within):
             await asyncio.sleep(0.05)
 
 
-@pytest.mark.once
-@pytest.mark.timeout(300)
 @pytest.mark.slow
+@pytest.mark.timeout(300)
 async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integrity, scaled):
     """SIGKILL under load: each job is handled to its end, by one handler at a time.
 
@@ -141,9 +140,8 @@ async def test_killed_workers_lose_nothing_and_overlap_nowhere(path, crew, integ
     assert "ok" == integrity()
 
 
-@pytest.mark.once
-@pytest.mark.timeout(300)
 @pytest.mark.slow
+@pytest.mark.timeout(300)
 async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled):
     """SIGTERM under load: they end in order, no job is left claimed, no attempt is spent."""
     rounds = scaled(2, 20)
@@ -174,7 +172,7 @@ async def test_terminated_workers_release_their_jobs_at_once(path, crew, scaled)
         assert rounds * 300 == len(crew.records.of_job)
 
 
-@pytest.mark.once
+@pytest.mark.slow
 @pytest.mark.timeout(120)
 @pytest.mark.realtime
 async def test_a_disconnected_worker_stops_before_its_claims_expire(path):

@@ -1,0 +1,12 @@
+"""A pytest plugin that keeps imported modules and collected tests out of garbage collection.
+
+They live as long as the process, and each full collection would traverse them again.
+"""
+
+import gc
+
+
+def pytest_collection_finish() -> None:
+    """Freeze the objects that exist before the first test."""
+    gc.collect()
+    gc.freeze()
