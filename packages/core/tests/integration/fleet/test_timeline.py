@@ -12,7 +12,7 @@ from alkstore_core import ManualClock, open_store
 from alkstore_core._records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker import App, Fail, Retry, current_job
+from alkstore_core.worker import App, Fail, Retry, TaskFailed, current_job
 from alkstore_mem.testing import drain
 
 START = 1_800_000_000
@@ -219,3 +219,23 @@ async def test_the_command_shows_a_finished_workflow(tmp_path):
     attempt, step = shown["timeline"]
     assert (shown["result"], shown["worker"]) == ("parcel-10", step["worker"])
     assert attempt["started_at"] <= step["started_at"] <= step["finished_at"]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_failure_of_a_compensating_step(app):
+    """It does not replace the traceback of the step that it compensates."""
+
+    async def decline() -> None:
+        raise Fail("declined")
+
+    @app.task(name="pay")
+    async def pay() -> None:
+        try:
+            await current_job().step("charge", decline)
+        except TaskFailed:
+            await current_job().step("refund", decline)
+
+    ref = await pay.enqueue()
+    await drain(app, collect_errors=True)
+    sources = {each.error.partition(":")[0] for each in (await ref.status()).errors}
+    assert sources >= {"step 'charge'", "step 'refund'"}
