@@ -115,6 +115,8 @@ def allow_timeouts(monkeypatch):
     monkeypatch.setattr(rotation, "LONGEST_S", 0.01)
 
 
+# A notification that arrives late, while its job is running, rightly passes the duty on.
+@pytest.mark.realtime
 @pytest.mark.parametrize("kind", ["handler", "tasks"])
 async def test_only_the_worker_on_duty_claims(fleet, store, monkeypatch, kind):
     """The others send no claim and skip their periodic checks, and no job waits for a timer."""

@@ -294,9 +294,10 @@ async def test_a_driver_without_an_adapter(sites, monkeypatch):
                 await call
 
 
+# Leave out locks on system catalogs, which a slow statement's check for stale plans takes.
 FOOTPRINT = """SELECT
     pg_stat_get_xact_tuples_inserted(oid) + pg_stat_get_xact_tuples_updated(oid),
-    (SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid())
+    (SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND (relation < 16384) IS NOT TRUE)
 FROM pg_class WHERE relname = '__alkstore_records'"""
 
 
