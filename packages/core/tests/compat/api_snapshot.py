@@ -43,7 +43,8 @@ def signature(function):
 
 def describe(value):
     """Return the JSON description of a function, class or attribute."""
-    if inspect.isroutine(value):
+    # A `cached_property` counts as a routine, but cannot be called.
+    if inspect.isroutine(value) and callable(value):
         return {"call": signature(value), "async": inspect.iscoroutinefunction(value)}
     if isinstance(value, enum.Enum):
         return {"value": value.value}

@@ -110,6 +110,15 @@ class Project:
         pickling = Project(self.url, result_serializer="pickle").app
         pickling.backend.store_result("pickled result", {1, 2}, "SUCCESS")
 
+    def revoke(self):
+        """Send messages and revoke them while no worker runs, which holds from release 0.4."""
+        self.sig("revoked").apply_async(eta=SOON)
+        self.app.control.revoke("revoked")
+        stamped = self.sig("revoked by stamp")
+        stamped.stamp(batch="übrig")
+        stamped.delay()
+        self.app.control.revoke_by_stamped_headers({"batch": "übrig"})
+
     def finish(self, *ids):
         """Run a worker until only messages that are not due are left, and describe the tasks."""
         store = SyncStore(open_store(self.url))

@@ -1,4 +1,4 @@
-"""A Django project that uses every setting of release 0.3, and prints their effects as JSON.
+"""A Django project that uses every setting of its release, and prints their effects as JSON.
 
     python django_settings_project.py DIRECTORY
 
@@ -17,8 +17,10 @@ from pathlib import Path
 import django
 from django.conf import settings
 from django.core.management import call_command
-from django.test import Client
+from django.test import Client, override_settings
 from django.urls import include, path, reverse
+
+from alkstore_core import __version__
 
 DIRECTORY = Path(sys.argv[1])
 ALKSTORE = {
@@ -37,6 +39,9 @@ ALKSTORE = {
     "ON_ENQUEUE": ["__main__.on_enqueue"],
     "ON_DEAD": "__main__.alert",
 }
+if not __version__.startswith("0.3."):
+    ALKSTORE |= {"PREFETCH": False, "KEEP_FINISHED": "7d", "EAGER": False}
+    ALKSTORE["OPTIONS"]["pool_size"] = 4
 TASK_OPTIONS = {
     "max_attempts": 2,
     "backoff": 1,
@@ -139,6 +144,12 @@ def effects():
     decline.enqueue_sync()
     with SyncStore(open_store(f"sqlite:///{DIRECTORY}/jobs.db")) as store:
         seen.add(f"{len(store.queue('decline').jobs())} job in the alias")
+    if "EAGER" in ALKSTORE:
+        search = ["search", "--state=succeeded", "--task=alert", "--count"]
+        call_command("alkstore", "--shard", "eu", *search, stdout=(out := io.StringIO()))
+        seen.add(f"kept {out.getvalue().strip()}")
+        with override_settings(ALKSTORE=ALKSTORE | {"EAGER": True}), contextlib.suppress(Fail):
+            decline.using(queue="mail").enqueue_sync()
     if HAS_TASKS:
         backend = pkgutil.resolve_name("alkstore_core.django:AlkstoreBackend")
         assert not list(backend("default", settings.TASKS["default"]).check())

@@ -72,13 +72,13 @@ def until(condition):
 
 
 @contextlib.contextmanager
-def running_peers(request, release):
-    """Start both processes on the engine `request.param`, and return them with their directory."""
+def running_peers(request, release, engine):
+    """Start both processes on one database, and return them with their directory."""
     folders, old = (request.getfixturevalue(n) for n in ("tmp_path_factory", "environment_of"))
     directory = folders.mktemp("calls")
     with contextlib.ExitStack() as stack:
         url = f"sqlite:///{folders.mktemp('shared')}/store.sqlite"
-        if request.param == "postgres":
+        if engine == "postgres":
             url = stack.enter_context(request.getfixturevalue("databases").empty())
         command = [sys.executable, Path(__file__).with_name("peer.py"), url, directory]
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}

@@ -39,6 +39,7 @@ TASK_PAGES = (
     "/search?q=declined&state=dead",
     "/queue?queue=other@example.org&period=day",
 )
+SCRIPTS = entry_points(group="console_scripts")
 FLAG = re.compile(r"(?<![\w-])--?[a-z][a-z-]*")
 CHOICES = re.compile(r"[\[{](\w+(?:[|,]\w+)+)[\]}]")
 
@@ -60,7 +61,7 @@ def json_keys(value, path=""):
 def execute(line, postgres_url="", **variables):
     """Run a console script in this process; return its exit code, stdout and stderr."""
     arguments = shlex.split(line)
-    (script,) = entry_points(group="console_scripts", name=arguments[0])
+    script = SCRIPTS[arguments[0]]
     environment = {"ALKSTORE_URL": "sqlite:///store.sqlite", "ALKSTORE_POSTGRES_URL": postgres_url}
     with (
         mock.patch("sys.argv", arguments),
@@ -77,6 +78,8 @@ def execute(line, postgres_url="", **variables):
 
 def command(release, line, postgres_url=""):
     """Run commands separated by `;` on fresh data, and return the facts about the last one."""
+    if "{ref}" in line:
+        line = line.replace("{ref}", release.recorded("sqlite_branches")["refs"]["succeeded"])
     with tempfile.TemporaryDirectory() as directory, contextlib.chdir(directory):
         if "--help" not in line:
             release.copy_files(directory)

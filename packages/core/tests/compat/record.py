@@ -4,6 +4,7 @@
 
 CHECKOUT is a checkout of a commit listed in `releases.py`, in which `make dev` has been run.
 For a new release, first copy `commands.json` from the previous one and add command lines to it.
+In a line, `{ref}` stands for the id of a finished job in `branches.sqlite`.
 """
 
 import argparse
@@ -145,9 +146,9 @@ async def write_tasks(store, clock, stack):
     """Fill a store while a worker runs, and return what this release reads of its tasks."""
     tasks = importlib.import_module("sample_tasks")
     sample = tasks.Sample(store, recording=True)
-    executor = pkgutil.resolve_name("alkstore_core.worker._tasks.executor:Executor")
     # From 0.3, a result commits with the acknowledgement, so a worker cannot stop between them.
-    flush = executor.flush if RELEASE.version == "0.2" else None
+    target = "alkstore_core.worker._tasks.executor.Executor.flush"
+    flush = pkgutil.resolve_name(target) if RELEASE.version == "0.2" else None
 
     async def stop_before_the_acknowledgement(self):
         stops = self._task.name == "unacknowledged" and self.has_records
@@ -156,7 +157,7 @@ async def write_tasks(store, clock, stack):
             await sample.crashed.wait()
 
     if flush:
-        stack.enter_context(mock.patch.object(executor, "flush", stop_before_the_acknowledgement))
+        stack.enter_context(mock.patch(target, stop_before_the_acknowledgement))
     await stack.enter_async_context(sample.working())
     await asyncio.sleep(3)
     await sample_data.write_store(store, clock)
@@ -208,19 +209,20 @@ def in_process(function, *arguments):
         sys.exit(f"{function.__name__} failed")
 
 
-def run_flows(name, url):
+def run_flows(kind, name, url):
     """Run the sample workflows, save their refs, and end the process with the worker running."""
     anonymize()
-    sample, writing = map(importlib.import_module, ("sample_flows", "write_flows"))
+    sample, writing = map(importlib.import_module, (f"sample_{kind}", f"write_{kind}"))
 
     def stall():
-        handle = "alkstore_core.worker._flows.watcher.Watcher._handle"
+        package = "_tasks.workflows" if RELEASE.has_branches else "_flows"
+        handle = f"alkstore_core.worker.{package}.watcher.Watcher._handle"
         mock.patch(handle, side_effect=asyncio.Event().wait).start()
 
     async def work():
-        clock = alkstore_core.ManualClock(sample.MIDNIGHT - 10)
+        clock = alkstore_core.ManualClock(writing.MIDNIGHT - 10)
         async with alkstore_core.open_store(url, clock=clock) as store:
-            flows = sample.Flows(store, recording=True)
+            flows = getattr(sample, kind.title())(store, recording=True)
             async with flows.working():
                 try:
                     save(name, await writing.before_the_kill(flows, clock, stall))
@@ -232,13 +234,13 @@ def run_flows(name, url):
     asyncio.run(work())
 
 
-async def record_flows(name, url):
+async def record_flows(kind, name, url):
     """Fill a store with workflows, and record what this release reads of them."""
-    sample, writing = map(importlib.import_module, ("sample_flows", "write_flows"))
-    in_process(run_flows, name, url)
-    refs, clock = RELEASE.recorded(name), alkstore_core.ManualClock(sample.MIDNIGHT)
+    sample, writing = map(importlib.import_module, (f"sample_{kind}", f"write_{kind}"))
+    in_process(run_flows, kind, name, url)
+    refs, clock = RELEASE.recorded(name), alkstore_core.ManualClock(writing.MIDNIGHT)
     async with alkstore_core.open_store(url, clock=clock) as store:
-        flows = sample.Flows(store, recording=True)
+        flows = getattr(sample, kind.title())(store, recording=True)
         await writing.after_the_kill(flows, clock, refs)
         save(name, {"refs": refs} | await writing.read(flows, refs))
 
@@ -253,23 +255,27 @@ def run_celery(url, with_worker):
     if with_worker:
         project.beside_a_worker(project.start)
     project.send()
+    if RELEASE.has_branches:
+        mock.patch("alkstore_celery._revokes.time", mock.Mock(time=lambda: START)).start()
+        project.revoke()
 
 
 async def record_later_features(scratch, databases, pg_dump):
     """Write the databases with workflows and with Celery's data, and record their routes."""
-    for name in ("flows", "celery"):
+    for name in ("flows", "celery", *(["branches"] if RELEASE.has_branches else [])):
         path = scratch / f"{name}.sqlite"
         with databases.empty() as postgres:
             for engine, url in (("sqlite", f"sqlite:///{path}"), ("postgres", postgres)):
-                if name == "flows":
-                    await record_flows(f"{engine}_flows", url)
+                if name != "celery":
+                    await record_flows(name, f"{engine}_{name}", url)
                 else:
                     in_process(run_celery, url, True)
                     in_process(run_celery, url, False)
             back_up(path)
             dump(pg_dump, postgres, name)
     routes = importlib.import_module("route_probes")
-    for probe in (routes.sharded_page, routes.metrics):
+    later = [routes.search_page] if RELEASE.has_branches else []
+    for probe in (routes.sharded_page, routes.metrics, *later):
         save(probe.__name__, await probe(RELEASE, scratch / probe.__name__))
 
 

@@ -29,6 +29,11 @@ class Release:
         """Whether the release has workflows, groups, named queues, shards and `alkstore-celery`."""
         return self.version not in {"0.1", "0.2"}
 
+    @property
+    def has_branches(self):
+        """Whether the release stores the order of branches, waits, finished jobs and revokes."""
+        return self.version not in {"0.1", "0.2", "0.3"}
+
     def recorded(self, name):
         """Load a JSON recording."""
         return json.loads((self.directory / f"{name}.json").read_bytes())
@@ -38,7 +43,9 @@ class Release:
         shutil.copytree(self.directory / "files", directory, dirs_exist_ok=True)
 
 
-COMMITS = {"0.1": "cce6f71", "0.2": "e5216be", "0.3": "81dd458"}
+COMMITS = {"0.1": "cce6f71", "0.2": "e5216be", "0.3": "81dd458", "0.4": "36b115c5"}
 RELEASES = {version: Release(version, commit) for version, commit in COMMITS.items()}
+LATEST = list(RELEASES)[-1]
+WITH_BRANCHES = [version for version, release in RELEASES.items() if release.has_branches]
 WITH_FLOWS = [version for version, release in RELEASES.items() if release.has_flows]
 WITH_TASKS = [version for version, release in RELEASES.items() if release.has_tasks]

@@ -1,11 +1,13 @@
-"""Observe the HTTP routes of release 0.3 on the recorded workflows, as `probes.py` does."""
+"""Observe the HTTP routes since release 0.3 on the recorded workflows, as `probes.py` does."""
 
 import html
 import re
 
 import httpx
 from probes import PAGES, TASK_PAGES, TOKEN, response_facts
+from sample_flows import MIDNIGHT
 
+from alkstore_core import ManualClock
 from alkstore_core.prometheus import metrics_app
 from alkstore_core.web import status_app
 from alkstore_core.worker import App
@@ -33,6 +35,29 @@ ACTIONS = {
     "/purge?outbox=hooks": {"age": "all", "sure": "yes"},
 }
 FLOW_ACTIONS = {"/run-schedule?name=each": {}, "/unschedule?name=each": {}}
+SEARCH_PAGES = (
+    "/jobs?task=plain",
+    "/jobs?queue=urgent",
+    "/jobs?state=cancelled&state=dead",
+    "/jobs?arg=label=succeeded",
+    "/jobs?header=trace=other",
+    "/jobs?text=déclined",
+    "/jobs?since=1d",
+    "/jobs?until=2020-01-01",
+    "/jobs?ref={ref}&action=rerun",
+    "/job?ref={ref}",
+)
+SEARCH_ACTIONS = (
+    "/act-on-jobs?action=rerun&state=cancelled&count=0",
+    "/act-on-jobs?action=rerun&state=cancelled&count=1",
+    "/act-on-jobs?action=redrive&task=plain&count=1",
+    "/act-on-jobs?action=cancel&task=plain&count=2",
+    "/rerun?ref={ref}",
+    "/pause-schedule?name=resumed",
+    "/resume-schedule?name=paused",
+    "/resume-schedule?name=periodic&kind=periodic",
+    "/pause-schedule?name=periodic&kind=periodic",
+)
 
 
 def _client(app):
@@ -76,6 +101,26 @@ async def sharded_page(release, directory):
     return found
 
 
+async def search_page(release, directory):
+    """Return the facts about the searches, actions and metrics that release 0.4 added."""
+    release.copy_files(directory)
+    refs, found = release.recorded("sqlite_branches")["refs"], {}
+    async with (
+        SqliteStore(directory / "branches.sqlite") as main,
+        SqliteStore(directory / "flows.sqlite", clock=ManualClock(MIDNIGHT + 60)) as shard,
+        _client(status_app(App(main, shards={"eu": shard}), token=TOKEN, actions=True)) as client,
+    ):
+        response = await client.get("/metrics")
+        found["/metrics"] = response_facts(response) + _labels(response)
+        for path in SEARCH_PAGES:
+            response = await client.get(path.format(ref=refs["succeeded"]))
+            shown = [label for label, ref in refs.items() if ref in response.text]
+            found[path] = [*response_facts(response), f"shows {shown}"]
+        for path in SEARCH_ACTIONS:
+            found[path] = await _post(client, path.format(ref=refs["succeeded"]), {})
+    return found
+
+
 async def metrics(release, directory):
     """Return the facts about a scrape, including the name and labels of each metric."""
     release.copy_files(directory)
@@ -84,6 +129,10 @@ async def metrics(release, directory):
         _client(metrics_app(store, registry=None, shard="eu")) as client,
     ):
         response = await client.get("/")
+    return {"/": response_facts(response), "labels": _labels(response)}
+
+
+def _labels(response):
     samples = re.findall(r"^(\w+)\{(.*)\}", response.text, re.MULTILINE)
     labels = {f"{name} {label}" for name, text in samples for label in re.findall(r'(\w+)="', text)}
-    return {"/": response_facts(response), "labels": sorted(labels)}
+    return sorted(labels)

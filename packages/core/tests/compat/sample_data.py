@@ -1,5 +1,6 @@
 """Write every kind of row in every state, and read it back through the 0.1 public API."""
 
+import dataclasses
 import enum
 
 import attrs
@@ -102,6 +103,8 @@ def as_json(value):
     """Convert API results to JSON values."""
     if attrs.has(type(value)):
         value = attrs.asdict(value, recurse=False)
+    elif dataclasses.is_dataclass(value):
+        value = dataclasses.asdict(value)
     match value:
         case dict():
             return {key: as_json(item) for key, item in value.items()}

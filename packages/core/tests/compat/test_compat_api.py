@@ -7,12 +7,12 @@ import probes
 import pytest
 import route_probes
 from api_snapshot import breaks, narrowings
-from releases import RELEASES, WITH_FLOWS
+from releases import LATEST, RELEASES, WITH_BRANCHES, WITH_FLOWS
 
 FACTS = {version: release.recorded("commands") for version, release in RELEASES.items()}
 # To save time, leave out what 0.3 recorded exactly as 0.2 did.
 COMMANDS = [
-    (version, line)
+    pytest.param(version, line, marks=() if version == LATEST else pytest.mark.slow)
     for version, lines in FACTS.items()
     for line, facts in lines.items()
     if version != "0.3" or facts != FACTS["0.2"].get(line)
@@ -20,6 +20,7 @@ COMMANDS = [
 HTTP = [
     *itertools.product(RELEASES, [probes.status_page, probes.queue_owner]),
     *itertools.product(WITH_FLOWS, [route_probes.sharded_page, route_probes.metrics]),
+    *itertools.product(WITH_BRANCHES, [route_probes.search_page]),
 ]
 
 

@@ -48,6 +48,10 @@ STARTED = {
 }
 STARTED_CALLS = ["retrying", "running", "dead", "chain 1", "chain 2", "chord 0", "chord 2", "chord"]
 STARTED_CALLS += ["nested chord 2", "nested chord", "failing chord 1"]
+REVOKED = {
+    "revoked": ["PENDING", "REVOKED", "TaskRevokedError('revoked')"],
+    "revoked by stamp": ["PENDING", "REVOKED", "TaskRevokedError('revoked')"],
+}
 # The live and dead jobs of each queue. One message is not due.
 LEFT = [[1, 0], [0, 0]]
 
@@ -59,10 +63,11 @@ def project(*arguments, env=None):
     return json.loads(done.stdout)
 
 
-def test_all_work_is_finished(restored):
+def test_all_work_is_finished(release, restored):
     """Each unfinished task runs once, and each chord's body gets its header's values in order."""
-    found = project(restored("celery"), "finish", *SENT, *STARTED)
-    assert SENT | STARTED == found["tasks"]
+    expected = SENT | STARTED | (REVOKED if release.has_branches else {})
+    found = project(restored("celery"), "finish", *expected)
+    assert expected == found["tasks"]
     assert sorted(SENT_CALLS + STARTED_CALLS) == found["calls"]
     assert ["succeeded", "another"] == found["saved group"]
     assert ("{1, 2}", LEFT) == (found["pickled result"], found["left"])

@@ -80,9 +80,10 @@ def test_conformance(release, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.timeout(600)
-def test_conformance_to_0_3(tmp_path):
-    """The engine passes the properties that 0.3 added. It is that of 0.2, which runs the others."""
-    previous, release = RELEASES["0.2"], RELEASES["0.3"]
+@pytest.mark.parametrize(("old", "release"), [("0.2", "0.3"), ("0.3", "0.4")], indirect=["release"])
+def test_conformance_to_additions(old, release, tmp_path):
+    """The engine passes the properties that a release added. That of 0.2 runs the others."""
+    previous = RELEASES[old]
     assert _sources(previous) == _sources(release)
     added = set(release.recorded("properties")["ids"]) - set(previous.recorded("properties")["ids"])
     found, output = certify(release, tmp_path, "--jobs=1", *(f"--select={each}" for each in added))
@@ -95,6 +96,7 @@ def _sources(release):
         return {name: archive.read(name) for name in archive.namelist()}
 
 
+@pytest.mark.slow
 def test_property_ids(release):
     """Each property keeps its id, and belongs to no later contract than it did."""
     listed = json.loads(probes.execute("alkstore-contract list --json")[1])

@@ -152,6 +152,7 @@ async def test_signals_and_keys_are_not_taken_twice(flows):
     assert (flows.refs["unique"], True) == (ref.id, ref.duplicate)
 
 
+@pytest.mark.slow
 async def test_all_work_is_finished(flows, clock, caplog):
     """Each job ends with the right result, no earlier than it may, and repeats no saved step."""
     await _finish_what_is_free(flows)

@@ -1,4 +1,4 @@
-"""The settings, environment variables, URL options and names of release 0.3 keep their meaning."""
+"""The settings, environment variables, URL options and names of earlier releases keep working."""
 
 import json
 import os
@@ -13,7 +13,7 @@ import httpx
 import probes
 import pytest
 from peer_processes import until
-from releases import RELEASES
+from releases import LATEST, RELEASES, WITH_FLOWS
 from sqlalchemy import text
 
 import alkstore_contract
@@ -21,8 +21,9 @@ from alkstore_core import InvalidArgument, NotSupported, open_store
 from alkstore_core.worker import App
 from alkstore_localstores import LocalKv
 
-RELEASE = RELEASES["0.3"]
+RELEASE = RELEASES[LATEST]
 SETTINGS = RELEASE.recorded("settings")
+each_release = pytest.mark.parametrize("release", WITH_FLOWS, indirect=True)
 APP = """
 from alkstore_core.worker import App
 
@@ -52,11 +53,14 @@ def project(tmp_path, monkeypatch):
     sys.modules.pop("shop", None)
 
 
-def test_every_setting_has_a_check():
+@each_release
+def test_every_setting_has_a_check(release):
     """The checks name each variable and Django setting that the release's code reads."""
     tested = {*COMMANDS, "ALKSTORE_TEST_POSTGRES", "ALKSTORE_HISTORIES"}
     assert set(SETTINGS["environment"]) == tested
-    assert SETTINGS["django"] == RELEASE.recorded("django")["keys"]
+    assert set(SETTINGS["django"]) == set(RELEASE.recorded("django")["keys"])
+    for kind, names in release.recorded("settings").items():
+        assert set(names) <= set(SETTINGS[kind])
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -111,7 +115,7 @@ async def test_postgres_url(postgres_url):
     options |= {"connect_timeout": 30, "timeout": 30, "target_session_attrs": "read-write"}
     options |= {"keepalives": 1, "keepalives_idle": 60, "keepalives_interval": 60}
     options |= {"keepalives_count": 9, "tcp_user_timeout": 60_000, "min_protocol_version": "3.0"}
-    options |= {"vacuum": "false", "pgbouncer": "false", "listen_url": postgres_url}
+    options |= {"vacuum": "false", "pgbouncer": "false", "listen_url": postgres_url, "pool_size": 4}
     options |= {"schema": "shop", "currentSchema": "shop", "fallback_application_name": "till"}
     options |= {"channel_binding": "prefer", "gssencmode": "prefer", "sslsni": 1, "requiressl": 0}
     async with open_store(_with(postgres_url, options)) as store, store.transaction() as tx:
@@ -141,9 +145,10 @@ def _with(url, options):
     return f"{url}{'&' if urlsplit(url).query else '?'}{urlencode(options)}"
 
 
-def test_exception_names():
+@each_release
+def test_exception_names(release):
     """Tracebacks, traces, pickles and Celery's results name each public exception as before."""
-    expected = RELEASE.recorded("exceptions")
+    expected = release.recorded("exceptions")
     classes = {name: pkgutil.resolve_name(name) for name in expected}
     assert expected == {n: f"{each.__module__}.{each.__qualname__}" for n, each in classes.items()}
     # Unpickling imports a class by that name.
@@ -155,13 +160,14 @@ def test_django_settings_and_loggers(tmp_path):
     """Each Django setting has its effect, and the admin's routes and all logger names remain."""
     command = [sys.executable, Path(__file__).with_name("django_settings_project.py"), tmp_path]
     found = json.loads(subprocess.check_output(command, timeout=110))
-    expected = RELEASE.recorded("django")
-    assert {} == {k: lost for k, old in expected.items() if (lost := set(old) - set(found[k]))}
+    for version in WITH_FLOWS:
+        expected = RELEASES[version].recorded("django")
+        assert {} == {k: lost for k, old in expected.items() if (lost := set(old) - set(found[k]))}
 
 
 @pytest.mark.slow
 def test_health_routes(project):
-    """A worker answers `/live` and `/ready`."""
+    """A worker answers `/live`, `/ready` and `/metrics`."""
     script = Path(sys.executable).with_name("alkstore")
     command = [script, "worker", "shop:app", "--shard=main", "--health-port=0"]
     env = os.environ | {"ALKSTORE_URL": "sqlite:///new.db"}
@@ -172,6 +178,7 @@ def test_health_routes(project):
             with httpx.Client(base_url=url, trust_env=False, timeout=60) as client:
                 until(lambda: client.get("/ready").status_code == 200)
                 until(lambda: client.get("/live").status_code == 200)
+                assert "alkstore_database_up" in client.get("/metrics").text
                 assert 404 == client.get("/other").status_code
         finally:
             worker.terminate()

@@ -1,7 +1,7 @@
 """A running worker of release 0.2 and a current one share a database.
 
 Each test runs twice: with the old release as `one` and the current code as `other`, and reversed.
-The SQLite runs are repeats, because `test_compat_shared_flows.py` shares that engine with 0.3.
+The SQLite runs are repeats, because `test_compat_shared_flows.py` shares that engine with 0.4.
 """
 
 import uuid
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.slow
 )
 def peers(request):
     """Start an old and a current process on one database, and return them with their directory."""
-    with running_peers(request, RELEASES["0.2"]) as started:
+    with running_peers(request, RELEASES["0.2"], request.param) as started:
         yield started
 
 

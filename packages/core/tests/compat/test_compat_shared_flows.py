@@ -1,11 +1,11 @@
-"""A worker of release 0.3 and a current one hand work to each other on one database.
+"""A worker of release 0.3 or later and a current one hand work to each other on one database.
 
 Tests that take `pair` run twice: with the old release as `one`, and with the current code.
 """
 
 import pytest
 from peer_processes import running_peers, until
-from releases import RELEASES
+from releases import LATEST, RELEASES, WITH_FLOWS
 
 # Of the checks against 0.2, repeat the quick ones in which a job changes release.
 from test_compat_shared import (  # noqa: F401 - pytest collects them here too.
@@ -16,11 +16,17 @@ from test_compat_shared import (  # noqa: F401 - pytest collects them here too.
 
 pytestmark = pytest.mark.slow
 
+CASES = [f"postgres {version}" for version in WITH_FLOWS] + [
+    pytest.param(f"sqlite {version}", marks=() if version == LATEST else pytest.mark.repeat)
+    for version in WITH_FLOWS
+]
 
-@pytest.fixture(scope="module", params=["sqlite", "postgres"])
+
+@pytest.fixture(scope="module", params=CASES)
 def peers(request):
     """Start an old and a current process on one database, and return them with their directory."""
-    with running_peers(request, RELEASES["0.3"]) as started:
+    engine, version = request.param.split()
+    with running_peers(request, RELEASES[version], engine) as started:
         yield started
 
 

@@ -3,16 +3,17 @@
 import asyncio
 
 import pytest
-from releases import WITH_TASKS
+from releases import LATEST, WITH_TASKS
 from sample_data import NOW, known_fields
 from sample_tasks import INVOICE, KEY, LEASE, Sample, until
 
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import TaskCancelled, TaskFailed
 
-each_release = pytest.mark.parametrize("release", WITH_TASKS, indirect=True)
+VERSIONS = [pytest.param(v, marks=() if v == LATEST else pytest.mark.slow) for v in WITH_TASKS]
+each_release = pytest.mark.parametrize("release", VERSIONS, indirect=True)
 # From 0.3, a result commits with the acknowledgement.
-only_0_2 = pytest.mark.parametrize("release", ["0.2"], indirect=True)
+only_0_2 = pytest.mark.parametrize("release", VERSIONS[:1], indirect=True)
 
 
 class Recorded(Sample):

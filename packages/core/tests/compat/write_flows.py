@@ -1,4 +1,4 @@
-"""Bring the sample workflows into every state, and read that state through the 0.3 public API."""
+"""Bring the sample workflows into every state, and read that state through the public API."""
 
 import asyncio
 import dataclasses
@@ -9,7 +9,8 @@ from sample_flows import EARLY, MIDNIGHT, RUNNING, UNSEEN, WAIT
 from alkstore_core.fleet import Fleet
 
 
-async def _enqueue(flows, jobs, pause=0):
+async def enqueue(flows, jobs, pause=0):
+    """Enqueue jobs `pause` seconds apart, and return their refs by label."""
     refs = {}
     for label, (task, plan, given) in jobs.items():
         options = dict(given)
@@ -26,11 +27,11 @@ async def before_the_kill(flows, clock, stall):
     `stall` must stop the worker from resuming workflows and groups.
     """
     fleet, tick = Fleet(flows.store), flows.tasks["tick"]
-    refs = await _enqueue(flows, EARLY, pause=1)
+    refs = await enqueue(flows, EARLY, pause=1)
     # The commands in `commands.json` expect these to be jobs 2 and 3.
     first = dict(list(RUNNING.items())[:2])
     await fleet.pause("flow")
-    refs |= await _enqueue(flows, first)
+    refs |= await enqueue(flows, first)
     await tick.bind("each").schedule("each", every=WAIT, catch_up=10)
     await tick.using(queue="urgent", headers=HEADERS).bind("latest").schedule("latest", every=WAIT)
     nightly = tick.using(group="nightly", unique_key="nightly").bind("nightly")
@@ -40,14 +41,14 @@ async def before_the_kill(flows, clock, stall):
     await clock.advance(MIDNIGHT - clock.now())
     await fleet.pause("bulk")
     await fleet.resume("flow")
-    refs |= await _enqueue(flows, {k: v for k, v in RUNNING.items() if k not in first}, pause=0.2)
+    refs |= await enqueue(flows, {k: v for k, v in RUNNING.items() if k not in first}, pause=0.2)
     await asyncio.sleep(3)
     for label in ("after a signal", "signalled early", "dead at a step", "blocking"):
         await fleet.signal(refs[label], "signal", "öld")
     await flows.app.ref((await fleet.workflow(refs["at a gather"])).children[2].ref).cancel()
     await fleet.pause("alert")
     await asyncio.sleep(2)
-    refs |= await _enqueue(flows, {"alert pending": ("fragile", "fail", {})}, pause=2)
+    refs |= await enqueue(flows, {"alert pending": ("fragile", "fail", {})}, pause=2)
     stall()
     flows.gate.set()
     await asyncio.sleep(2)
@@ -57,12 +58,12 @@ async def before_the_kill(flows, clock, stall):
 async def after_the_kill(flows, clock, refs):
     """Write what no worker has seen, and add its refs."""
     fleet, fragile = Fleet(flows.store), flows.store.queue("fragile")
-    refs |= await _enqueue(flows, {"unreported": ("fragile", "step", {})})
+    refs |= await enqueue(flows, {"unreported": ("fragile", "step", {})})
     await (await fragile.claim_one("supervisor")).fail("the process died")
-    refs |= await _enqueue(flows, {"expired": ("fragile", "step", {"expires": 1})})
+    refs |= await enqueue(flows, {"expired": ("fragile", "step", {"expires": 1})})
     await clock.advance(3)
     await fragile.sweep_expired()
-    refs |= await _enqueue(flows, UNSEEN)
+    refs |= await enqueue(flows, UNSEEN)
     refs["mail 4"] = (await flows.app.send("letter", {"label": "mail 4", "plan": "step"})).id
     for label in ("signalled unnoticed", "signalled before its start"):
         await fleet.signal(refs[label], "signal", "öld")
@@ -75,6 +76,11 @@ async def read(flows, refs):
     for label, ref in refs.items():
         status = dataclasses.asdict(await flows.app.ref(ref).status())
         found[label] = status | {"workflow": await fleet.workflow(ref)}
+        if hasattr(fleet, "timeline") and (details := await fleet.task_job(ref)):  # From 0.4.
+            # The wording of a reason may change.
+            reason = details.waiting_for and as_json(details.waiting_for) | {"text": None}
+            found[label] |= {"reason": reason, "kept": details.kept}
+            found[label]["timeline"] = await fleet.timeline(ref)
     found["app schedules"] = [dataclasses.asdict(each) for each in await flows.app.schedules()]
     found["fleet paused"] = await fleet.paused()
     found["fleet tasks"] = [[each.name, each.queue] for each in await fleet.tasks()]

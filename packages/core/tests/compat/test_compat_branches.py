@@ -1,0 +1,128 @@
+"""The branching workflows, finished jobs and paused schedules of a killed worker are continued.
+
+`sample_branches.py` has the workflows and their results. In a result, `:old` marks a value that the
+recorded release saved, and `:new` one that the current code computed.
+"""
+
+import re
+
+import pytest
+from releases import WITH_BRANCHES
+from sample_branches import BRANCHING, Branches
+from sample_data import HEADERS, known_fields
+from sample_flows import MIDNIGHT, WAIT, eventually
+from write_branches import read
+
+from alkstore_core import ManualClock, decode_payload, open_store
+from alkstore_core.fleet import Fleet
+
+pytestmark = pytest.mark.parametrize("release", WITH_BRANCHES, indirect=True)
+
+AT_ONCE = ("at signal", "at fail", "unnoticed", "before its signal", "reminded")
+"""The label suffixes of the workflows that can finish while the recorded waits last."""
+
+
+@pytest.fixture
+def clock():
+    """Return a clock at the time of the recording."""
+    return ManualClock(MIDNIGHT)
+
+
+@pytest.fixture
+async def flows(clock, restored):
+    """Return the sample workflows on an open copy of the recorded database."""
+    async with open_store(restored("branches"), clock=clock) as store:
+        yield Branches(store)
+
+
+@pytest.fixture
+def refs(release, engine):
+    """Return the ids of the recorded jobs by label."""
+    return release.recorded(f"{engine}_branches")["refs"]
+
+
+async def outcomes(flows, clock, refs):
+    """Wait until jobs have finished, and return the result or error of each by label."""
+    found = {}
+
+    async def unfinished():
+        for label in refs.keys() - found.keys():
+            ref = flows.app.ref(refs[label])
+            if (status := await ref.status()).finished:
+                succeeded = status.state == "succeeded"
+                found[label] = await ref.result(30) if succeeded else status.last_error
+        return refs.keys() - found.keys()
+
+    await eventually(clock, unfinished, set())
+    return found
+
+
+async def test_state_reads_the_same(release, engine, flows, refs):
+    """Checkpoints, waits, timelines, finished jobs, searches and schedules are unchanged."""
+    expected = release.recorded(f"{engine}_branches")
+    assert expected == known_fields({"refs": refs} | await read(flows, refs), expected)
+
+
+@pytest.mark.slow
+async def test_branches_are_finished(flows, refs, clock):
+    """Each workflow survives the deploy's replay, keeps its order and repeats no saved step."""
+    fleet = Fleet(flows.store)
+    # A deploy ends neither the killed worker's claims nor the delay before a retry.
+    free = {label for label, (plan, _) in BRANCHING.items() if not re.search("hang|retry", plan)}
+    at_once = {label: refs[label] for label in BRANCHING if label.endswith(AT_ONCE)}
+
+    async def not_replayed():
+        return free - flows.replayed
+
+    assert 3 == (await fleet.redrive_matching(task="branching")).done
+    async with flows.working():
+        await eventually(clock, not_replayed, set())
+        for label, (_, result) in BRANCHING.items():
+            if "nëw" in result:
+                assert await fleet.signal(refs[label], "signal", "nëw"), label
+        await outcomes(flows, clock, at_once)
+    succeeded = await fleet.search(task="branching", state="succeeded")
+    assert {*at_once.values(), refs["finished workflow"]} == {job.ref for job in succeeded}
+
+    await clock.advance(2 * WAIT)
+    async with flows.working():
+        found = await outcomes(flows, clock, {label: refs[label] for label in BRANCHING})
+    assert {label: result for label, (_, result) in BRANCHING.items()} == found
+    steps = [(label, name) for label in found for name in re.findall(r"(\w+):new", found[label])]
+    # A cancelled branch finishes the step that it has begun, but does not get its value.
+    steps.append(("loser in a step", "hang"))
+    assert sorted(steps) == sorted(flows.effects)
+    booked = [decode_payload(job.payload) for job in await flows.store.queue("ledger").jobs()]
+    assert sorted(label for label in found if "transaction" in found[label]) == sorted(booked)
+
+
+async def test_rerun(flows, refs, clock):
+    """A finished or dead job runs again from its start, with its arguments and options."""
+    fleet = Fleet(flows.store)
+    expected = {"succeeded": "step:new", "cancelled": "step:new", "dead": "fail:new"}
+    expected["finished workflow"] = "a:new b:new"
+    again = {label: await fleet.rerun(refs[label]) for label in expected}
+    # The copy holds the unique key.
+    assert again["succeeded"] == await fleet.rerun(refs["succeeded"])
+    async with flows.working():
+        assert expected == await outcomes(flows, clock, again)
+    kept = (await fleet.task_job(again["succeeded"])).kept
+    assert ("urgent", 3, HEADERS) == (kept.queue, kept.priority, kept.headers)
+
+
+async def test_paused_schedules(flows, clock):
+    """Paused schedules fire only once they are resumed, and then catch up as they were saved."""
+    fleet = Fleet(flows.store)
+
+    async def ticks():
+        return sorted((label, seconds // WAIT) for label, seconds, _, _ in flows.ticks)
+
+    for task in ("branching", "flow"):
+        await fleet.pause(task)
+    await clock.advance(3 * WAIT)
+    async with flows.working():
+        await eventually(clock, ticks, [("resumed", 3)])
+        for name in ("paused", "periodic"):
+            assert await fleet.resume_schedule(name)
+        caught_up = [("paused", 2), ("paused", 3), ("periodic", 3), ("resumed", 3)]
+        await eventually(clock, ticks, caught_up)
