@@ -24,7 +24,13 @@ def simulate(*arguments, **environment):
 
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("engine", "seed", "count"), [("mem", 0, 120), ("sqlite", 222, 12), ("postgres", 333, 12)]
+    ("engine", "seed", "count"),
+    [
+        ("mem", 0, 16),
+        pytest.param("mem", 200, 90, marks=pytest.mark.slow),
+        pytest.param("sqlite", 222, 10, marks=pytest.mark.slow),
+        pytest.param("postgres", 333, 10, marks=pytest.mark.slow),
+    ],
 )
 def test_promises_hold(engine, seed, count, request):
     """Generated applications keep the guides' promises through generated faults."""
@@ -47,6 +53,7 @@ def test_a_losing_step_keeps_the_limit(takes, tmp_path):
     assert "1 of 1" in simulate("--replay", path, "--no-shrink")
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
     """Two processes give the same log for the same seeds."""

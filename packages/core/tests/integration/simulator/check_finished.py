@@ -26,12 +26,19 @@ def check_finished(history):
     for job in history.jobs.values():
         rows = [row for row in history.kept if row["ref"] == job.id]
         has_ended = job.state not in {"dead", "live"} and (job.runs or job.enqueue.answer)
-        if len(rows) != bool(has_ended and history.scenario.get("keeps")):
+        if len(rows) != bool(has_ended and history.scenario.get("keeps") and not job.is_deleted):
             yield "kept", f"{job} is {job.state}, and was kept {len(rows)} times"
         for row in rows:
             if row["state"] == "cancelled":
                 is_explained = history.may_be_cancelled(job)
             else:
                 is_explained = any(run.ending == "returned" for run in job.runs)
+                last = history.claims[job.id][-1].row
+                is_explained &= (row["attempts"], row["worker"], row["priority"], row["error"]) == (
+                    last.attempts,
+                    last.worker_id,
+                    last.priority,
+                    last.last_error,
+                )
             if not is_explained or (row["state"], row["task"]) != (job.state, job.task):
                 yield "kept", f"{job} is {job.state}, but kept as {row['state']} {row['task']}"

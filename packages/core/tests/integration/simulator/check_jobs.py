@@ -7,7 +7,7 @@ import itertools
 import math
 from collections import Counter
 
-from .model import RETRY_DELAY_S, Model, find, walk
+from .model import RETRY_DELAY_S, Model, walk
 
 _LOST_CLAIM = ("max attempts exceeded", "ClaimLost", "claim")
 
@@ -24,6 +24,7 @@ def check_jobs(history):
             _queues,
             _cancellation,
             _alerts,
+            _waiters,
         ):
             yield from check(history, job)
     yield from _ledger(history)
@@ -41,9 +42,9 @@ def _ending(history, job):
             )
         return
     returned = [run.value for run in job.runs if run.ending == "returned"]
-    if job.state in {"dead", "live"} or history.may_be_cancelled(job):
+    if job.state in {"dead", "live"} or job.is_deleted or history.may_be_cancelled(job):
         return
-    if job.key != job.task and not job.enqueue and job.state == "unknown":
+    if job.root and job.state == "unknown":
         return  # A redrive of its parent replaces a dead child.
     if job.state not in {"succeeded", "unknown"} or not returned:
         yield "lost", f"{job} is {job.state}, and {len(returned)} runs returned"
@@ -62,7 +63,7 @@ def _deaths(history, job):
         is_scripted = any(
             text in error for text in ("scripted", "child", "sub-exception", "in time")
         )
-        is_troubled = any(each.began < at for each in history.troubles)
+        is_troubled = history.was_touched(job, before=at)
         if not (
             (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
@@ -100,13 +101,12 @@ def _attempts(history, job):
             yield "attempts", f"{job} got attempt {later.attempt} of {limit}"
         is_free = run.ending == "suspended" and not (run.is_disturbed or later.is_disturbed)
         # A claim that commits without an answer uses an attempt too.
-        if is_free and later.attempt > run.attempt and history.is_calm(run.ended, later.began):
+        if (
+            is_free
+            and later.attempt > run.attempt
+            and not history.was_touched(job, run.ended, later.began)
+        ):
             yield "attempts", f"{job} used an attempt by waiting"
-    if job.state == "dead" and job.runs and job.runs[-1].calls and "scripted" in job.error:
-        run, call = job.runs[-1], job.runs[-1].calls[-1]
-        is_work = find(history.body(job), call.name)["do"] in {"work", "once"}
-        if is_work and call.outcome in {"error", "retry"} and run.attempt < limit:
-            yield "attempts", f"{job} died at attempt {run.attempt} of {limit}"
 
 
 def _times(history, job):
@@ -115,7 +115,7 @@ def _times(history, job):
         due = job.enqueue.value + job.options.get("delay", 0)
         if "delay" in job.options and job.runs[0].wall < due:
             yield "early", f"{job} started {due - job.runs[0].wall:.1f} s before its delay ended"
-    if job.enqueue and "expires" in job.options and not history.jumps:
+    if job.enqueue and "expires" in job.options and not history.went_back:
         deadline = job.enqueue.ended + job.options["expires"] + 2
         for run in job.runs:
             if run.began > deadline and not (run.is_disturbed or job.was_redriven(0, run.began)):
@@ -141,8 +141,16 @@ def _queues(history, job):
 def _cancellation(history, job):
     """A job that was cancelled does not start again."""
     for cancel in job.cancels:
+        is_live = any(
+            run.began < cancel.began and cancel.ended < run.ended and run.claim.is_saved
+            for run in job.runs
+        )
+        if is_live and cancel.answer is False:
+            yield "cancellation", f"{job} was running, but could not be cancelled"
         for run in job.runs if cancel.answer else ():
-            is_late = run.began > cancel.ended + 1 and history.is_calm(cancel.began, run.began)
+            is_late = run.began > cancel.ended + 1 and history.is_calm(
+                cancel.began, run.began, run.worker
+            )
             if is_late and not job.was_redriven(cancel.began, run.began):
                 yield "cancellation", f"{job} started after it was cancelled"
 
@@ -154,8 +162,19 @@ def _alerts(history, job):
     is_dead = job.state == "dead"
     least = is_dead + sum("scripted" in each.answer for each in job.redrives)
     most = is_dead + len(job.redrives)
-    if len(job.alerts) > most or len(job.alerts) < (least if not history.troubles else is_dead):
+    if len(job.alerts) > most or len(job.alerts) < (least):
         yield "on_dead", f"{job} died {most} times, and had {len(job.alerts)} alerts"
+
+
+def _waiters(history, job):
+    """A caller of `result` learns of the job's end at once, and not before."""
+    ends = [run.claim for run in job.runs if run.claim.action in {"ack", "dead"}]
+    is_kept = history.options(job).get("keep_result", True)
+    if job.awaited and ends and is_kept and not (history.was_touched(job) or job.has_hung):
+        late = job.awaited.ended - ends[0].settled
+        is_wrong = ends[0].action != job.awaited.answer or not 0 < late < 0.5
+        if is_wrong and not (job.was_redriven(0, ends[0].settled + 0.5) or job.cancels):
+            yield "result", f"the caller of {job} saw {job.awaited.answer} after {late:.2f} s"
 
 
 def _ledger(history):
@@ -197,5 +216,5 @@ def _pauses(history):
             queue = history.options(job).get("queue") if job.task != "report" else None
             for run in job.runs if name in {job.task, queue} else ():
                 is_inside = pause.ended + 1 < run.began < resume.began
-                if is_inside and history.is_calm(pause.began, run.began):
+                if is_inside and history.is_calm(pause.began, run.began, run.worker):
                     yield "pause", f"{job} started while {name} was paused"

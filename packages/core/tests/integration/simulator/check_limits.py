@@ -7,13 +7,10 @@ import math
 from collections import defaultdict
 from typing import NamedTuple
 
-PROMPT_S = 12
-"""How long an idle worker may take to start a job that is free to run."""
+from .model import RATES
 
 LIMITS = {"lock", "unique_key", "rate_limit", "global_concurrency", "group_rate_limit"}
 """The options that can hold a job back for a time that the checks do not compute."""
-
-_RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
 
 
 class _Stay(NamedTuple):
@@ -89,15 +86,18 @@ def _rates(history):
     starts = defaultdict(list)
     for run, options in _sound_runs(history):
         if "rate_limit" in options:
-            starts[run.job.task, options["rate_limit"]].append(run.began)
+            starts[run.job.task, options["rate_limit"]].append(run)
         if "group_rate_limit" in options and "group" in options:
-            starts[options["group"], options["group_rate_limit"]].append(run.began)
-    for (name, rate), times in starts.items():
-        count, period = _RATES[rate]
-        times.sort()
-        for first, last in zip(times, times[count:], strict=False):
-            if last - first < period - 0.25 and history.is_calm(first, last):
-                yield "rate limit", f"{name} had {count + 1} starts in {last - first:.2f} s"
+            starts[options["group"], options["group_rate_limit"]].append(run)
+    for (name, rate), runs in starts.items():
+        count, period = RATES[rate]
+        runs.sort(key=lambda run: run.began)
+        for index, last in enumerate(runs[count:]):
+            some = runs[index : index + count + 1]
+            seconds = last.began - some[0].began
+            is_calm = all(history.is_calm(r.claim.began, last.began, r.worker) for r in some)
+            if seconds < period - 0.05 and is_calm:
+                yield "rate limit", f"{name} had {count + 1} starts in {seconds:.2f} s"
 
 
 def _group_order(stays):
@@ -127,7 +127,7 @@ def _unique_keys(history, stays):
             runs = holder.sound_runs
             if holder.job.options.get("unique_until") == "started":
                 runs = [run for run in runs if run is holder.runs[0] and run.attempt == 1]
-                runs = [run for run in runs if history.is_calm(holder.entry.began, run.began)]
+                runs = [run for run in runs if not history.was_touched(run.job, 0, run.began)]
             is_live = any(run.began > stay.entry.ended + 1 for run in runs)
             if holder.entry.ended < stay.entry.began and is_live:
                 yield "unique key", f"{stay.job} was enqueued while {holder.job} held the key"
@@ -138,7 +138,7 @@ def _unique_keys(history, stays):
         elif any(
             run.ending == "returned" and not run.is_disturbed and run.busy_until + 1 < request.began
             for run in job.runs
-            if history.is_calm(run.began, request.began)
+            if history.is_sound(run.claim)
         ):
             yield "unique key", f"{job} held its key after it had succeeded"
 
@@ -170,18 +170,17 @@ def _free_since(history, stay, stays):
 
 
 def _turns(history, stays):
-    """A job that is free to run starts soon, and before the newer jobs of its queue."""
-    runs = [run for job in history.jobs.values() for run in job.runs]
-    for stay in stays if not history.pauses else ():
+    """A job that is free to run starts before the newer jobs of its queue."""
+    for stay in stays:
         if not stay.runs or (since := _free_since(history, stay, stays)) is None:
             continue
         job, began = stay.job, stay.runs[0].began
-        if not history.is_calm(0, began) or any(w.ended < began for w in {r.worker for r in runs}):
-            continue
-        if began - since > PROMPT_S and not any(
-            since < r.busy_until and r.began < began for r in runs
+        if (
+            not history.is_calm(since - 6, began)
+            or history.claims[job.id][0].run is None
+            or history.was_touched(job)
         ):
-            yield "stalled", f"{job} started {began - since:.0f} s after it was free to run"
+            continue
         for other in stays:
             is_alike = other.job.task == job.task and all(
                 other.job.options.get(name) == job.options.get(name)

@@ -26,13 +26,18 @@ def _step(workflow, name, seen, _run):
     if not seen.failed:
         values = [call.value for call in calls if call.outcome == "ok"]
         return seen.value not in values and f"it returned {values}"
-    troubles = workflow.history.troubles
-    if node["do"] == "transaction" and troubles:
+    is_touched = workflow.history.was_touched(job, before=seen.at)
+    if node["do"] == "transaction" and is_touched:
         return None  # The failure of a transaction's own statements uses an attempt.
     fatal = {"fail", "other"} if options.get("retry_on") else {"fail"}
     failed = [call.outcome for call in calls if call.outcome not in {"ok", "snooze"}]
     limit = options.get("max_attempts", 3)
-    may_repeat = troubles or "timeout" in options or job.cancels or job.was_redriven(0, seen.at)
+    may_repeat = (
+        is_touched
+        or any(call.run.is_disturbed for call in calls)
+        or job.cancels
+        or job.was_redriven(0, seen.at)
+    )
     if (len(failed) < limit and not fatal & set(failed)) or (
         len(failed) > limit and not may_repeat
     ):
@@ -92,7 +97,7 @@ def _children(workflow, name, seen, _run):
 def _may_fail(workflow, jobs, task):
     history = workflow.history
     return (
-        history.troubles
+        workflow.has_troubled_child(task)
         or "timeout" in history.scenario["tasks"][task].get("options", {})
         or history.may_be_cancelled(workflow.job)
         or any(job.cancels or any(run.ending == "raised" for run in job.runs) for job in jobs)

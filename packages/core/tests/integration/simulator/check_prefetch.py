@@ -24,6 +24,23 @@ def check_prefetch(history):
                 yield from _starts(history, job, claim)
                 yield from _returns(history, job, claim, later)
     yield from _order(history, prefetched)
+    yield from _begins(history)
+
+
+def _begins(history):
+    """A worker with a backlog prefetches soon after 32 quick jobs in a row."""
+    for worker in history.workers if history.scenario.get("prefetch", True) else ():
+        streak = 0
+        for claim in (each for each in history.all_claims if each.worker is worker):
+            run = claim.run
+            is_quick = claim.task == "quick" and run and claim.settled - claim.began < QUICK_S / 2
+            qualifies = is_quick and claim.row.attempts == 1 and not run.job.options
+            streak = streak + 1 if qualifies and not claim.is_ahead else 0
+            if streak == 48 and history.is_calm(claim.began - 2, claim.began, worker):
+                yield (
+                    "prefetch begins",
+                    f"{worker} has not prefetched at {claim.began - 1000:.2f} s",
+                )
 
 
 def _margin(history, round_trips):

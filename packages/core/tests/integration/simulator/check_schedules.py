@@ -4,6 +4,8 @@ import itertools
 import math
 from collections import Counter
 
+from alkstore_core.worker._tasks.scheduling.committing import LEASE_S
+
 from .events import timetable_of
 
 RESUME_S = 68
@@ -15,16 +17,17 @@ def check_schedules(history):
     options = history.scenario["tasks"].get("tick", {}).get("options", {})
     if options.keys() & {"every", "cron"}:
         yield from _Schedule(history, "tick").check([(1000, history.ended, timetable_of(options))])
-    changes = history.schedules
-    spans = [(a.ended, b.began, a.value) for a, b in itertools.pairwise(changes) if a.value]
-    yield from _Schedule(history, "report").check(spans)
+    for name in sorted({each.name for each in history.schedules}):
+        changes = [each for each in history.schedules if each.name == name]
+        spans = [(a.ended, b.began, a.value) for a, b in itertools.pairwise(changes) if a.value]
+        yield from _Schedule(history, name).check(spans)
 
 
 class _Schedule:
     def __init__(self, history, name):
         self._history = history
         self._name = name
-        jobs = [job for job in history.jobs.values() if job.task == name and job.scheduled_at]
+        jobs = [job for job in history.jobs.values() if job.key == name and job.scheduled_at]
         # An extra run is scheduled at the time of the request.
         extra = [each for each in history.extra_runs if each.name == name]
         self._jobs = [
@@ -35,7 +38,7 @@ class _Schedule:
                 for each in extra
             )
         ]
-        self._has_extra = bool(extra)
+        self._times = {job.scheduled_at for job in jobs}
 
     def _wall(self, at):
         return self._history.wall_at(at)
@@ -54,27 +57,60 @@ class _Schedule:
                 self._wall(began - 5) < job.scheduled_at <= self._wall(ended + 5)
                 for began, ended, _ in spans
             )
-            if not (is_due or history.jumps or history.troubles):
+            if not (is_due or history.went_back):
                 yield "schedule times", f"{job} ran for a time at which it had no schedule"
         for began, ended, timetable in spans:
+            yield from self._lateness(began, ended)
             yield from self._gaps(began, ended, timetable)
             yield from self._pauses(timetable, len(spans))
         if len(spans) == 1 and spans[0][2].get("overlap") is False:
             yield from self._overlaps()
 
+    def _lateness(self, began, ended):
+        """A job is enqueued within a second of its time, unless it catches up."""
+        for job in self._jobs if not self._history.went_back else ():
+            row, due = self._history.claims[job.id][0].row, job.scheduled_at
+            at = began + due - self._wall(began)
+            is_due = began + 1 < at < ended and abs(self._wall(at) - due) < 0.1
+            if is_due and self._is_settled(at) and row.created_at > due + 1:
+                yield "schedule late", f"{job} was enqueued {row.created_at - due} s late"
+
+    def _is_settled(self, at):
+        """Return whether nothing kept the schedule from firing at a time."""
+        history = self._history
+        # After a fault, a schedule may wait for the lease of its former worker.
+        spans = [(each.began - 3, each.recovered + LEASE_S) for each in history.troubles]
+        spans += [(when, when + RESUME_S) for when, _ in history.jumps]
+        spans += [(when - 1, when + 1) for when in history.stops]
+        spans += [
+            (a.began - 2, b.ended + 2) for _, name, a, b in history.pauses if name == self._name
+        ]
+        queue = history.task_options("tick").get("queue")
+        return not any(start < at < end for start, end in spans) and any(
+            each.began + 1 < at < each.ended and (self._name != "tick" or each.serves(queue))
+            for each in history.workers
+        )
+
+    def _is_live(self, at):
+        return any(
+            row["queue"].startswith(self._name[:4])
+            for when, rows in self._history.snapshots
+            if abs(when - at) < 1.3
+            for row in rows.values()
+        )
+
     def _gaps(self, began, ended, timetable):
         """No occurrence is missed in calm times, also after the clock was corrected."""
         history, period = self._history, 60 if "cron" in timetable else 3
-        if timetable.get("overlap") is False or self._has_extra or history.pauses:
-            return
-        # After a fault or a restart, a schedule may wait for the lease of its former worker.
-        unsettled = [(each.began - 3, each.ended + RESUME_S) for each in history.troubles]
-        unsettled += [(at - 3, at + 15) for at in history.stops]
-        fired = history.occurrences[self._name] | {job.scheduled_at for job in self._jobs}
+        fired = history.occurrences[self._name] | self._times
         for at in range(math.ceil(began) + 2, int(min(ended, history.ended)) - 2):
             wall = int(self._wall(at))
-            is_due = not wall % period and not any(start < at < end for start, end in unsettled)
-            if is_due and wall not in fired:
+            is_due = not wall % period and self._is_settled(at)
+            if (
+                is_due
+                and wall not in fired
+                and (timetable.get("overlap", True) or not self._is_live(at))
+            ):
                 yield "schedule gap", f"{self._name} did not run for {wall}, at {at - 1000} s"
 
     def _pauses(self, timetable, versions):

@@ -3,9 +3,8 @@
 import itertools
 import math
 
-from .check_limits import LIMITS, PROMPT_S
 from .check_outcomes import outcomes
-from .model import Model, enclosing, signal_of, walk
+from .model import Model, enclosing, walk
 from .workflow import Workflow, has_failure
 
 _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
@@ -14,7 +13,7 @@ _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
 def check_workflows(history):
     """Run this module's checks."""
     checks = (_agreement, _effects, _abandoned_branches, _lost_races, outcomes, _meaning)
-    checks += (_endings, _redrives, _needless_runs, _resumption, _signals)
+    checks += (_endings, _redrives, _needless_runs, _signals)
     for job in history.jobs.values():
         workflow = Workflow(history, job)
         for check in checks:
@@ -158,8 +157,10 @@ def _redrives(workflow):
 def _may_fail_anew(workflow, name, since):
     kind = workflow.node(name)["do"]
     times = [call.began for call in workflow.calls if call.name == name]
-    if kind != "step":
-        times += [each.ended for each in workflow.history.troubles]
+    if kind == "transaction" and workflow.history.was_touched(workflow.job, since):
+        return True
+    if kind == "children" and workflow.has_troubled_child():
+        return True
     if kind == "children":
         children = workflow.children(name)
         times += [each.began for child in children for each in (*child.runs, *child.cancels)]
@@ -172,32 +173,23 @@ def _needless_runs(workflow):
     """Nothing wakes a waiting job without a reason, not even a deploy of other code."""
     job = workflow.job
     is_changed = any("only" in node for node, _ in walk(workflow.body))
-    if job.signals or job.hurried or workflow.history.troubles or is_changed:
+    if (
+        job.signals
+        or job.hurried
+        or workflow.history.was_touched(job)
+        or workflow.history.went_back
+        or is_changed
+    ):
         return
     for run, later in itertools.pairwise(job.runs):
         is_same = run.waits == later.waits and run.seen.keys() == later.seen.keys()
-        is_idle = not later.calls and not any("children" in name for name in run.waits)
+        is_idle = not later.calls and not any(
+            "children" in name and (name not in run.parked or len(run.waits) > 1)
+            for name in run.waits
+        )
         is_idle &= not job.was_redriven(run.began, later.began)
         if run.ending == later.ending == "suspended" and is_same and is_idle:
             yield "needless run", f"{job} ran only to wait at {run.waits} again"
-
-
-def _resumption(workflow):
-    """A signal resumes its job at once if a worker is free."""
-    job, history = workflow.job, workflow.history
-    was_restarted = any(at < history.ended for at in history.stops)
-    if workflow.options.keys() & LIMITS or history.pauses or was_restarted:
-        return
-    runs = [run for each in history.jobs.values() for run in each.runs]
-    for run, later in itertools.pairwise(job.runs):
-        awaited = [signal_of(workflow.node(name), name) for name in run.waits]
-        for signal in itertools.chain(*map(workflow.accepted, awaited)):
-            since = max(signal.ended, run.busy_until)
-            is_late = run.ending == "suspended" and later.began > since + PROMPT_S
-            is_late &= not job.was_redriven(run.began, later.began)
-            is_busy = any(since < each.busy_until and each.began < later.began for each in runs)
-            if is_late and not is_busy and history.is_calm(0, later.began):
-                yield "stalled", f"{job} resumed {later.began - since:.0f} s after its signal"
 
 
 def _signals(workflow):
@@ -209,7 +201,7 @@ def _signals(workflow):
         has_ended = any(
             run.ending == "returned" and run.busy_until + 1 < signal.began
             for run in runs
-            if history.is_calm(run.began, signal.began)
+            if history.is_sound(run.claim)
         )
         if signal.answer and (has_ended or len(accepted) > 1):
             yield "signal", f"{job} accepted {signal.name} twice, or after it had ended"
@@ -218,6 +210,6 @@ def _signals(workflow):
                 seen.failed for seen, _ in workflow.seen.get(signal.name, ())
             )
             if any(run.began > signal.ended for run in runs) and not (
-                is_closed or history.troubles
+                is_closed or history.was_touched(job, before=signal.ended)
             ):
                 yield "signal", f"{job} refused {signal.name}"

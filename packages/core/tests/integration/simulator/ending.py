@@ -7,7 +7,7 @@ from alkstore_core._state.keys import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
 from .check_finished import check_not_kept_early
-from .history import Trouble
+from .check_reports import check_statistics, check_workers
 from .model import LONG_S, find, signal_of
 from .probe import LEDGER
 
@@ -26,14 +26,15 @@ async def finish(world, events):
     for queue in ("mail", None):
         if not any(worker.serves(queue) for worker in world.workers):
             world.start_worker({})
-            history.troubles.append(Trouble(None, 0, history.now()))
     history.calm_from = history.now()
     await _watch_after_correction(world)
-    if history.schedules:
-        await events.unschedule({})
+    for name in sorted({each.name for each in history.schedules}):
+        await events.unschedule({"target": name})
     await _Operator(world, events).help_jobs()
     if history.violations:
         return
+    if "max attempts exceeded" in repr(await world.stored_rows("dead_jobs")):
+        await asyncio.sleep(12)  # Give the workers time to find and log that death.
     if world.scenario.get("on_dead"):
         await _wait_for_alerts(world)
     history.ended = history.now()
@@ -62,6 +63,7 @@ class _Operator:
         while history.now() - changed_at < PATIENCE_S and not history.violations:
             await asyncio.sleep(pause)
             await check_not_kept_early(world)
+            await check_workers(world)
             live = await world.stored_jobs()
             live = {
                 ref: row for ref, row in live.items() if not row["queue"].startswith(_SCHEDULED)
@@ -93,7 +95,7 @@ class _Operator:
         for ref, row in (await self._world.stored_jobs("dead_jobs")).items():
             job = history.jobs.get(ref)
             is_due = job and job.enqueue and not job.was_redriven(history.calm_from, history.now())
-            if is_due and int(job.key[1:]) % 4 != 3:
+            if is_due and int(job.key[-1]) % 4 != 3:
                 await self._events.redrive_job(job, row)
                 found = True
         return found
@@ -153,11 +155,12 @@ async def _read_outcomes(world):
     dead = await world.stored_jobs("dead_jobs")
     live = await world.stored_jobs()
     for row in [*dead.values(), *live.values()]:
-        if at := json.loads(row["headers"]).get(SCHEDULED_HEADER):
-            history.occurrences[row["queue"].partition("@")[0]].add(int(at))
+        if at := row["headers"].get(SCHEDULED_HEADER):
+            history.occurrences[json.loads(row["payload"]).get("key", "tick")].add(int(at))
     for job in history.jobs.values():
         ref = world.client.app.ref(job.id)
-        job.state = (await ref.status()).state
+        job.status = await ref.status()
+        job.state = job.status.state
         if job.id in dead:
             job.state, job.error = "dead", dead[job.id]["last_error"]
         elif job.id in live:
@@ -174,8 +177,11 @@ async def _read_outcomes(world):
 
 async def check_leftovers(world):
     """Let every retention period pass, and check that a worker deletes all that is left."""
+    await _check_wait_records(world)
     for ref in await world.stored_jobs():
         await world.client.app.ref(ref).cancel()  # A schedule may have left a backlog.
+    if world.scenario.get("compacts"):
+        await _check_compaction(world)
     for _ in range(4):
         world.jump(400 * 86_400)
         worker = world.start_worker({"schedules": False})
@@ -187,6 +193,36 @@ async def check_leftovers(world):
         if not left:
             return
     world.history.violate("leftovers", f"the tables still hold {left}")
+
+
+async def _check_wait_records(world):
+    """Check that jobs that have simply succeeded have left no lock or place in a line."""
+    history = world.history
+    for row in await world.stored_rows("records"):
+        job = history.jobs.get(row["owner"])
+        if (
+            job
+            and job.state == "succeeded"
+            and row["key"].startswith(("waiter/", "line/", "lock/"))
+        ):
+            claim = history.claims[job.id][-1]
+            is_over = claim.settled + 1 < claim.worker.ended
+            if is_over and history.is_calm(history.claims[job.id][0].began, claim.settled + 1):
+                history.violate("leftovers", f"{job} has left {row['key']}")
+
+
+async def _check_compaction(world):
+    """Check that a worker compacts the statistics of past minutes without changing them."""
+    ended = world.loop.now()
+    world.jump(200)
+    worker = world.start_worker({"schedules": False})
+    await asyncio.sleep(4)
+    await worker.stop()
+    await check_statistics(world)
+    for row in await world.stored_rows("records"):
+        minute = row["key"].partition("/new/")[2].partition("/")[0]
+        if minute and int(minute) <= ended and row["expires_at"] > world.loop.now() + 1:
+            world.history.violate("leftovers", f"{row['key']} was not compacted")
 
 
 async def _leftovers(world):

@@ -25,6 +25,8 @@ class Database:
         self.real = real
         self.history = history
         self.hubs = []
+        self.has_changed = True
+        """Whether a job may have changed since the last snapshot."""
         self.writer = None
         """The open transaction that holds the write lock, if the engine has a single writer."""
         self._waiters = []
@@ -85,6 +87,8 @@ class FaultyEngine(Engine):
         self.traps = []
         """Lists of the writes to let pass, `"before"` or `"after"`, and a function to call then."""
         self.transactions = []
+        self.calls = []
+        """The time and method of each call."""
         self._latency = latency
         self._loop = asyncio.get_running_loop()
 
@@ -156,9 +160,11 @@ class _Session:
 
     def _forward(self, name, writes, /, *args, **kwargs):
         database, worker = self._engine.database, PROCESS.get()
+        self._engine.calls.append((database.history.now(), name))
 
         async def recorded():
             answer = await getattr(self._real, name)(*args, **kwargs)
+            database.has_changed |= writes and "record" not in name
             if worker is not None:
                 database.history.engine_called(worker, name, args, answer)
             return answer
@@ -213,6 +219,7 @@ class _Transaction(_Session):
             await database.call(method)
         finally:
             database.runner.open_transactions -= 1
+            database.has_changed = True
             database.history.transaction_ended(self._began, blocks_all=database.writer is self)
             if database.writer is self:
                 database.unlock()

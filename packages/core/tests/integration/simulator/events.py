@@ -8,9 +8,11 @@ from types import SimpleNamespace
 from alkstore_core import DatabaseError
 from alkstore_core._tx_methods import TxOps
 from alkstore_core.fleet import Fleet
+from alkstore_core.worker import ResultUnavailable, TaskCancelled, TaskFailed
 
+from .facts import Job, Request
 from .faults import Faults
-from .history import Job, Request
+from .searches import Searches
 
 
 class _RollbackError(Exception):
@@ -35,7 +37,7 @@ class _Joined(TxOps):
         return self._handle._runtime
 
 
-class Events(Faults):
+class Events(Faults, Searches):
     """Has a method for each kind of event."""
 
     async def apply(self, event):
@@ -72,6 +74,7 @@ class Events(Faults):
             if self._history.now() > began + 120:
                 answer = await work()
                 break
+        self._history.activity.append(began)
         self._history.note(f"client: {text} -> {getattr(answer, 'id', answer)}")
         return Request(began, self._history.now(), answer, **fields)
 
@@ -82,7 +85,9 @@ class Events(Faults):
         store, hold = self._world.client.store, event.get("hold", 0)
         with contextlib.suppress(_RollbackError):
             async with store.transaction() as tx:
-                answer = await work(tx)
+                answer, now = await work(tx), self._history.now()
+                if not self._world.client.engine.single_writer:
+                    self._history.transactions.append(Request(now, now + hold, value=event))
                 await asyncio.sleep(
                     min(hold, 3) if self._world.client.engine.single_writer else hold
                 )
@@ -109,7 +114,11 @@ class Events(Faults):
         if name not in client.tasks:
             return
 
+        options = options | {"headers": {"from": "app"}}
+
         async def work(tx):
+            if event.get("via") == "send":
+                return await client.app.send(name, {"key": key}, tx=tx, **options)
             if event.get("via") == "many":
                 call = client.tasks[name].using(**options).bind(key)
                 return (await client.app.enqueue_many([call], tx=tx))[0]
@@ -122,6 +131,19 @@ class Events(Faults):
         else:
             job = history.jobs.setdefault(ref.id, Job(ref.id, key, name))
             job.options, job.enqueue = options, done._replace(answer=event.get("tx") != "rollback")
+            if event.get("awaits") and job.enqueue.answer:
+                self._world.waiters.append(asyncio.create_task(self._await_result(job, ref)))
+
+    async def _await_result(self, job, ref):
+        with contextlib.suppress(TimeoutError):
+            try:
+                await ref.result(10)
+                ending = "ack"
+            except (TaskCancelled, ResultUnavailable):
+                return
+            except TaskFailed:
+                ending = "dead"
+            job.awaited = Request(job.enqueue.ended, self._history.now(), ending)
 
     async def burst(self, event):
         """Enqueue several series of jobs in one commit."""
@@ -161,20 +183,21 @@ class Events(Faults):
     async def schedule(self, event):
         if (task := self._world.client.tasks.get("report")) is None:
             return
-        call = task.using(**event.get("options", {})).bind()
+        name = event.get("target", "report0")
+        call = task.using(**event.get("options", {})).bind(name)
         timetable = timetable_of(event.get("timetable", {}))
 
         def work():
-            return self._write(event, lambda tx: call.schedule("report", tx=tx, **timetable))
+            return self._write(event, lambda tx: call.schedule(name, tx=tx, **timetable))
 
-        done = await self.request(f"schedule {timetable} {event.get('tx', '')}", work)
+        done = await self.request(f"schedule {name} {timetable} {event.get('tx', '')}", work)
         if event.get("tx") != "rollback":
-            self._history.schedules.append(done._replace(value=timetable))
+            self._history.schedules.append(done._replace(name=name, value=timetable))
 
-    async def unschedule(self, _event):
-        app = self._world.client.app
+    async def unschedule(self, event):
+        app, name = self._world.client.app, event.get("target", "report0")
         self._history.schedules.append(
-            await self.request("unschedule", lambda: app.unschedule("report"))
+            await self.request(f"unschedule {name}", lambda: app.unschedule(name), name=name)
         )
 
     # -- the operator ---------------------------------------------------------------------
@@ -196,14 +219,15 @@ class Events(Faults):
         done = await self.request(text, lambda: self._write(event, work))
         job.cancels.append(done._replace(answer=None) if event.get("tx") == "rollback" else done)
 
-    async def redrive(self, _event):
+    async def redrive(self, event):
         for ref, row in (await self._world.stored_jobs("dead_jobs")).items():
             if (job := self._history.jobs.get(ref)) and job.enqueue:
-                await self.redrive_job(job, row)
+                await self.redrive_job(job, row, repairs=not event.get("in_vain"))
 
-    async def redrive_job(self, job, row):
+    async def redrive_job(self, job, row, *, repairs=True):
         """Repair the services that a dead job needs, and redrive it."""
-        self._world.repaired.add(job.key)
+        if repairs:
+            self._world.repaired.add(job.key)
         queue = self._world.client.store.queue(row["queue"])
         text = f"redrive {job}, dead of {row['last_error']!r}"
         done = await self.request(text, lambda: queue.redrive(row["id"]))

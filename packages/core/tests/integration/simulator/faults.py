@@ -77,6 +77,18 @@ class Faults:
         for worker in self._workers(event):
             self._crash(worker)
 
+    async def crash(self, event):
+        """Kill the worker of the oldest running job, again and again."""
+        for _ in range(event.get("times", 1)):
+            for _ in range(40):
+                await asyncio.sleep(0.21)
+                runs = (run for job in self._history.jobs.values() for run in job.runs)
+                if run := next((run for run in runs if run.ended > self._history.now()), None):
+                    self._crash(run.worker)
+                    break
+            else:
+                return
+
     def _crash(self, worker):
         is_replaced = worker.is_serving
         worker.kill()
@@ -122,8 +134,6 @@ class Faults:
         world, history = self._world, self._history
         await self.calm_down()
         await asyncio.sleep(3)
-        if history.troubles:
-            return
         began, snapshots = history.now(), []
         for _ in range(2):
             world.jump(4000)
@@ -139,5 +149,5 @@ class Faults:
             job = None if row["owner"] in due else history.jobs.get(row["owner"])
             if job and snapshots[1].get(key, row) != row and "expires" not in job.options:
                 times = [began - 3, *(run.busy_until for run in job.runs)]
-                if max(times) < began - 2:
+                if max(times) < began - 2 and not history.was_touched(job):
                     history.violate("idle writes", f"{key} of the idle {job} was rewritten")

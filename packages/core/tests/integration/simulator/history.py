@@ -1,148 +1,14 @@
-"""What happened in a simulation, as the application and its operator saw it.
-
-Times are those of the monotonic clock unless their name says `wall`.
-"""
+"""What happened in a simulation, as the application and its operator saw it."""
 
 import math
 from collections import defaultdict
-from dataclasses import dataclass, field
-from typing import Any, NamedTuple
 
 from alkstore_core.headers import REF_HEADER
 
+from .facts import Claim, Trouble
+
 VISIBILITY_S = 30
-
-
-class Seen(NamedTuple):
-    """What a checkpoint gave to the function: a value, or the description of an exception."""
-
-    at: float
-    wall: float
-    failed: bool
-    value: Any
-
-
-class Request(NamedTuple):
-    """A call by the application or the operator, and its answer."""
-
-    began: float
-    ended: float
-    answer: Any = None
-    name: str = ""
-    value: Any = None
-
-
-class Trouble(NamedTuple):
-    """A time in which one worker, or all if `worker` is `None`, could not work normally."""
-
-    worker: Any
-    began: float
-    ended: float
-    is_fatal: bool = False
-    """Whether it may end any claim at once, as a kill or a clock jump does."""
-
-
-@dataclass(eq=False)
-class Claim:
-    """One claim of a job, as the database saw it."""
-
-    row: Any
-    worker: Any
-    began: float
-    is_ahead: bool
-    started: float = math.inf
-    settled: float = math.inf
-
-    @property
-    def held_until(self):
-        """When the worker started the job or ended the claim."""
-        return min(self.started, self.settled)
-
-
-@dataclass(eq=False)
-class Call:
-    """One call of a step's function, or one piece of an ordinary task's work."""
-
-    name: str
-    run: "Run"
-    began: float
-    wall: float
-    ended: float = math.inf
-    outcome: str = "interrupted"
-    """Otherwise `ok`, or the kind of error that it raised."""
-    value: Any = None
-
-
-@dataclass(eq=False)
-class Run:
-    """One call of a task's function."""
-
-    job: "Job"
-    worker: Any
-    attempt: int
-    began: float
-    wall: float
-    ended: float = math.inf
-    ending: str = "interrupted"
-    """Otherwise `returned`, `raised` or `suspended`."""
-    value: Any = None
-    entered: dict[str, tuple[float, float]] = field(default_factory=dict)
-    """The time and wall time at which it entered each checkpoint."""
-    seen: dict[str, Seen] = field(default_factory=dict)
-    calls: list[Call] = field(default_factory=list)
-    is_disturbed: bool = False
-    """Whether a fault may have cost it its claim. `History.finish` sets this."""
-
-    @property
-    def waits(self):
-        """The checkpoints that it entered and got nothing from."""
-        return [name for name in self.entered if name not in self.seen]
-
-    @property
-    def busy_until(self):
-        """When the function and all its steps had ended."""
-        return max([self.ended, *(call.ended for call in self.calls)])
-
-
-@dataclass(eq=False)
-class Job:
-    """A job that the application enqueued, or that a run has revealed."""
-
-    id: str
-    key: str
-    task: str
-    options: dict = field(default_factory=dict)
-    enqueue: Request | None = None
-    """Its answer is whether the transaction committed, and its value the wall time."""
-    root: "Job | None" = None
-    """For a child, the job that the application enqueued."""
-    scheduled_at: int | None = None
-    runs: list[Run] = field(default_factory=list)
-    redrives: list[Request] = field(default_factory=list)
-    """The answer of each is the dead job's error."""
-    cancels: list[Request] = field(default_factory=list)
-    signals: list[Request] = field(default_factory=list)
-    hurried: list[float] = field(default_factory=list)
-    alerts: set[str] = field(default_factory=set)
-    """The ids of the `on_dead` jobs that reported it."""
-    state: str = "unknown"
-    error: str = ""
-    result: Any = None
-
-    def __str__(self):
-        return f"job {self.key} of {self.task}"
-
-    @property
-    def calls(self):
-        """The calls of all its runs."""
-        return [call for run in self.runs for call in run.calls]
-
-    def was_redriven(self, after, before):
-        """Return whether the job or its root may have been redriven between two times."""
-        if self.root is not None:
-            # The parent resumes a dead child when it next reaches it, which can be much later.
-            return self.root.was_redriven(0, before)
-        return any(after < each.ended and each.began < before for each in self.redrives)
+SNAPSHOT_S = 0.25
 
 
 class History:
@@ -154,6 +20,18 @@ class History:
         self.jobs = {}
         self.claims = defaultdict(list)
         """The claims of each job, by its id."""
+        self.all_claims = []
+        self.workers = []
+        self.snapshots = []
+        """The time and the live jobs' rows by ref, every `SNAPSHOT_S`."""
+        self.first_seen = {}
+        """When each queue was first in a snapshot."""
+        self.activity = []
+        """The times of the client's requests, and of the runs and their checkpoints."""
+        self.transactions = []
+        """The client's long transactions. The value of each is its event."""
+        self.margin = 0.15 + 25 * scenario.get("latency", 0)
+        """The time for the round trips of something that happens at once."""
         self.troubles = []
         self.jumps = []
         """The time and the seconds of each jump of the wall clock."""
@@ -162,11 +40,11 @@ class History:
         self.duplicates = []
         """For each enqueue that found its unique key taken, the request and the holder's id."""
         self.schedules = []
-        """The requests that saved the task schedule, with its timetable, or removed it."""
+        """The requests that saved a task schedule, with its timetable, or removed it."""
         self.extra_runs = []
         """The requests to run a schedule now."""
         self.occurrences = defaultdict(set)
-        """By task, the scheduled times of the jobs that were still in the tables at the end."""
+        """By schedule, the scheduled times of the jobs that were still in the tables at the end."""
         self.stops = []
         """The times at which workers were told to stop."""
         self.calm_from = self.ended = math.inf
@@ -201,19 +79,29 @@ class History:
         """Record the claims that an engine call has made or ended."""
         if method in {"claim_many", "claim_ahead"}:
             for row in answer.jobs:
-                claim = Claim(row, worker, self.now(), method == "claim_ahead")
-                self.claims[ref := (row.headers or {}).get(REF_HEADER)].append(claim)
-                worker.claims[ref] = worker.claims[row.id] = claim
+                ref = row.headers[REF_HEADER]
+                claim = Claim(ref, row, worker, self.now(), method == "claim_ahead")
+                self.claims[ref].append(claim)
+                self.all_claims.append(claim)
+                worker.claims[ref] = worker.claims[row.id, row.attempts] = claim
                 if claim.is_ahead:
                     self.note(f"{worker} prefetches {self.jobs.get(ref, row.queue)}")
         for each in args[0] if method == "settle" else ():
-            if claim := worker.claims.pop(each.claim.id, None):
-                claim.settled = self.now()
+            if claim := worker.claims.pop(each.claim[:2], None):
+                claim.settled, claim.settlement = self.now(), each
+                claim.is_saved = answer == len(args[0])
 
     def transaction_ended(self, began, *, blocks_all):
         """Record that a long transaction may have held up the workers."""
         if (now := self.now()) - began > 0.5 and (blocks_all or self.troubles):
-            self.troubles.append(Trouble(None, began, now))
+            self.add_trouble(None, began, now)
+
+    def add_trouble(self, worker, began, ended, *, is_fatal=False):
+        """Record a fault. Retries back off up to 5 seconds, also from one fault to the next."""
+        own = (each for each in self.troubles if worker is None or each.worker in {None, worker})
+        since = min([began, *(each.began for each in own if each.recovered > began)])
+        recovered = ended + min(2 * (ended - since), 5) + 1
+        self.troubles.append(Trouble(worker, began, ended, recovered, is_fatal))
 
     @property
     def went_back(self):
@@ -231,12 +119,50 @@ class History:
 
     def options(self, job):
         """Return the options of a job's task, overridden by its own."""
-        return self.scenario["tasks"].get(job.task, {}).get("options", {}) | job.options
+        return self.task_options(job.task) | job.options
+
+    def task_options(self, queue):
+        """Return the options of a task, given its name or that of one of its stored queues."""
+        return self.scenario["tasks"].get(queue.partition("@")[0], {}).get("options", {})
+
+    def claim_at(self, ref, at):
+        """Return a job's latest claim at a time, or `None`."""
+        return next((each for each in reversed(self.claims[ref]) if each.began < at), None)
+
+    def transactions_on(self, row):
+        """Yield the client's transactions that may have locked a job or its unique key."""
+        for each in self.transactions:
+            key, options = each.value.get("job"), each.value.get("options", {})
+            is_rival = "unique_key" in options and row["queue"].startswith(each.value["task"])
+            if is_rival or f'"{key}'.encode() in row["payload"]:
+                yield each
+
+    def is_sound(self, claim):
+        """Return whether no fault happened to a worker while it had a claim."""
+        last = claim.run.busy_until if claim.run else claim.began
+        return self.is_calm(claim.began, min(claim.settled, last + 1) + self.margin, claim.worker)
+
+    def was_touched(self, job, after=0, before=math.inf):
+        """Return whether a fault happened during one of a job's claims between two times."""
+        claims = (c for c in self.claims[job.id] if after < c.settled and c.began < before)
+        return not all(map(self.is_sound, claims))
+
+    def may_be_suspect(self, claim):
+        """Return whether a worker may take a claimed job for the cause of a crash."""
+        row = claim.row
+        lost = {
+            each.ref for each in self.all_claims if each.began < claim.began and not each.is_saved
+        }
+        is_overdue = row.claimed_at - row.run_at > row.visibility_timeout_s
+        is_last = row.attempts >= max(row.max_attempts, 2)
+        return (claim.ref in lost and (is_last or row.attempts > 2)) or (
+            lost and is_last and is_overdue
+        )
 
     def is_calm(self, began, ended, worker=None):
         """Return whether nothing troubled a worker, or any worker, in or shortly before a time."""
         return not any(
-            each.began < ended and began < each.ended + min(2 * (each.ended - each.began), 5) + 1
+            each.began < ended and began < each.recovered
             for each in self.troubles
             if worker is None or each.worker in {None, worker}
         )
@@ -252,9 +178,11 @@ class History:
         began, ended = run.began, run.busy_until
         # A function that has returned in time has ended the job, whatever its steps do.
         counts_until = run.ended if run.ending == "returned" else ended
-        if counts_until - began >= options.get("timeout", math.inf) - 1:
+        if counts_until - began >= options.get("timeout", math.inf) - self.margin:
             return True
         near = [each for each in self.troubles if each.worker in {None, run.worker}]
+        if run.claim.is_saved:
+            near = [each for each in near if each.began < max(run.claim.settled, ended)]
         # Retries back off, so an outage can delay a write by twice its length.
         delay = sum(
             2 * (each.ended - each.began) + 0.5

@@ -35,6 +35,7 @@ class _Task(asyncio.Task):
         # A task with a fresh context still belongs to the process that starts it.
         if (context := options.get("context")) is not None and PROCESS not in context:
             context.run(PROCESS.set, PROCESS.get())
+        self.process = PROCESS.get() if context is None else context[PROCESS]
         super().__init__(coro, loop=loop, **options)
 
     def __hash__(self):

@@ -9,7 +9,16 @@ RETRY_DELAY_S = 3
 LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
+RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
 _BLOCKS = ("body", "handler", "then", "otherwise")
+
+
+def retry_delays(options, outcome, attempt):
+    """Return the least and the most whole seconds for which a failed attempt delays the next."""
+    if outcome in {"retry", "snooze"}:
+        return RETRY_DELAY_S, RETRY_DELAY_S + 1
+    most = min(options.get("backoff", 5) * 2 ** (attempt - 1), options.get("max_backoff", 3600))
+    return most // 2, most
 
 
 def in_version(nodes, version):

@@ -10,7 +10,7 @@ from uuid import UUID
 
 from alkstore_core.worker import Fail, Retry, Snooze, current_job
 
-from .history import Call, Job, Run, Seen
+from .facts import Call, Job, Run, Seen
 from .loop import PROCESS
 from .model import RETRY_DELAY_S, find
 
@@ -96,11 +96,17 @@ class Probe:
             job.root = next(roots)
         if current.scheduled_at is not None:
             job.scheduled_at = int(current.scheduled_at.timestamp())
-        self._run = Run(job, worker, current.attempt, history.now(), history.wall())
+        claim = worker.claims.get(
+            (worker.claims[job.id].row.id, current.attempt), worker.claims[job.id]
+        )
+        is_plain = history.scenario["tasks"][task].get("plain", False)
+        self._run = Run(
+            job, worker, current.attempt, history.now(), history.wall(), claim, is_plain
+        )
 
     def __enter__(self):
         self._run.job.runs.append(self._run)
-        self._worker.claims[self._current.id].started = self._run.began
+        self._run.claim.run, self._run.claim.started = self._run, self._run.began
         self._note(f"starts, attempt {self._run.attempt}")
         self._check_context()
         if earlier := _JOB.get():
@@ -132,6 +138,9 @@ class Probe:
             yield
         except Exception as error:
             self.got(name, error)
+            raise
+        except BaseException as error:
+            self._run.parked += [name] * (type(error).__name__ == "Suspended")
             raise
 
     def got(self, name, value):
@@ -225,6 +234,7 @@ class Probe:
         return self._run.job.runs
 
     def _note(self, text):
+        self._history.activity.append(self._history.now())
         self._history.note(f"{self._worker}: {self._run.job} {text}")
 
     def _check_context(self):
@@ -259,6 +269,8 @@ class Probe:
         fails, error = node.get("fails"), node.get("error", "error")
         if fails == "once" or (fails and error == "snooze"):
             is_due = not any(each.name == call.name and each.outcome == error for each in job.calls)
+        elif fails == "thrice":
+            is_due = sum(each.name == call.name and each.has_failed for each in job.calls) < 3
         else:
             is_repaired = job.key.partition("/")[0] in self._world.repaired
             is_due = fails == "always" or (fails == "broken" and not is_repaired)

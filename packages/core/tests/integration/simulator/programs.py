@@ -14,18 +14,21 @@ _NESTING_NODES = {"parallel": "parallel", "try": "catching", "loop": "loops"}
 
 
 class Programs:
-    """Draws tasks that use only the given features."""
+    """Draws tasks that use only the given features, and above all those in `focus`."""
 
-    def __init__(self, rng, features):
+    def __init__(self, rng, features, focus):
         self.rng = rng
         self.features = features
+        self.focus = focus
         self.tasks = {}
         self._numbers = itertools.count(1)
         self._room = 0
+        self._fan_outs = 1
         self._is_plain = False
 
     def has(self, feature, chance):
         """Decide whether to use a feature here."""
+        chance = max(chance, 0.6) if feature in self.focus else chance
         return feature in self.features and self.rng.random() < chance
 
     def maybe(self, feature, chance, /, **values):
@@ -36,12 +39,16 @@ class Programs:
         """Return a task. Its children are among the earlier tasks."""
         rng = self.rng
         self._is_plain = self.has("plain", 0.5)
-        is_fragile = self.features & {"kill", "freeze", "traps", "stop"} and rng.random() < 0.8
+        is_fragile = (
+            self.features & {"kill", "freeze", "traps", "stop", "crashes", "long_jobs"}
+            and rng.random() < 0.8
+        )
         options = {
             "max_attempts": rng.choice([1, 2, 2, 3]),
             "backoff": rng.choice([0, 1, 2]),
             **({"visibility_timeout": 6} if is_fragile else {}),
             **({"keep_result": None} if rng.random() < 0.2 else {}),
+            **self.maybe("retries", 0.8, max_attempts=4, max_backoff=rng.choice([2, 60])),
             **self.maybe("failures", 0.2, retry_on=True),
             **self.maybe("queues", 0.4, queue="mail"),
             **self.maybe("limits", 0.3, concurrency=1),
@@ -69,11 +76,14 @@ class Programs:
     def _failure(self, chance=0.3):
         rng = self.rng
         fails = rng.choice(["once", "broken", "broken", "always"])
+        if self.has("retries", 0.4):
+            return {"fails": "thrice", "error": rng.choice(["error", "error", "retry"])}
         error = rng.choice(["error", "error", "fail", "fail", "other", "retry", "snooze"])
         return self.maybe("failures", chance, fails=fails, error=error)
 
     def _service(self, chance=0.3):
-        return {"takes": self.rng.choice([0, 0, 0.1, 0.5, 1.5, 2.5]), **self._failure(chance)}
+        takes = 8 if self.has("long_jobs", 0.3) else self.rng.choice([0, 0, 0.1, 0.5, 1.5, 2.5])
+        return {"takes": takes, **self._failure(chance)}
 
     def _block(self, depth, length, *, risk=0.25):
         nodes = []
@@ -96,6 +106,7 @@ class Programs:
         kinds = ["step", "step", *(kind for kind in _NODES if _NODES[kind] in self.features)]
         if depth < 3 and self._room > 0:
             kinds += 2 * [kind for kind in _NESTING_NODES if _NESTING_NODES[kind] in self.features]
+        kinds += 2 * [kind for kind in kinds if (_NODES | _NESTING_NODES).get(kind) in self.focus]
         kind = rng.choice(kinds)
         if (kind == "children" and not self.tasks) or (kind == "parallel" and self._is_plain):
             kind = "step"
@@ -132,9 +143,13 @@ class Programs:
     def _children_fields(self, _block, _risk):
         rng = self.rng
         style = rng.choice(["call", "gather", "collect"])
+        tasks = rng.choices(list(self.tasks), k=1 if style == "call" else rng.randint(1, 2))
+        if "leaf" in self.tasks and style != "call" and self._fan_outs:
+            self._fan_outs -= 1
+            tasks += ["leaf"] * rng.randint(10, 16)
         return {
             "style": style,
-            "tasks": rng.choices(list(self.tasks), k=1 if style == "call" else rng.randint(1, 2)),
+            "tasks": tasks,
             "options": self.maybe("locks", 0.4, lock="l1") | self.maybe("delays", 0.3, delay=2),
         }
 

@@ -1,6 +1,7 @@
 """Generate a scenario from a seed.
 
-Each seed turns on a few features and uses those heavily, which makes rare combinations likely.
+Each seed turns on some features, and uses two of them heavily (swarm testing). That reaches states
+that an even mix of all features would make unlikely.
 Every key of a scenario has a default, and an event that refers to something missing does nothing,
 so that any part can be removed from it.
 """
@@ -22,17 +23,34 @@ FEATURES = {
     **dict.fromkeys(["cancel", "stop", "kill", "outage", "traps", "deploy"], 0.2),
     **dict.fromkeys(["freeze", "pause", "run_now", "jump", "copy"], 0.12),
     **dict.fromkeys(["jump_back", "idle"], 0.05),
-    "bursts": 0.1,
+    **dict.fromkeys(["search", "bulk", "send", "results"], 0.15),
+    **dict.fromkeys(["bursts", "fan_out", "retries", "relapses", "long_jobs"], 0.04),
+    "crashes": 0.08,
 }
-"""The share of the seeds that use each feature."""
+"""The share of the seeds that use each feature, besides those that focus on it."""
+
+_NEEDS = {
+    **dict.fromkeys(
+        ["parallel", "waits", "sleeps", "children", "loops", "values", "deploy"], ("workflows",)
+    ),
+    **dict.fromkeys(["redrive", "relapses", "on_dead", "bulk", "run_now"], ("failures",)),
+    **dict.fromkeys(["overlap", "schedule_pause"], ("schedules",)),
+    **dict.fromkeys(["groups", "locks", "limits", "priority"], ("backlog",)),
+    "fan_out": ("workflows", "children"),
+    "races": ("workflows", "parallel"),
+    "catching": ("workflows", "failures"),
+    "signal_names": ("workflows", "waits"),
+}
 
 
 def generate(seed, without=(), always=()):
     """Return the scenario of a seed, with some features turned off or on."""
     rng = random.Random(seed)
     features = {name for name, share in FEATURES.items() if rng.random() < share}
-    features = (features | set(always)) - set(without)
-    return {"seed": seed, "keeps": seed % 2 == 1, **_Generator(rng, features).scenario()}
+    focus = {*rng.sample(list(FEATURES), 2), *always}
+    focus = focus.union(*(_NEEDS.get(name, ()) for name in focus)) - set(without)
+    generator = _Generator(rng, (features | focus) - set(without), focus)
+    return {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
 
 
 class _Generator(Programs):
@@ -45,6 +63,8 @@ class _Generator(Programs):
             | self.maybe("limits", 0.3, group_rate_limit="2/3s")
             for name in ("g1", "g2")
         }
+        if "fan_out" in self.features:
+            self.tasks["leaf"] = self._leaf()
         for number in range(rng.randint(1, 3)):
             self.tasks[f"t{number}"] = self.task()
         targets = list(self.tasks)
@@ -52,8 +72,10 @@ class _Generator(Programs):
             self.tasks["tick"] = self.task(is_workflow=False)
             self.tasks["tick"]["options"] |= self._timetable()
         events = [self._enqueue(targets[-1])]
-        for _ in range(rng.randint(2, 12)):
+        for _ in range(rng.randint(2, 4 if "fan_out" in self.features else 12)):
             events += self._events(targets)
+        if "relapses" in self.features:
+            events += [{"do": "redrive", "in_vain": True, "after": 3}] * rng.randint(2, 4)
         for feature in ("deploy", "copy", "jump_back", "idle"):
             if feature in self.features:
                 event = self._pause() | getattr(self, f"_{feature}")()
@@ -79,6 +101,11 @@ class _Generator(Programs):
             scenario["prefetch"] = rng.random() < 0.9
             events[at:at] = self._burst(targets, slots, len(workers))
         return scenario
+
+    def _leaf(self):
+        """Return a short task, of which a workflow starts many."""
+        task, takes = self.task(is_workflow=False), self.rng.choice([0, 0.1, 0.5])
+        return task | {"body": [node | {"takes": takes} for node in task["body"]]}
 
     def _burst(self, targets, slots, workers):
         """Return a backlog that turns prefetching on, and events for the time that it is on."""
@@ -122,11 +149,13 @@ class _Generator(Programs):
         rng = self.rng
         kinds = ["cancel", "redrive", "stop", "kill", "outage", "traps", "traps", "freeze"]
         kinds += ["pause", "run_now", "jump", "waits", "waits", "schedules", "schedules"]
+        kinds += ["search", "bulk", "crashes"]
+        kinds += 3 * [kind for kind in kinds if kind in self.focus]
         kind = rng.choice(["enqueue", *(kind for kind in kinds if kind in self.features)])
         if kind != "enqueue" and rng.random() < 0.7:
             return [self._pause() | getattr(self, f"_{kind}_event")()]
         task = rng.choice(targets)
-        count = rng.randint(2, 4) if self.has("backlog", 0.7) else 1
+        count = rng.randint(2, 4) if self.has("backlog", 0.7) and len(self.jobs) < 8 else 1
         return [self._pause() | self._enqueue(task) for _ in range(count)]
 
     def _transaction(self):
@@ -148,7 +177,8 @@ class _Generator(Programs):
         if "group" not in options and "expires" not in options:
             options |= self.maybe("delays", 0.5, delay=rng.choice([2, 5, LONG_S]))
         event = {"do": "enqueue", "job": key, "task": task, "options": options}
-        return event | {"via": rng.choice(["enqueue"] * 4 + ["many"])} | self._transaction()
+        via = "send" if self.has("send", 0.4) else rng.choice(["enqueue"] * 4 + ["many"])
+        return event | {"via": via} | self.maybe("results", 0.5, awaits=True) | self._transaction()
 
     def _job(self):
         return {"job": self.rng.choice(list(self.jobs))} | self.maybe(
@@ -173,6 +203,30 @@ class _Generator(Programs):
 
     def _redrive_event(self):
         return {"do": "redrive"}
+
+    def _filters(self, count):
+        rng = self.rng
+        filters = {
+            "task": rng.choice(list(self.tasks)),
+            "queue": rng.choice(["mail", "bulk"]),
+            "state": rng.choice(["pending", "running", "failed", "succeeded", "cancelled"]),
+            "arguments": {"key": rng.choice(list(self.jobs))},
+            "headers": {"from": "app"},
+            "text": rng.choice(["Scripted", "j1"]),
+        }
+        return {"filters": dict(rng.sample(list(filters.items()), rng.randint(0, count)))}
+
+    def _search_event(self):
+        return {"do": "search", "limit": self.rng.choice([1, 2, 50]), **self._filters(2)}
+
+    def _bulk_event(self):
+        job, task = self.rng.choice(list(self.jobs.items()))
+        if action := self.rng.choice(["cancel", "redrive", "rerun", "delete", None]):
+            return {"do": "bulk", "action": action, "task": task, **self._filters(1)}
+        return {"do": "rerun", "job": job}
+
+    def _crashes_event(self):
+        return {"do": "crash", "times": self.rng.randint(1, 3)}
 
     def _run_now_event(self):
         return {"do": "run_now", **self._job()}
@@ -217,14 +271,15 @@ class _Generator(Programs):
         rng = self.rng
         if "report" not in self.tasks:
             self.tasks["report"] = self.task(is_workflow=False)
-        elif rng.random() < 0.7:
-            name = rng.choice(["tick", "report"])
+        elif rng.random() < 0.5:
+            name = rng.choice(["tick", "report0", "report0", "report1"])
             if self.has("schedule_pause", 0.6):
                 return {"do": "pause_schedule", "target": name, "seconds": rng.choice([4, 10])}
-            return {"do": rng.choice(["run_schedule", "unschedule"]), "target": name}
+            is_run = name == "tick" or self.coin()
+            return {"do": "run_schedule" if is_run else "unschedule", "target": name}
         options = self.maybe("queues", 0.5, queue="mail")
         event = {"do": "schedule", "timetable": self._timetable(), "options": options}
-        return event | self._transaction() | {"hold": 0}
+        return event | self._transaction() | {"hold": 0, "target": f"report{rng.randrange(3)}"}
 
     def _deploy(self):
         ending = "kill" if self.has("kill", 0.5) else "stop"

@@ -9,10 +9,14 @@ import traceback
 from pathlib import Path
 
 from . import source
+from .check_claims import check_claims
 from .check_finished import check_finished, check_not_kept_early
 from .check_jobs import check_jobs
 from .check_limits import check_limits
+from .check_logs import Recorder, check_logs
 from .check_prefetch import check_prefetch
+from .check_promptness import check_promptness
+from .check_reports import check_details, check_listed_schedules, check_statistics, check_workers
 from .check_schedules import check_schedules
 from .check_workflows import check_workflows
 from .determinism import deterministic
@@ -29,8 +33,7 @@ def simulate(scenario, runner, *, cleans_up=True):
     # Virtual time cannot end a wait for something that is not simulated.
     faulthandler.dump_traceback_later(HANG_S, exit=True)
     loop = VirtualLoop()
-    # Warnings and errors are expected, and formatting them would take most of the time.
-    logging.disable()
+    logging.root.handlers = [Recorder()]
     with deterministic(loop, scenario.get("seed", 0)), tempfile.TemporaryDirectory() as folder:
         world = World(loop, runner, Path(folder), scenario)
         history = world.history
@@ -48,16 +51,25 @@ def simulate(scenario, runner, *, cleans_up=True):
 async def _run(world, cleans_up):
     history, events = world.history, Events(world)
     world.client = await world.new_client()
+    snapshots = asyncio.create_task(world.take_snapshots())
     for options in world.scenario.get("workers") or [{}]:
         world.start_worker(options)
     for event in world.scenario.get("events", []):
         await events.apply(event)
         await check_not_kept_early(world)
+        await check_workers(world)
+        await check_listed_schedules(world)
     await finish(world, events)
+    if history.violations:
+        return
+    await asyncio.gather(snapshots, *world.waiters)
+    await events.search({})
     history.finish()
     checks = [check_workflows, check_jobs, check_limits, check_schedules, check_finished]
-    for check in (*checks, check_prefetch) if not history.violations else ():
+    for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
         history.violations += check(history)
+    for check in (check_workers, check_listed_schedules, check_details, check_statistics):
+        await check(world)
     if cleans_up and not history.violations:
         await check_leftovers(world)
 

@@ -37,6 +37,14 @@ class Workflow:
         prefix = f"{self.job.key}/{name}/{index}"
         return [job for job in self.history.jobs.values() if job.key.startswith(prefix)]
 
+    def has_troubled_child(self, task=None):
+        """Return whether a fault happened during the claim of a child, which may never have run."""
+        return any(
+            self.job.id in claim.row.headers.values() and not self.history.is_sound(claim)
+            for claim in self.history.all_claims
+            if claim.ref != self.job.id and task in {None, claim.task}
+        )
+
     def accepted(self, signal):
         """Return the requests that sent a signal successfully."""
         return [each for each in self.job.signals if each.name == signal and each.answer]

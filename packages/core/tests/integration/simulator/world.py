@@ -1,24 +1,17 @@
 """The processes of a simulation: the workers, and a client that never fails."""
 
 import asyncio
-import contextlib
 import json
 import random
 
-from alkstore_core import StopToken, Store
 from alkstore_core.headers import REF_HEADER
-from alkstore_core.support.native_threads import SPAWN
-from alkstore_core.worker import App, DeadJob, current_job
+from alkstore_core.worker import App
 
 from . import probe, source
 from .databases import read_table
-from .engine import Database, FaultyEngine
-from .history import VISIBILITY_S, History, Trouble
-from .loop import PROCESS, outside
-
-KEEP_S = 28 * 86_400
-
-_AROUND = {"sync": probe.as_tenant, "async": probe.as_tenant_async}
+from .engine import Database
+from .history import SNAPSHOT_S, History
+from .process import Process
 
 
 class World:
@@ -36,6 +29,8 @@ class World:
         self.durations = {}
         """By key, how long the jobs take that differ from the rest of their task."""
         self.background = []
+        self.waiters = []
+        """The client's tasks that wait for results."""
         self.client = None
         self._runner = runner
         self._folder = folder
@@ -65,7 +60,21 @@ class World:
     async def stored_jobs(self, table="jobs"):
         """Return the rows of the live or dead jobs by ref."""
         rows = [row for row in await self.stored_rows(table) if row["queue"] != probe.LEDGER]
-        return {json.loads(row["headers"])[REF_HEADER]: row for row in rows}
+        rows = [row | {"headers": json.loads(row["headers"])} for row in rows]
+        return {row["headers"][REF_HEADER]: row for row in rows}
+
+    async def take_snapshots(self):
+        """Record the live jobs at intervals, until the workers are stopped."""
+        history, rows = self.history, {}
+        await asyncio.sleep(0.0371)  # Stay out of step with the events and the workers' timers.
+        while history.now() < history.ended:
+            while (database := self.client.engine.database).has_changed:
+                database.has_changed = False
+                rows = await self.stored_jobs()
+            history.snapshots.append((history.now(), rows))
+            await asyncio.sleep(SNAPSHOT_S)
+            for row in rows.values():
+                history.first_seen.setdefault(row["queue"], history.now())
 
     def another_app(self):
         """Return an App for the client, in which `use_store` affects no other event."""
@@ -95,7 +104,7 @@ class World:
     def trouble(self, worker, seconds=0, *, is_fatal=False):
         """Record a fault that begins now."""
         now = self.history.now()
-        self.history.troubles.append(Trouble(worker, now, now + seconds, is_fatal))
+        self.history.add_trouble(worker, now, now + seconds, is_fatal=is_fatal)
 
     def jump(self, seconds):
         """Set the wall clock forward or back."""
@@ -105,147 +114,3 @@ class World:
         history.jumps.append((history.now(), seconds))
         self.trouble(None, is_fatal=True)
         self.loop.offset += seconds
-
-
-class Process:
-    """One process, with its own store and App."""
-
-    def __init__(self, world, database, latency):
-        self.world = world
-        self.version = world.version
-        self.engine = FaultyEngine(database, lambda: world.latency(latency))
-        self.store = Store(self.engine)
-        self.is_halted = self.is_serving = self.is_killed = False
-        self.backlog = []
-        """The callbacks that the loop has held back while the process was halted."""
-        self.claims = {}
-        """Its latest claim of each job, both by ref and by row id."""
-        self.options, self.task = {}, None
-        self.began = self.ended = float("inf")
-        self._stop = StopToken()
-        self._exit = contextlib.ExitStack()
-        self._number = len(world.processes)
-        world.processes.append(self)
-        self._define(world.scenario)
-
-    def __str__(self):
-        return f"worker {self._number}"
-
-    def _define(self, scenario):
-        around, jobs = scenario.get("around"), self.world.history.jobs
-        self.app = app = App(
-            self.store,
-            concurrency=scenario.get("concurrency", 10),
-            grace=scenario.get("grace", 10),
-            prefetch=scenario.get("prefetch", True),
-            queues={"mail": scenario.get("mail_limit"), "bulk": None}
-            if _names_queue(scenario)
-            else (),
-            around=[_AROUND[around]] if around else [],
-            on_enqueue=[probe.add_tenant] if around else [],
-            **({"keep_finished": KEEP_S} if scenario.get("keeps") else {}),
-        )
-
-        async def alert(dead: DeadJob) -> None:
-            if dead.id in jobs:
-                jobs[dead.id].alerts.add(current_job().id)
-                self.world.history.note(f"{self}: on_dead for {jobs[dead.id]}")
-
-        async def follow_up() -> None:
-            pass
-
-        self.tasks = {}
-        sturdy = {"max_attempts": 50, "visibility_timeout": 6}
-        if scenario.get("on_dead"):
-            app.on_dead = app.task(name="alert", **sturdy)(alert)
-        if "'ref'" in repr(scenario["tasks"]):
-            self.tasks["follow_up"] = app.task(name="follow_up", **sturdy)(follow_up)
-        for name, task in scenario["tasks"].items():
-            options = {"keep_result": KEEP_S, "visibility_timeout": VISIBILITY_S}
-            options |= task.get("options", {})
-            if options.pop("retry_on", False):
-                options["retry_on"] = (probe.ServiceError,)
-            self.tasks[name] = app.task(name=name, **options)(self.world.function(name))
-
-    def start(self, options):
-        """Run the worker."""
-        world = self.world
-        self.options, self.is_serving, self.began = options, True, world.history.now()
-        world.history.note(f"{self} starts with version {self.version} {options or ''}")
-
-        async def run():
-            SPAWN.set(world.loop.spawn)
-            try:
-                async with self.store:
-                    try:
-                        await self.app.run(stop=self._stop, signals=False, **options)
-                    finally:
-                        # A thread that outlives the worker must not reopen the store, which
-                        # would start an event loop outside the simulation.
-                        self._exit.enter_context(self.app.use_store(self.store))
-            except Exception as error:  # noqa: BLE001 - reported as a violation.
-                world.history.violate("worker survives", f"{self} ended with {error!r}")
-
-        context = outside()
-        context.run(PROCESS.set, self)
-        self.task = world.loop.create_task(run(), context=context)
-
-    def serves(self, queue):
-        """Return whether the worker takes jobs from a named queue, or from a task's own."""
-        return queue in self.options.get("queues", [queue]) and queue not in self.options.get(
-            "exclude_queues", []
-        )
-
-    async def stop(self):
-        """Ask the worker to stop, and wait until its process has exited."""
-        world = self.world
-        world.history.note(f"{self} is told to stop")
-        self.is_serving, self.ended = False, world.history.now()
-        world.history.stops.append(self.ended)
-        self._stop.stop()
-        await asyncio.wait([self.task], timeout=world.scenario.get("grace", 10) - 0.01)
-        if not self.task.done():
-            world.trouble(self, is_fatal=True)
-            await asyncio.wait([self.task], timeout=30)
-        if not (self.task.done() or self.is_killed):
-            world.history.violate("worker stops", f"{self} did not stop")
-        self._halt()
-
-    def kill(self):
-        """End the process at once."""
-        self.world.history.note(f"{self} is killed")
-        self.world.trouble(self, is_fatal=True)
-        self.is_serving, self.ended = False, min(self.ended, self.world.history.now())
-        self._halt()
-
-    def _halt(self):
-        self.is_halted = self.is_killed = True
-        self.engine.disconnect()
-        now = self.world.history.now()
-        for job in self.world.history.jobs.values():
-            for run in job.runs:
-                for each in (run, *run.calls) if run.worker is self else ():
-                    each.ended = min(each.ended, now)
-
-    def freeze(self, seconds):
-        """Stop running the process for a while. Its transactions stay open."""
-
-        def thaw():
-            if not self.is_killed:
-                self.world.loop.release(self)
-
-        if not self.is_halted:
-            self.world.history.note(f"{self} freezes for {seconds} s")
-            self.world.trouble(self, seconds)
-            self.is_halted = True
-            self.world.loop.call_later(seconds, thaw, context=outside())
-
-    def cut_off(self, seconds):
-        """Make the process's database calls fail for a while."""
-        self.world.history.note(f"{self} loses the database for {seconds} s")
-        self.world.trouble(self, seconds)
-        self.engine.down_until = max(self.engine.down_until, self.world.history.now() + seconds)
-
-
-def _names_queue(scenario):
-    return any(name in repr(scenario) for name in ("'mail'", "'bulk'"))

@@ -1,0 +1,142 @@
+"""Workers log what happened and nothing else, and do not call the database without need."""
+
+import itertools
+import logging
+import re
+from collections import Counter
+
+from .check_limits import LIMITS
+from .loop import PROCESS
+
+_OF_FAILURES = {"job.dead", "job.failed", "step.failed", "job.isolated"}
+_OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
+_OF_TIMEOUTS |= {"thread.raised_late", "jobs.unsettled"}
+_BUGS = (AttributeError, TypeError, NameError, KeyError, IndexError, AssertionError, ValueError)
+_PLACES = re.compile(r"\nfuture: .*| at 0x\w+")
+"""The paths and addresses in a message, which differ between two runs of a seed."""
+
+
+class Recorder(logging.Handler):
+    """Gives each log record to the process that wrote it."""
+
+    def emit(self, record):
+        if (worker := PROCESS.get()) is not None and not worker.is_killed:
+            history = worker.world.history
+            record.at = history.now()
+            record.event = getattr(record, "event_name", "").removeprefix("alkstore.")
+            worker.records.append(record)
+            history.note(f"{worker} logs {record.event}: {_PLACES.sub('', record.getMessage())}")
+
+
+def check_logs(history):
+    """Run this module's checks."""
+    for worker in history.workers:
+        claims = [claim for claim in history.all_claims if claim.worker is worker]
+        for record in worker.records:
+            if not _is_explained(history, worker, claims, record):
+                yield f"log {record.event}", f"{worker} logged {record.getMessage()}"
+        for claim in claims:
+            if claim.run and claim.is_saved and history.is_sound(claim):
+                yield from _failures(history, claim)
+        yield from _shutdown(history, worker, claims)
+        yield from _load(history, worker, claims)
+    yield from _deaths(history)
+
+
+def _is_explained(history, worker, claims, record):
+    if record.exc_info and isinstance(record.exc_info[1], _BUGS):
+        return False
+    if record.name == "asyncio":
+        # A generated task ignores the failure of a branch that has lost a race.
+        return "coro=<part" in record.msg and isinstance(record.exc_info[1], Exception)
+    if record.event == "job.isolated":
+        return any(c.row.id == record.job_id and history.may_be_suspect(c) for c in claims)
+    if record.event in _OF_FAILURES:
+        is_death = record.event == "job.dead"
+        lacks_exception = is_death and "scripted" in record.error and not record.exc_info
+        return (record.levelno == logging.ERROR) == is_death and not lacks_exception
+    if record.event in _OF_TIMEOUTS and any(
+        claim.row.id == getattr(record, "job_id", claim.row.id)
+        and (not history.is_sound(claim) or (claim.run and claim.run.is_disturbed))
+        for claim in claims
+    ):
+        return True
+    since = record.at - (60 if record.event == "schedules.lost" else 0)
+    return record.levelno == logging.WARNING and not history.is_calm(since, record.at, worker)
+
+
+def _failures(history, claim):
+    """Each failed attempt of a job or a step is logged once, with its outcome."""
+    run, saved = claim.run, claim.settlement
+    records = [
+        each
+        for each in claim.worker.records
+        if claim.began < each.at < claim.settled and getattr(each, "job_id", 0) == claim.row.id
+    ]
+    found = [(r.outcome, r.delay_s is None, r.attempt) for r in records if r.event == "job.failed"]
+    outcome = {"retry": "retried", "dead": "dead"}.get(saved.action)
+    if found != [(outcome, outcome == "dead", run.attempt)] * bool(outcome):
+        yield "failure log", f"{run.job} ended with {saved.action}, but logged {found}"
+    steps = sorted(each.step for each in records if each.event == "step.failed")
+    failed = sorted(call.name for call in run.calls if call.has_failed and call.name in run.entered)
+    if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
+        yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
+
+
+def _deaths(history):
+    """Each death is logged once. A crash can lose the line."""
+    records = [r for worker in history.workers for r in worker.records if r.event == "job.dead"]
+    counts = Counter(each.task_id for each in records)
+    for job in history.jobs.values():
+        deaths = [each for each in history.claims[job.id] if each.action == "dead"]
+        least = sum(each.is_saved and history.is_sound(each) for each in deaths)
+        most = len(job.redrives) + (job.state == "dead")
+        if job.error == "max attempts exceeded" and not deaths:
+            # No worker has saved this death, so one has to find it.
+            died = max(at for at, rows in history.snapshots if job.id in rows)
+            due = died + 11
+            is_steady = history.is_calm(died, due) and all(
+                not died - 5 < at < due for at in history.stops
+            )
+            if is_steady and not any(r.task_id == job.id and r.at < due for r in records):
+                yield "death log", f"{job} died at {died - 1000:.2f} s, which was not logged soon"
+        if job.enqueue and not least <= counts[job.id] <= most:
+            yield "death log", f"{job} died {most} times, and was logged {counts[job.id]} times"
+
+
+def _shutdown(history, worker, claims):
+    """A worker that is told to stop starts nothing, and exits as soon as its jobs have ended."""
+    if not history.is_calm(worker.ended, min(worker.exited, worker.grace_ends), worker):
+        return
+    runs = [claim.run for claim in claims if claim.run]
+    idle = max([worker.ended, *(run.busy_until for run in runs)])
+    if any(run.began > worker.ended + history.margin for run in runs):
+        yield "shutdown", f"{worker} started a job after it was told to stop"
+    is_late = worker.exited > min(idle, worker.grace_ends + 6) + 2 * history.margin
+    if is_late and not any(
+        each.began < worker.exited and worker.ended < each.ended for each in history.transactions
+    ):
+        yield "shutdown", f"{worker} took {worker.exited - worker.ended:.2f} s to stop"
+    if worker.has_left and worker.left_tasks and all(run.claim.is_saved for run in runs):
+        yield "shutdown tasks", f"{worker} left {worker.left_tasks} running"
+
+
+def _load(history, worker, claims):
+    """A worker's calls of each engine method are in proportion to its time and the work."""
+    seconds = worker.exited - worker.began
+    work = sum(worker.began < at < worker.exited for at in history.activity)
+    for method, count in Counter(method for _, method in worker.engine.calls).items():
+        if count > 2 * (15 + 2 * seconds + work):
+            yield "load", f"{worker} called {method} {count} times in {seconds:.0f} s"
+    # A worker checks each limit that is reached twice a second.
+    options = map(history.task_options, history.scenario["tasks"])
+    polls = 3 + 2 * sum(bool(LIMITS & each.keys()) for each in options)
+    for last, following in itertools.pairwise(history.activity):
+        began, ended = max(last, worker.began) + 1, min(following, worker.ended) - 0.5
+        if ended - began > 1 and history.is_calm(began - 6, ended):
+            calls = Counter(method for at, method in worker.engine.calls if began < at < ended)
+            if max(calls.values(), default=0) > polls * (3 + ended - began):
+                yield "load", f"{worker} was idle at {began - 1000:.2f} s, but called {calls}"
+    for ref, count in Counter(c.ref for c in claims if not (c.run or c.is_ahead)).items():
+        if count > 10 + work / 2:
+            yield "load", f"{worker} claimed {history.jobs.get(ref)} {count} times in vain"

@@ -1,0 +1,234 @@
+"""Every job that is not running has a reason, and starts soon after its last reason has ended.
+
+The check reads snapshots of the jobs table. Each reason yields the seconds that a worker may take
+to notice its end.
+"""
+
+import math
+
+from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
+
+from .history import SNAPSHOT_S
+from .model import RATES, find, retry_delays, signal_of
+
+POLL_S = 1
+"""How long a worker may take to notice a due job, a free limit or the end of a pause."""
+RECOVERY_S = 6
+"""How long it may take to notice an event of which nothing notified it."""
+_LOCK_HEADER = "alkstore-lock"
+
+
+def check_promptness(history):
+    """Find the jobs that have waited without a reason."""
+    deadlines = {}
+    ends = [(claim, claim.run.busy_until) for claim in history.all_claims if claim.run]
+    for at, rows in history.snapshots:
+        moment = rows and _Moment(history, at, rows, ends)
+        for ref, row in rows.items():
+            slack = max(moment.reasons(ref, row), default=None if ref in deadlines else 0)
+            if slack is not None:
+                deadline = at + slack + SNAPSHOT_S + history.margin
+                deadlines[ref] = max(deadlines.get(ref, 0), deadline)
+            elif at > deadlines[ref]:
+                job = history.jobs.get(ref, row["queue"])
+                yield "stalled", f"{job} is {row['state']} without a reason at {at - 1000:.2f} s"
+                return
+        deadlines = {ref: deadlines[ref] for ref in rows}
+
+
+class _Moment:
+    def __init__(self, history, at, rows, ends):
+        self._history, self._at, self._rows = history, at, rows
+        self._wall = history.wall_at(at)
+        self._claims = {ref: history.claim_at(ref, at) for ref in rows}
+        self._held = [
+            self._claims[ref]
+            for ref, row in rows.items()
+            if row["state"] == "processing" and row["claim_expires_at"] + 1 > self._wall
+        ]
+        # A short job can come and go between two snapshots, and a thread can outlive its claim.
+        self._busy = {*self._held} | {
+            claim for claim, ended in ends if claim.began < at < ended + SNAPSHOT_S
+        }
+        self._workers = [each for each in history.workers if each.began < at < each.ended]
+
+    def reasons(self, ref, row):
+        """Yield a number of seconds for each reason why a job may be in the table."""
+        history, at, claim = self._history, self._at, self._claims[ref]
+        if any(each.began < at < each.ended for each in history.transactions_on(row)):
+            yield RECOVERY_S
+        if claim in self._held:
+            if not history.is_calm(claim.began, at, claim.worker):
+                yield POLL_S
+            elif claim in self._busy and claim.run and at < claim.run.busy_until + SNAPSHOT_S:
+                yield POLL_S if claim.run.is_disturbed else 0
+            return
+        if claim and at - claim.began < SNAPSHOT_S and (claim.run or claim.row.id != row["id"]):
+            yield 0
+        if self._has_expired(ref):
+            yield POLL_S
+        if row["state"] == "delayed":
+            yield from self._delay(ref, row, claim)
+        elif self._was_promoted(row):
+            yield 0
+        yield from self._rivals(ref, row)
+        yield from self._limits(row)
+        yield from self._queue(row)
+
+    def _queue(self, row):
+        """Yield a reason if no worker has room for a queue, or if it is new or paused."""
+        history, at = self._history, self._at
+        if not any(self._has_room(worker, row) for worker in self._workers):
+            yield 0
+        if not row["queue"].endswith(f"@{history.task_options(row['queue']).get('queue')}"):
+            is_first = all(c.row.queue != row["queue"] or c.began > at for c in history.all_claims)
+            is_new = at < history.first_seen[row["queue"]] + POLL_S
+            yield from [POLL_S] * ("@" in row["queue"] and is_first and is_new)
+        for method, name, pause, resume in history.pauses:
+            is_covered = method == "pause" and name in row["queue"].split("@")
+            if is_covered and pause.began < at < resume.ended:
+                yield 0
+
+    def _has_expired(self, ref):
+        is_over = (self._rows[ref]["expires_at"] or math.inf) <= self._wall
+        return is_over and self._claims[ref] not in self._held
+
+    def _was_promoted(self, row):
+        """Return whether a claim has made a due job ready, for a worker that now has no room.
+
+        Limitation: such a claim notifies no other worker. The SQLite and Postgres engines make up
+        for that, but the memory engine and the simulator's own notifications do not.
+        """
+        history = self._history
+        was_due = row["run_at"] > row["created_at"] or row["attempts"]
+        workers = {
+            claim.worker
+            for claim in (history.all_claims if was_due and row["state"] == "ready" else ())
+            if claim.row.queue.rpartition("@")[2] == row["queue"].rpartition("@")[2]
+            if claim.began < self._at and claim.row.claimed_at >= row["run_at"]
+        }
+        return any(each.ended < self._at or not self._has_room(each, row) for each in workers)
+
+    def _handover(self, ref):
+        """Return how long the jobs that wait for this one may take to learn of its end."""
+        history, at = self._history, self._at
+        is_troubled = any(
+            not history.is_calm(claim.began, at + 1, claim.worker) or claim.worker.ended < at + 1
+            for claim in history.claims[ref]
+            if claim.began < at + SNAPSHOT_S and at - 1 < claim.settled
+        )
+        job, row = history.jobs.get(ref), self._rows.get(ref, {})
+        is_silent = row.get("expires_at") or (job and history.may_be_cancelled(job, at + 1))
+        return RECOVERY_S if is_troubled or is_silent else 0
+
+    def _delay(self, ref, row, claim):
+        """Yield a reason until a delay, a backoff or one of a workflow's waits has ended."""
+        run = claim and claim.row.id == row["id"] and claim.run
+        if self._wall < row["run_at"] < self._wall + SNAPSHOT_S:
+            yield POLL_S
+        if self._wall < row["run_at"] + POLL_S:
+            if run and run.ending == "suspended":
+                slacks = [self._checkpoint(run, name) for name in run.parked]
+                if None not in slacks:
+                    yield max([*slacks, self._handover(ref)])
+            elif (claim and claim.run) or row["run_at"] - row["created_at"] < 80_000:
+                yield 0
+            elif self._handover(ref):
+                yield RECOVERY_S
+
+    def _checkpoint(self, run, name):
+        history, job = self._history, run.job
+        node = find(history.body(job), name)
+        if node.get("only") == 1:
+            old = [each for each in history.workers if each.version == 1]
+            gone = max(each.exited + (10 if each.has_left else 600) for each in old)
+            if self._at > gone and history.is_calm(gone - 10, self._at):
+                return None
+        if node["do"] == "children":
+            children = self._sharing(PARENT_HEADER, job.id)
+            return max((POLL_S + self._handover(each) for each in children), default=None)
+        if node["do"] in {"step", "transaction"}:
+            calls = [each for each in job.calls if each.name == name and each.began < self._at]
+            if not calls or run.is_disturbed:
+                return 0
+            since = calls[-1].wall + calls[-1].run.claim.settled - calls[-1].began
+            seconds = retry_delays(history.options(job), calls[-1].outcome, len(calls))[1]
+        else:
+            sent = (each for each in job.signals if each.name == signal_of(node, name))
+            if any(each.answer and each.ended < self._at for each in sent):
+                return None
+            runs = (each for each in job.runs if each.claim.row.id == run.claim.row.id)
+            sound = (each for each in runs if name in each.parked and history.is_sound(each.claim))
+            since = min((each.entered[name][1] for each in sound), default=math.inf)
+            seconds = node.get("seconds", 1) if node["do"] == "sleep" else node.get("timeout")
+        is_over = seconds is not None and self._wall > since + seconds + 2
+        return None if is_over and history.is_sound(run.claim) else POLL_S
+
+    def _sharing(self, header, value):
+        return [ref for ref, row in self._rows.items() if row["headers"].get(header) == value]
+
+    def _rivals(self, ref, row):
+        """Yield a reason for each job that has the lock or is ahead in the group."""
+        rows, headers = self._rows, row["headers"]
+        if lock := headers.get(_LOCK_HEADER):
+            for claim in self._busy:
+                if claim.row.headers.get(_LOCK_HEADER) == lock:
+                    yield self._handover(claim.ref)
+            # Waiters are woken one at a time, and that one may be waiting for a slot.
+            for other in self._sharing(_LOCK_HEADER, lock) if row["state"] == "delayed" else ():
+                if other != ref and rows[other]["run_at"] <= self._wall:
+                    yield self._handover(other)
+        if group := headers.get(GROUP_HEADER):
+            ahead = [
+                other
+                for other in self._sharing(GROUP_HEADER, group)
+                if other != ref and not self._has_expired(other)
+                if rows[other]["id"] < row["id"] or rows[other]["run_at"] < row["run_at"] / 2
+            ]
+            if len(ahead) >= int(headers.get(CONCURRENCY_HEADER, 1)):
+                yield from map(self._handover, ahead)
+            if row["state"] == "delayed" and self._wall < row["created_at"] + 1:
+                yield POLL_S
+            if "alkstore-group-rate" in headers:
+                yield from self._rate("2/3s", lambda job: job.headers.get(GROUP_HEADER) == group)
+
+    def _limits(self, row):
+        options, task = self._history.task_options(row["queue"]), row["queue"].partition("@")[0]
+        if limit := options.get("global_concurrency"):
+            yield from [POLL_S] * (sum(each.task == task for each in self._busy) >= limit)
+        if rate := options.get("rate_limit"):
+            yield from self._rate(rate, lambda job: job.queue.partition("@")[0] == task)
+
+    def _rate(self, rate, counts):
+        history, at, (count, period) = self._history, self._at, RATES[rate]
+        for claim in history.all_claims:
+            if claim.began < at and counts(claim.row):
+                # A start that its worker could not confirm counts for longer.
+                is_recent = at - period - RECOVERY_S < min(claim.held_until, claim.began + 30)
+                is_unsure = is_recent and not history.is_calm(claim.began, at, claim.worker)
+                count -= is_unsure or at - period < claim.started < at
+        if count <= 0:
+            yield POLL_S
+
+    def _has_room(self, worker, row):
+        history, (task, _, queue) = self._history, row["queue"].partition("@")
+        own = [claim for claim in self._busy if claim.worker is worker]
+        mail_limit = (queue == "mail" and history.scenario.get("mail_limit")) or math.inf
+        task_limit = history.task_options(task).get("concurrency", math.inf)
+        return (
+            len(own) < history.scenario.get("concurrency", 10)
+            and sum(claim.task == task for claim in own) < task_limit
+            and sum(claim.row.queue.endswith("@mail") for claim in own) < mail_limit
+            and worker.serves(queue or None)
+            and history.is_calm(self._at, self._at, worker)
+            and not (own and self._may_isolate(worker))
+        )
+
+    def _may_isolate(self, worker):
+        """Return whether a worker has met a crash suspect, for which it stops claiming."""
+        history, at = self._history, self._at
+        return any(
+            claim.worker is worker and claim.began < at < claim.began + 60
+            for claim in history.all_claims
+            if claim.row.attempts > 1 and history.may_be_suspect(claim)
+        )

@@ -1,0 +1,189 @@
+"""What `Fleet` and a job's status report is what happened."""
+
+import itertools
+import math
+from collections import Counter
+
+from alkstore_core._state.keys import SENT_HEADER
+from alkstore_core.fleet import Fleet
+
+from .model import find
+from .workflow import has_failure
+
+REPORT_S = 2
+_SAMPLE = 6
+"""How many jobs of each task to look up, which saves time on bursts."""
+_ATTEMPTS = {"ack": "succeeded", "retry": "failed", "dead": "failed"}
+
+
+async def check_workers(world):
+    """Compare the list of workers with the processes and their running jobs."""
+    history, infos = world.history, await Fleet(world.client.store).workers()
+    if world.client.engine.database.writer:
+        return  # It may be holding up the reports, which the history records only at its end.
+    now = history.now()
+    since = now - REPORT_S - history.margin
+    steady = [each for each in world.workers if each.began < since]
+    steady = [each for each in steady if history.is_calm(since, now, each)]
+    # After a jump of the clock, a report has the old time until the worker measures it again.
+    if any(at > now - 80 for at, _ in history.jumps):
+        steady = []
+    if not len(steady) <= len(infos) <= sum(not each.has_left for each in history.workers):
+        history.violate("workers", f"{len(infos)} are listed at {now - 1000:.2f} s")
+    for worker in steady:
+        claims = [claim for claim in history.all_claims if claim.worker is worker]
+        ids = {claim.row.worker_id for claim in claims}
+        for info in (each for each in infos if ids & {queue.worker_id for queue in each.queues}):
+            listed = {(job.id, job.attempt) for job in info.jobs}
+            most = {(c.row.id, c.row.attempts) for c in claims if c.settled > since}
+            running = (c for c in claims if c.started < since and c.run.ended > now)
+            least = {(c.row.id, c.row.attempts) for c in running if history.is_sound(c)}
+            is_stale = not 0 <= world.loop.now() - info.seen_at <= 18
+            is_wrong = info.running != len(info.jobs) or any(q.stopping for q in info.queues)
+            if is_stale or is_wrong or not least <= listed <= most:
+                history.violate("workers", f"{worker} runs {least}, but is listed as {info}")
+
+
+async def check_listed_schedules(world):
+    """Compare the listed schedules with the saved ones, and their last runs with the jobs."""
+    history, fleet = world.history, Fleet(world.client.store)
+    saved = {each.name: each.value for each in history.schedules}
+    listed = await fleet.task_schedules() if saved else []
+    if {each.name for each in listed} != {name for name in saved if saved[name]}:
+        history.violate("schedule list", f"it has {listed} instead of {saved}")
+    began = history.now()
+    for each in listed + (await fleet.periodic() if "tick" in world.scenario["tasks"] else []):
+        job = each.last_run and history.jobs.get(each.last_run.ref)
+        if job and (claim := history.claims[job.id][-1]).is_saved and claim.settled < began:
+            state = {"ack": "succeeded", "dead": "failed"}.get(claim.action, "pending")
+            if (each.last_run.state, each.last_run.at) != (state, job.scheduled_at):
+                history.violate("last run", f"{job} is {state}, but listed as {each.last_run}")
+
+
+async def check_statistics(world):
+    """Compare each task's counts and run times with its claims, once the workers have stopped."""
+    history, fleet = world.history, Fleet(world.client.store)
+    age = history.wall() - history.wall_at(1000)
+    if age > 80_000 or history.went_back or len(world.databases) > 1:
+        return
+    period = 3600 if age < 3000 else 86_400
+    summaries = {each.name: each for each in await fleet.tasks(period=period)}
+    for task in world.scenario["tasks"]:
+        claims = [each for each in history.all_claims if each.task == task]
+        claims = [each for each in claims if SENT_HEADER not in each.row.headers]
+        sure = [each for each in claims if _is_counted(history, each)]
+        unsure = [each for each in claims if each not in sure and each.action != "release"]
+        actions = Counter(each.action for each in sure)
+        least = actions["ack"], actions["retry"] + actions["dead"], actions["dead"]
+        points = await fleet.history(task, period=period, step=period // 12)
+        found = [sum(getattr(p, name) for p in points) for name in ("succeeded", "failed", "dead")]
+        if not all(0 <= a - b <= len(unsure) for a, b in zip(found, least, strict=True)):
+            history.violate("statistics", f"{task} has the counts {found} instead of {least}")
+        elif not unsure and (ended := [each for each in sure if each.action in _ATTEMPTS]):
+            summary = summaries[task]
+            low = sorted(each.run.ended - each.started for each in ended)
+            high = sorted(each.settled - each.began for each in ended)
+            p95 = math.ceil(len(ended) * 95 / 100) - 1
+            waits = {c: c.row.claimed_at - max(c.row.run_at, c.row.created_at) for c in claims}
+            longest = max(each.wait_max_s or 0 for each in points)
+            if not (
+                [summary.succeeded, summary.failed] == found[:2]
+                and sum(low) - 0.001 < summary.run_mean_s * len(ended) < sum(high) + 0.001
+                and low[p95] - 0.001 < summary.run_p95_s < 1.1 * high[p95] + 0.001
+                and max(map(waits.get, sure)) <= longest <= max(waits.values())
+                and all((p.wait_mean_s or 0) <= (p.wait_max_s or 0) for p in points)
+                and any(each.wait_mean_s for each in points) == bool(longest)
+            ):
+                history.violate("statistics", f"{summary}, wait {longest}, after runs of {low} s")
+
+
+def _is_counted(history, claim):
+    is_reported = history.is_calm(claim.began, claim.settled + REPORT_S + 1, claim.worker)
+    is_plain = claim.run and claim.is_saved and not history.may_be_cancelled(claim.run.job)
+    return is_plain and is_reported
+
+
+async def check_details(world):
+    """Compare the status and timeline of each job that no fault has touched with its runs."""
+    history, fleet, counts = world.history, Fleet(world.client.store), Counter()
+    for job in history.jobs.values():
+        claims = [run.claim for run in job.runs]
+        is_known = job.state == "dead" or history.options(job).get("keep_result", True)
+        if job.state not in {"succeeded", "dead"} or not (claims and is_known):
+            continue
+        if history.was_touched(job) or history.may_be_cancelled(job) or job.has_hung:
+            continue
+        counts[job.task] += 1
+        if counts[job.task] > _SAMPLE or claims[-1].action not in {"ack", "dead"}:
+            continue
+        events = await fleet.timeline(job.id)
+        for what, found, expected in (
+            *_status(history, job, claims),
+            *_attempts(history, claims, events),
+            *_checkpoints(history, job, events),
+        ):
+            if found != expected:
+                history.violate(f"reported {what}", f"{job} has {found} instead of {expected}")
+
+
+def _status(history, job, claims):
+    status, last = job.status, claims[-1]
+    if last is history.claims[job.id][-1] and "expired" not in job.error:
+        yield "attempts", status.attempts, last.row.attempts
+    reports = any(find(history.body(job), call.name).get("progress") for call in job.calls)
+    yield "progress", status.progress, 0.5 if reports else None
+    yield "tracebacks", all(each.traceback for each in status.errors), True
+    if not (job.was_redriven(0, math.inf) or any(run.is_disturbed for run in job.runs)):
+        failures = sum(each.action in {"retry", "dead"} for each in claims)
+        failures += sum(call.has_failed and call.name in call.run.entered for call in job.calls)
+        # Limitation: a run that succeeds does not save the tracebacks of its failed steps.
+        if last.action == "ack" and any(call.has_failed for call in last.run.calls):
+            return
+        yield "errors", min(len(status.errors), 20), min(failures, 20)
+
+
+def _attempts(history, claims, events):
+    ended = [each for each in claims if each.action in _ATTEMPTS]
+    attempts = [each for each in events if each.kind == "attempt"]
+    job = claims[0].run.job
+    if job.options.keys() & {"unique_key", "expires"} or history.went_back:
+        return
+    if any(b.run.ended - a.began < 0.002 for a, b in itertools.pairwise(claims)):
+        return  # A timeline cannot order the events of one millisecond.
+    expected = [(f"attempt {c.row.attempts}", _ATTEMPTS[c.action], c.row.worker_id) for c in ended]
+    yield "timeline", [(each.name, each.state, each.worker) for each in attempts], expected
+    for event, claim in zip(attempts, ended, strict=False):
+        yield "error", bool(event.error), claim.action != "ack"
+        yield from _time(history, event.finished_at, claim.run.ended, claim.settled)
+        first = claims[0] if claim.run.entered else claim
+        yield from _time(history, event.started_at, first.began, claim.started)
+
+
+def _checkpoints(history, job, events):
+    run = job.runs[-1]
+    for name, seen in run.seen.items() if not history.went_back else ():
+        node, own = find(history.body(job), name), [each for each in events if each.name == name]
+        if name not in run.entered or has_failure(seen):
+            continue
+        # Limitation: a finished job keeps a signal for only a minute from when it was sent,
+        # whatever `keep_result` says. The timeline then shows the wait as unfinished.
+        is_old = any(history.wall_at(each.began) + 59 < history.wall() for each in job.signals)
+        if node["do"] == "wait" and is_old and not history.scenario.get("keeps"):
+            continue
+        state = "received" if node["do"] == "wait" else "done"
+        yield f"state of {node['do']}", [each.state for each in own[-1:]], [state]
+        calls = [call for call in job.calls if call.name == name]
+        if calls and own and not any(each.run.is_disturbed for each in calls):
+            call = calls[-1]
+            yield "worker", own[-1].worker, call.run.claim.row.worker_id
+            yield from _time(history, own[-1].started_at, call.run.entered[name][0], call.began)
+            yield from _time(history, own[-1].finished_at, call.ended, call.ended)
+            if not job.was_redriven(0, math.inf):
+                yield "tries", len(own), 1 + sum(each.has_failed for each in calls)
+
+
+def _time(history, wall, earliest, latest):
+    # A worker measures the database's clock once a minute.
+    if not any(earliest - 60 < at < latest for at, _ in history.jumps):
+        least, most = history.wall_at(earliest) - 0.1, history.wall_at(latest) + 0.1
+        yield "time", wall, min(max(wall or 0, least), most)

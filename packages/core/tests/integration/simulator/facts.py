@@ -1,0 +1,169 @@
+"""The entries of a history. Times are monotonic unless their name says `wall`."""
+
+import math
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+
+class Seen(NamedTuple):
+    """What a checkpoint gave to the function: a value, or the description of an exception."""
+
+    at: float
+    wall: float
+    failed: bool
+    value: Any
+
+
+class Request(NamedTuple):
+    """A call by the application or the operator, and its answer."""
+
+    began: float
+    ended: float
+    answer: Any = None
+    name: str = ""
+    value: Any = None
+
+
+class Trouble(NamedTuple):
+    """A time in which one worker, or all if `worker` is `None`, could not work normally."""
+
+    worker: Any
+    began: float
+    ended: float
+    recovered: float
+    """When the retries that it has caused are over."""
+    is_fatal: bool
+    """Whether it may end any claim at once, as a kill or a clock jump does."""
+
+
+@dataclass(eq=False)
+class Claim:
+    """One claim of a job, as the database saw it."""
+
+    ref: str
+    row: Any
+    worker: Any
+    began: float
+    is_ahead: bool
+    run: "Run | None" = None
+    started: float = math.inf
+    settled: float = math.inf
+    settlement: Any = None
+    is_saved: bool = False
+    """Whether the database certainly accepted the settlement."""
+
+    @property
+    def task(self):
+        return self.row.queue.partition("@")[0]
+
+    @property
+    def action(self):
+        return self.settlement and self.settlement.action
+
+    @property
+    def held_until(self):
+        """When the worker started the job or ended the claim."""
+        return min(self.started, self.settled)
+
+
+@dataclass(eq=False)
+class Call:
+    """One call of a step's function, or one piece of an ordinary task's work."""
+
+    name: str
+    run: "Run"
+    began: float
+    wall: float
+    ended: float = math.inf
+    outcome: str = "interrupted"
+    """Otherwise `ok`, or the kind of error that it raised."""
+    value: Any = None
+
+    @property
+    def has_failed(self):
+        return self.outcome not in {"ok", "snooze", "interrupted"}
+
+
+@dataclass(eq=False)
+class Run:
+    """One call of a task's function."""
+
+    job: "Job"
+    worker: Any
+    attempt: int
+    began: float
+    wall: float
+    claim: Claim
+    is_plain: bool
+    ended: float = math.inf
+    ending: str = "interrupted"
+    """Otherwise `returned`, `raised` or `suspended`."""
+    value: Any = None
+    entered: dict[str, tuple[float, float]] = field(default_factory=dict)
+    """The time and wall time at which it entered each checkpoint."""
+    parked: list[str] = field(default_factory=list)
+    """The checkpoints that suspended it."""
+    seen: dict[str, Seen] = field(default_factory=dict)
+    calls: list[Call] = field(default_factory=list)
+    is_disturbed: bool = False
+    """Whether a fault may have cost it its claim. `History.finish` sets this."""
+
+    @property
+    def waits(self):
+        """The checkpoints that it entered and got nothing from."""
+        return [name for name in self.entered if name not in self.seen]
+
+    @property
+    def busy_until(self):
+        """When the function and all its steps had ended."""
+        return max([self.ended, *(call.ended for call in self.calls)])
+
+
+@dataclass(eq=False)
+class Job:
+    """A job that the application enqueued, or that a run has revealed."""
+
+    id: str
+    key: str
+    task: str
+    options: dict = field(default_factory=dict)
+    enqueue: Request | None = None
+    """Its answer is whether the transaction committed, and its value the wall time."""
+    root: "Job | None" = None
+    """For a child, the job that the application enqueued."""
+    scheduled_at: int | None = None
+    runs: list[Run] = field(default_factory=list)
+    redrives: list[Request] = field(default_factory=list)
+    """The answer of each is the dead job's error."""
+    cancels: list[Request] = field(default_factory=list)
+    signals: list[Request] = field(default_factory=list)
+    hurried: list[float] = field(default_factory=list)
+    alerts: set[str] = field(default_factory=set)
+    """The ids of the `on_dead` jobs that reported it."""
+    awaited: Request | None = None
+    """A wait for its result. The answer is the settlement that it implies: `ack` or `dead`."""
+    is_deleted: bool = False
+    status: Any = None
+    state: str = "unknown"
+    error: str = ""
+    result: Any = None
+
+    def __str__(self):
+        return f"job {self.key} of {self.task}"
+
+    @property
+    def calls(self):
+        """The calls of all its runs."""
+        return [call for run in self.runs for call in run.calls]
+
+    @property
+    def has_hung(self):
+        """Whether one of its threads has outlived its claim."""
+        return any(run.is_plain and not run.claim.is_saved for run in self.runs)
+
+    def was_redriven(self, after, before):
+        """Return whether the job or its root may have been redriven between two times."""
+        if self.root is not None:
+            # The parent resumes a dead child when it next reaches it, which can be much later.
+            return self.root.was_redriven(0, before)
+        return any(after < each.ended and each.began < before for each in self.redrives)
