@@ -385,14 +385,16 @@ class Claiming(Enqueuing):
         at = picked[0].client
         source = sources.source(at.store, queue)
         handles = [held.handle for held in picked]
+        released: list[int] = []
+
+        def release(held: Held) -> bool:
+            if is_live := self.model.queues.release(self.now, held.fence):
+                released.append(held.fence[0])
+            return is_live
 
         def model() -> int:
-            count = self._settle_all(
-                queue, picked, lambda held: self.model.queues.release(self.now, held.fence)
-            )
-            if count:
-                live = self.model.queues.live
-                self.work_came([live[h.fence[0]] for h in picked if h.fence[0] in live], at)
+            count = self._settle_all(queue, picked, release)
+            self.work_came([self.model.queues.live[job_id] for job_id in released], at)
             return count
 
         self._batch(
