@@ -30,6 +30,12 @@ RUNNING = (
 DEAD = 200
 
 
+@pytest.fixture
+def has_tables():
+    """This module's server has no migrated database to copy."""
+    return False
+
+
 @pytest.fixture(scope="module")
 def databases(cluster):
     """A server without autovacuum or other tests' transactions, which would change the counts."""

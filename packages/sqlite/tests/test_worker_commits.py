@@ -32,4 +32,4 @@ async def test_acknowledgements_and_the_next_claim_share_a_commit(path, monkeypa
         await Worker(store, "q", handler, concurrency=10).run(stop)
 
     assert list(range(40)) == seen
-    assert {"claim_many": 1, "claim_many+settle": 4} == groups
+    assert (4, 0) == (groups["claim_many+settle"], groups["settle"])

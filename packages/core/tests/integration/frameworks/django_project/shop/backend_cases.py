@@ -47,7 +47,8 @@ class Cases:
         result = add.get_result(result.id)
         assert ([1], {"b": 2}, 3) == (result.args, result.kwargs, result.return_value)
         assert result.enqueued_at <= result.started_at <= result.finished_at
-        assert ["READY", "RUNNING", "SUCCESSFUL"] == self.sent
+        assert result.status in {"SUCCESSFUL", "SUCCEEDED"}  # Renamed in django-tasks 0.12.
+        assert ["READY", "RUNNING", result.status] == self.sent
         with pytest.raises(exceptions.TaskResultMismatch):
             urgent.get_result(result.id)
 
