@@ -36,11 +36,25 @@ def _begins(history):
             is_quick = claim.task == "quick" and run and claim.settled - claim.began < QUICK_S / 2
             qualifies = is_quick and claim.row.attempts == 1 and not run.job.options
             streak = streak + 1 if qualifies and not claim.is_ahead else 0
-            if streak == 48 and history.is_calm(claim.began - 2, claim.began, worker):
+            if streak == 48 and _is_alone(history, claim):
                 yield (
                     "prefetch begins",
                     f"{worker} has not prefetched at {claim.began - 1000:.2f} s",
                 )
+
+
+def _is_alone(history, claim):
+    """Return whether a claim's worker and queue had no rival, which can restart the count."""
+    at, queue = claim.began, claim.row.queue.rpartition("@")[2]
+    return (
+        history.is_calm(at - 2, at)
+        and sum(each.began < at < each.exited + 2 for each in history.workers) == 1
+        and all(
+            each.row.queue.endswith(queue)
+            for each in history.all_claims
+            if each.began > at and each.row.run_at <= claim.row.claimed_at
+        )
+    )
 
 
 def _margin(history, round_trips):

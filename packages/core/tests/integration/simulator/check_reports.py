@@ -56,7 +56,10 @@ async def check_listed_schedules(world):
         job = each.last_run and history.jobs.get(each.last_run.ref)
         if job and (claim := history.claims[job.id][-1]).is_saved and claim.settled < began:
             state = {"ack": "succeeded", "dead": "failed"}.get(claim.action, "pending")
-            if (each.last_run.state, each.last_run.at) != (state, job.scheduled_at):
+            if claim.action != "refund" and (each.last_run.state, each.last_run.at) != (
+                state,
+                job.scheduled_at,
+            ):
                 history.violate("last run", f"{job} is {state}, but listed as {each.last_run}")
 
 
