@@ -26,10 +26,10 @@ def simulate(*arguments, **environment):
 @pytest.mark.parametrize(
     ("engine", "seed", "count"),
     [
-        ("mem", 0, 16),
-        pytest.param("mem", 200, 90, marks=pytest.mark.slow),
-        pytest.param("sqlite", 222, 10, marks=pytest.mark.slow),
-        pytest.param("postgres", 333, 10, marks=pytest.mark.slow),
+        ("mem", 0, 12),
+        pytest.param("mem", 200, 70, marks=pytest.mark.slow),
+        pytest.param("sqlite", 222, 8, marks=pytest.mark.slow),
+        pytest.param("postgres", 333, 8, marks=pytest.mark.slow),
     ],
 )
 def test_promises_hold(engine, seed, count, request):

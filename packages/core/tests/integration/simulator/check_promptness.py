@@ -90,7 +90,8 @@ class _Moment:
                 yield 0
 
     def _has_expired(self, ref):
-        is_over = (self._rows[ref]["expires_at"] or math.inf) <= self._wall
+        row = self._rows[ref]
+        is_over = row["state"] == "expired" or (row["expires_at"] or math.inf) <= self._wall
         return is_over and self._claims[ref] not in self._held
 
     def _was_promoted(self, row):

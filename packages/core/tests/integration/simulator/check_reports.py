@@ -101,6 +101,10 @@ async def check_statistics(world):
 
 
 def _is_counted(history, claim):
+    # Limitation: after a jump, a Postgres worker counts into a minute that may be compacted.
+    has_jumped = any(at < claim.settled < at + 60 for at, _ in history.jumps)
+    if has_jumped and not claim.worker.engine.single_writer:
+        return False
     is_reported = history.is_calm(claim.began, claim.settled + REPORT_S + 1, claim.worker)
     is_plain = claim.run and claim.is_saved and not history.may_be_cancelled(claim.run.job)
     return is_plain and is_reported

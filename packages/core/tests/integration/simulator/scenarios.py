@@ -71,6 +71,10 @@ class _Generator(Programs):
         if self.has("schedules", 0.7):
             self.tasks["tick"] = self.task(is_workflow=False)
             self.tasks["tick"]["options"] |= self._timetable()
+            # It runs to the end, so its backlog must not grow faster than other jobs can pass it.
+            most = 0.5 if "queue" in self.tasks["tick"]["options"] else 2.5
+            body = self.tasks["tick"]["body"]
+            body[:] = [node | {"takes": min(node.get("takes", 0), most)} for node in body]
         events = [self._enqueue(targets[-1])]
         for _ in range(rng.randint(2, 4 if "fan_out" in self.features else 12)):
             events += self._events(targets)
