@@ -69,7 +69,7 @@ class _Moment:
             yield POLL_S
         if row["state"] == "delayed":
             yield from self._delay(ref, row, claim)
-        elif self._was_promoted(row):
+        elif self._was_promoted(row, claim):
             yield 0
         yield from self._rivals(ref, row)
         yield from self._limits(row)
@@ -94,14 +94,15 @@ class _Moment:
         is_over = row["state"] == "expired" or (row["expires_at"] or math.inf) <= self._wall
         return is_over and self._claims[ref] not in self._held
 
-    def _was_promoted(self, row):
+    def _was_promoted(self, row, last):
         """Return whether a claim has made a due job ready, for a worker that now has no room.
 
         Limitation: such a claim notifies no other worker. The SQLite and Postgres engines make up
         for that, but the memory engine and the simulator's own notifications do not.
         """
         history = self._history
-        was_due = row["run_at"] > row["created_at"] or row["attempts"]
+        has_lapsed = last and (last.action == "refund" or not last.is_saved)
+        was_due = row["run_at"] > row["created_at"] or row["attempts"] or has_lapsed
         workers = {
             claim.worker
             for claim in (history.all_claims if was_due and row["state"] == "ready" else ())

@@ -157,6 +157,11 @@ def _attempts(history, claims, events):
         return
     if any(b.run.ended - a.began < 0.002 for a, b in itertools.pairwise(claims)):
         return  # A timeline cannot order the events of one millisecond.
+    # Limitation: in a copied store a job can get an id that it had before, and its new attempts
+    # then replace the old ones in the timeline.
+    ids = {(claim.row.id, claim.worker.engine.database) for claim in claims}
+    if len(dict(ids)) < len(ids):
+        return
     expected = [(f"attempt {c.row.attempts}", _ATTEMPTS[c.action], c.row.worker_id) for c in ended]
     yield "timeline", [(each.name, each.state, each.worker) for each in attempts], expected
     for event, claim in zip(attempts, ended, strict=False):
