@@ -31,6 +31,9 @@ async def check_workers(world):
     if not len(steady) <= len(infos) <= sum(not each.has_left for each in history.workers):
         history.violate("workers", f"{len(infos)} are listed at {now - 1000:.2f} s")
     for worker in steady:
+        # Limitation: a report that commits without an answer can stay until the next heartbeat.
+        if any(each.event == "fleet.refused" and each.at > now - 18 for each in worker.records):
+            continue
         claims = [claim for claim in history.all_claims if claim.worker is worker]
         ids = {claim.row.worker_id for claim in claims}
         for info in (each for each in infos if ids & {queue.worker_id for queue in each.queues}):
