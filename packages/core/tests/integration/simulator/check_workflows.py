@@ -31,6 +31,13 @@ def _agreement(workflow):
             # New code may change which branch finishes first.
             if run.worker.version != later_run.worker.version and _changes_branches(node):
                 continue
+            # Limitation: `except*` also runs while a branch in its body is being suspended, and
+            # that branch can add its own failure in a later run.
+            around = (
+                each for at in run.parked for _, each, _ in enclosing(workflow.body, at, "body")
+            )
+            if node.get("star") and name in around:
+                continue
             may_change = has_failure(seen) or node["do"] == "parallel"
             is_open = may_change and workflow.final_at(name) > later_run.began
             # A run that lost its claim can go on with what it read before a redrive.
