@@ -9,7 +9,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import asyncpg
-from sqlalchemy import event
+from sqlalchemy import event, exc
 
 from alkstore_core import DatabaseError
 from alkstore_core.completion import to_the_end
@@ -131,8 +131,10 @@ class Transactions:
             watch.check()
             # This sends nothing, but runs the application's `commit` listeners.
             await connection.commit()
-        except Exception:
+        except Exception as error:
             await self._roll_back(connection, raw)
+            if isinstance(error, exc.SQLAlchemyError):
+                raise refused(self._describe, error) from error
             raise
         await _forget(connection)
         if not (raw.is_closed() or raw.is_in_transaction()):

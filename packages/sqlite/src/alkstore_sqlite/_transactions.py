@@ -138,6 +138,7 @@ class Transactions:
 
         That happens, for example, when one of its statements is cancelled.
         """
+        record.info.pop(_STREAMS, None)
         lose = record.info.pop(_LOSE, None)
         if lose is not None:
             # The next transaction may begin while SQLAlchemy is still closing this connection.

@@ -111,12 +111,16 @@ async def test_an_unfinished_stream_does_not_block_later_transactions(db):
         assert 10 == await connection.scalar(PRICES)
 
 
-async def test_a_commit_listener_can_prevent_the_commit(db):
+@pytest.mark.parametrize(
+    ("listener", "error"),
+    [(lambda _: 1 / 0, ZeroDivisionError), (lambda c: c.exec_driver_sql("wrong"), DatabaseError)],
+)
+async def test_a_commit_listener_can_prevent_the_commit(db, listener, error):
     """Its exception reaches the caller, nothing is committed, and the next transaction works."""
     async with db.store.begin_tx() as tx:
         await tx.enqueue_tx("q", 1)
-        event.listen(tx.connection.sync_connection, "commit", lambda _: 1 / 0)
-        with pytest.raises(ZeroDivisionError):
+        event.listen(tx.connection.sync_connection, "commit", listener)
+        with pytest.raises(error):
             await tx.commit()
     async with db.store.transaction() as tx:
         await tx.enqueue_tx("q", 2)
