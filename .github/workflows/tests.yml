@@ -64,10 +64,10 @@ jobs:
         run: |
           if [ "$RUNNER_OS" = macOS ]; then brew install pgbouncer; else sudo apt-get install -y pgbouncer; fi
       - name: Test the built wheels
-        run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres,alone"
-      - name: Test the local stores, earlier releases and the slow cases, which need Linux
+        run: make test LEGS="core,integration,mem,sqlite,postgres,celery,contract-suite,conformance,conformance-sqlite,conformance-postgres"
+      - name: Test the local stores, earlier releases and the slow and timing cases on Linux
         if: runner.os == 'Linux'
-        run: make test LEGS=localstores,compat,integration-slow
+        run: make test LEGS=localstores,compat,integration-slow,alone
 
   lowest:
     runs-on: ubuntu-latest
