@@ -88,6 +88,7 @@ class Transactions:
         while True:
             connection, raw = await self._connections.check_out(_start)
             connection.on_return = partial(self._connections.take_back, raw)
+            watch = RollbackWatch(raw)
             if raw.is_closed():
                 # Try again without counting an attempt, because a server restart leaves every
                 # pooled connection closed.
@@ -100,7 +101,7 @@ class Transactions:
                     await raw.execute("ROLLBACK", timeout=self._timeout)
                 await self._connections.reject_standby(raw)
                 await raw.execute(self._connections.begin(raw), timeout=self._timeout)
-                watch = await connection.adopt(raw)
+                await connection.adopt(raw, watch)
                 break
             except BaseException as error:
                 was_dead = raw.is_closed() or unsent(error)

@@ -100,16 +100,15 @@ class TxConnection(AsyncConnection):
             await asyncio.sleep(0.01)
         return True
 
-    async def adopt(self, raw: asyncpg.Connection) -> RollbackWatch:
+    async def adopt(self, raw: asyncpg.Connection, watch: RollbackWatch) -> None:
         """Tell SQLAlchemy and asyncpg about the transaction that the store has begun."""
         # An ORM session that finds no transaction begins its own, and rolls it back on close.
         await super().begin()
-        self.watch = RollbackWatch(raw)
-        event.listen(self.sync_connection, "rollback", self.watch)
+        self.watch = watch
+        event.listen(self.sync_connection, "rollback", watch)
         # In a transaction that it has not begun, asyncpg rejects its own savepoints, and before
         # 0.32 cursors too. Beginning through asyncpg would take one more round trip.
         raw._top_xact = raw.transaction()  # noqa: SLF001
-        return self.watch
 
     def disown(self) -> None:
         """Undo `adopt`, because the store is ending the transaction."""
