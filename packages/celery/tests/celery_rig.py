@@ -95,7 +95,7 @@ class Rig:
 
     def kill(self, worker):
         """Kill a worker and its pool."""
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
             os.killpg(worker.pid, signal.SIGKILL)
         worker.wait()
 

@@ -252,7 +252,7 @@ class _Child:
 
     async def kill(self) -> None:
         """Kill the child and its process group."""
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(ProcessLookupError, PermissionError):
             if sys.platform == "win32":
                 self._process.kill()
             else:
