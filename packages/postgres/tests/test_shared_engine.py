@@ -159,3 +159,13 @@ async def test_two_stores_on_one_engine(engine):
         with pytest.raises(DatabaseError, match="lost with its connection"):
             await tx.enqueue_tx("q", 1)
         await engine.dispose()
+
+
+async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql):
+    """A migration that fails half way leaves no tables behind."""
+    await sql.execute("CREATE SCHEMA alkstore; CREATE TYPE alkstore.__alkstore_records AS ENUM ()")
+    engine = create_async_engine(sqlalchemy_url(postgres_url), isolation_level="AUTOCOMMIT")
+    with pytest.raises(DatabaseError, match="already exists"):
+        await PostgresStore(engine).open()
+    await engine.dispose()
+    assert [] == await sql.fetch("SELECT tablename FROM pg_tables WHERE schemaname = 'alkstore'")

@@ -119,6 +119,8 @@ async def _migrate(
 ) -> str:
     failed = f"cannot bring schema {schema!r} up to date"
     until_locked = None if time_limit is None else time_limit + LOCK_TIMEOUT
+    # On an application's engine in autocommit mode, neither the lock nor a rollback works.
+    engine = engine.execution_options(isolation_level="READ COMMITTED")
     # Without the records table tasks do not work, so wait in full for the revision that adds it.
     for to in (_RECORDS, "head") if optional and revision == FIRST else ("head",):
         brief = optional and to == "head"
