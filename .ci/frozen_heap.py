@@ -10,3 +10,8 @@ def pytest_collection_finish() -> None:
     """Freeze the objects that exist before the first test."""
     gc.collect()
     gc.freeze()
+
+
+def pytest_sessionfinish() -> None:
+    """Unfreeze before Hypothesis's plugin runs, which looks for objects with `gc.get_referrers`."""
+    gc.unfreeze()
