@@ -1,0 +1,22 @@
+"""Freezing the heap does not change what a test can see."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+PROGRAM = """
+import gc, frozen_heap
+holder = [[]]
+frozen_heap.pytest_configure()
+frozen_heap.pytest_collection_finish()
+assert any(found is holder for found in gc.{search})
+"""
+
+
+@pytest.mark.parametrize("search", ["get_objects()", "get_referrers(holder[0])"])
+def test_searches_find_objects_from_before_the_freeze(search):
+    """Hypothesis fails a test if it finds no referrer of its random generator."""
+    command = [sys.executable, "-c", PROGRAM.format(search=search)]
+    subprocess.run(command, cwd=Path(__file__).parents[1], check=True)
