@@ -72,6 +72,13 @@ def whole_seconds(value: int | timedelta | str) -> int:
     return seconds + bool(fraction)
 
 
+def round_up(value: Any) -> Any:
+    """Round a float or a `timedelta` up to whole seconds. The caller validates the result."""
+    if isinstance(value, float) and math.isfinite(value):
+        return math.ceil(value)
+    return whole_seconds(value)
+
+
 def optional_whole_seconds(value: int | timedelta | str | None) -> int | None:
     """Apply `whole_seconds` unless the value is `None`."""
     return None if value is None else whole_seconds(value)

@@ -3,6 +3,7 @@
 import pytest
 
 from alkstore_core._records import Records
+from alkstore_core.worker import current_job
 from alkstore_mem.testing import drain
 
 
@@ -41,3 +42,22 @@ async def leftovers(store):
     records = Records(store)
     found = [each.key for prefix in FLOW_PREFIXES async for each in records.scan(prefix)]
     return [key for key in found if "/attempt-" not in key]
+
+
+async def start(app, function, *, advance=True, **options):
+    """Enqueue a workflow that calls `function(job)`, and run it until it waits or ends."""
+
+    @app.task(name="flow", keep_result="1d", **options)
+    async def flow():
+        return await function(current_job())
+
+    ref = await flow.enqueue()
+    await drain(app, advance=advance, collect_errors=True)
+    return ref
+
+
+async def error_of(store, ref):
+    """Return the error with which a job has died."""
+    job = await stored_job(store, ref)
+    assert job.state == "dead"
+    return job.last_error

@@ -12,6 +12,7 @@ from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.limits import RECHECK_S
 from alkstore_core._state.waits import end_waits, locate_waits
 from alkstore_core._watches import SIGNALLED_AT
+from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
@@ -40,6 +41,9 @@ async def resume(
 
     """
     found = await locate_waits(records, refs)
+    if any(each.job.state is JobState.PROCESSING for each in found.values()):
+        # One of its branches may be waiting while the others run.
+        await (await records.writer()).signal((layout.RUNNING_CHANNEL,))
     waiting, events, now = {}, {}, 0
     async for listed in records.get_many([layout.wait(ref) for ref in found]):
         each, now = found[ref := listed.owner or ""], listed.read_at

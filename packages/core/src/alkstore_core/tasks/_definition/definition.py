@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is introspected
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Final, TypedDict
@@ -16,7 +15,7 @@ from alkstore_core._state.timetable import Timetable
 from alkstore_core.errors import InvalidArgument, InvalidName, ReservedName
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.support.decision import RetryPolicy
-from alkstore_core.support.durations import check_duration_text, optional_seconds, whole_seconds
+from alkstore_core.support.durations import check_duration_text, optional_seconds, round_up
 from alkstore_core.support.names import check_name, check_named_queue, task_queue
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.validation import check_options, checked_middlewares
@@ -215,13 +214,6 @@ class Definition:
                 dead_letter_retention_s=_duration(options, "keep_dead", timedelta(days=30)),
             )
         )
-
-
-def round_up(value: Any) -> Any:
-    """Round a float or a `timedelta` up to whole seconds. The caller validates the result."""
-    if isinstance(value, float) and math.isfinite(value):
-        return math.ceil(value)
-    return whole_seconds(value)
 
 
 def check_flag(name: str, value: object) -> bool:

@@ -17,9 +17,8 @@ from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_ref
 from alkstore_core.spi import FollowUp, Topic, WaitDelay
-from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.support.validation import check_options
-from alkstore_core.tasks._definition.definition import round_up
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import EnqueueOpts

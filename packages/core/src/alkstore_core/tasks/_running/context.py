@@ -14,7 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.tasks._running import once
-from alkstore_core.tasks._running.checkpoints import Checkpoints
+from alkstore_core.tasks._running.branching import Branching
 
 if TYPE_CHECKING:
     from collections.abc import Generator
@@ -76,7 +76,7 @@ def current_job() -> CurrentJob:
     return CurrentJob(ref, context)
 
 
-class CurrentJob(Checkpoints):
+class CurrentJob(Branching):
     """The job that a task function is running for; see `current_job`."""
 
     def __init__(self, ref: str, context: JobContext | None) -> None:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core.clock import SystemClock
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.shards import active_shard
+from alkstore_core.worker._tasks.thread_limit import ThreadLimit
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -43,6 +44,7 @@ class Host:
     ) -> None:
         self.store = store
         self.threads = threads
+        self.thread_limit: ThreadLimit = ThreadLimit()
         self.shard: str | None = active_shard.get()
         self._runtime = store._runtime  # noqa: SLF001 - internal to core.
         self._clock = clock = self._runtime.engine.clock

@@ -18,12 +18,13 @@ from alkstore_core._records import PAGE, record
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.task_names import DAY, LEFT_CHANNEL, WORKERS
-from alkstore_core._state.waits import PLACEHOLDERS, end_waits, locate_waits
+from alkstore_core._state.waits import PLACEHOLDERS, locate_waits
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event, warner
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.support.timers import Retrier
+from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
@@ -186,12 +187,12 @@ class Deploys:
             each = found[listed.owner or ""]
             wait = each.wait(now, listed)
             if wait and wait.reason not in PLACEHOLDERS and _version_in(listed) == version:
-                waiting[listed.owner] = each.job, wait
-        busy = await end_waits(records, list(waiting.values()))
+                waiting[listed.owner] = each.job, wait, listed
+        begun = await begin_checks(records, list(waiting.values())) if waiting else 0
         kept = {*waiting, *(ref for ref, (job, _) in found.items() if job.standing(now) == "ready")}
         if done := [(each.key, each.version) for each in page if each.owner not in kept]:
             await (await records.writer()).discard_records(done)
-        return bool(done) or len(waiting) > len(busy)
+        return bool(done or begun)
 
     async def _index_0_3(self, gone: set[str]) -> None:
         """List the jobs that release 0.3 suspended, if its workers are among those `gone`."""

@@ -23,6 +23,8 @@ class Waits:
 
     def __init__(self) -> None:
         self.checkpoints: list[list[str]] = []
+        self.failures: dict[str, str] = {}
+        """The error of each branch whose `map` or `parallel` still waits for other branches."""
         self._signals: list[str] = []
         self._children: dict[str, int] = {}
         self._due = math.inf

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import pkgutil
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
@@ -43,8 +45,47 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
 def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition) -> Any:
     """Rebuild a value from the fields of its record, in a job of `task`."""
     if "types" in saved:
-        return _build(saved["value"], saved["types"], task)
+        return decode_typed(saved, task)
     return return_codec(function).decode(saved["value"])
+
+
+def encode_typed(value: object) -> tuple[str, dict[str, Any]]:
+    """Like `encode`, for a value that no annotation describes."""
+    try:
+        data, types = _describe(value, [])
+    except RecursionError:
+        raise CodecError("it is nested too deep") from None
+    return encode_stored(data).decode(), {"types": types}
+
+
+def decode_typed(saved: dict[str, Any], task: Definition) -> Any:
+    """Rebuild a value that was saved with its types."""
+    return _build(saved["value"], saved["types"], task)
+
+
+def encode_error(error: Exception, task: Definition) -> tuple[str, dict[str, Any]]:
+    """Like `encode_typed`, for an exception. Its traceback and its cause are not saved."""
+    kind = type(error)
+    # The file name of an `OSError` is not among its `args`.
+    args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
+    text, fields = encode_typed([f"{kind.__module__}:{kind.__qualname__}", args, vars(error)])
+    copy = decode_error({"value": json.loads(text), **fields}, task)
+    if type(copy) is not kind or storable_error(copy) != storable_error(error):
+        raise CodecError(f"a {kind.__name__} cannot be rebuilt from its attributes")
+    return text, fields
+
+
+def decode_error(saved: dict[str, Any], task: Definition) -> Exception:
+    """Rebuild an exception without calling its `__init__`, whose parameters are unknown."""
+    name, args, attributes = decode_typed(saved, task)
+    if not issubclass(kind := _class_named(name), Exception):
+        raise CodecError(f"class {name} is not an exception")
+    try:
+        error = kind.__new__(kind, *args)
+    except TypeError as problem:
+        raise CodecError(f"cannot rebuild a {name}: {problem}") from None
+    vars(error).update(attributes)
+    return error
 
 
 def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:

@@ -1,0 +1,117 @@
+"""Take a strand through a checkpoint: its permissions, its waits and its turn."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import zlib
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.support.exceptions import Fail, Snooze, Suspended
+from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
+from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success
+from alkstore_core.worker._tasks.workflows.forks.replay import Moment
+from alkstore_core.worker._tasks.workflows.forks.strands import CALLS, CANCELLED, FORKS, State
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.forks.strands import Strand
+
+
+async def pass_through(
+    strand: Strand, point: Checkpoint, work: Callable[[], Awaitable[Any]]
+) -> Any:
+    """Do a checkpoint's work, again after each wait, and return or raise in the strand's turn."""
+    point.strand, point.fields["branch"] = strand, strand.name
+    point.on_begin = functools.partial(_begin, strand)
+    strand.point, strand.failures = point, []
+    strand.become(State.CALLING if point.kind == "branch" else State.STORING)
+    try:
+        if point.kind != "branch":
+            await _enter(strand, point)
+        while True:
+            try:
+                value = await work()
+            except MustWait:
+                strand.has_waited = True
+                strand.board.waits.add(point)
+            except Exception:
+                await _leave(strand, point)
+                raise
+            else:
+                await _leave(strand, point)
+                return value
+            await strand.block(State.WAITING)
+    except (asyncio.CancelledError, Suspended):
+        if not (strand.is_stopped or strand.workflow.ending):
+            strand.workflow.end(Fail(f"{point} {CANCELLED}"))
+        strand.stop()
+    finally:
+        strand.failures = [point, *point.inner] if point.resets else []
+        strand.become(State.RUNNING)
+
+
+async def take_turn(strand: Strand, token: str) -> None:
+    """Wait for a turn that has been saved."""
+    turn = strand.board.replay.turns[token]
+    strand.resume_at(turn.moment)
+    strand.board.turns.offer(token, strand)
+    await strand.block(State.READY)
+    strand.resume_at(turn.moment)
+    for fork in strand.path:
+        fork.order = zlib.crc32(token.encode(), fork.order)
+
+
+async def _enter(strand: Strand, point: Checkpoint) -> None:
+    fork, replay = strand.fork, strand.board.replay
+    point.reject_overlap(strand)
+    replay.branches.add(strand.name)
+    if fork.point.kind == "map" and not fork.has_checkpoints:
+        fork.has_checkpoints = True
+        if fork.has_skipped:
+            # The items before this one must be replayed after all; see `whole_branches.py`.
+            await point.put([point.write("begun", attempt=None)])
+            point.stop(Snooze(0))
+    # A loser repeats what it had permission for, and nothing else.
+    is_permitted = point.prefix in replay.turns or point.has("begun") or point.has("items")
+    if not is_permitted and strand.lost_races():
+        await strand.block(State.BEGINNING)
+
+
+async def _begin(strand: Strand, point: Checkpoint) -> None:
+    """Wait until a checkpoint may have an effect."""
+    board, is_fork = strand.board, point.kind in FORKS
+    if point.due > strand.moment.time:
+        strand.moment = Moment(point.due)  # It has waited for a retry.
+    # A step that was interrupted may have had its effect, so it is finished even in a loser.
+    if (point.get("begun") or {}).get("attempt") != point.token:
+        in_race = bool(strand.races()) and not is_fork
+        if in_race or board.turns.is_replaying() or strand.lost_races():
+            await strand.block(State.BEGINNING)
+        for fork, key in strand.path.items():
+            await check_success(fork, key)
+        may_have_moved = strand.fork.point.kind == "parallel" or strand.is_behind()
+        board.replay.check_new(point, may_have_moved=may_have_moved)
+        if in_race:
+            point.check_claim()
+            await point.put([point.write("begun", attempt=point.token)])
+    strand.resume_at(strand.moment)
+    if point.kind in CALLS:
+        strand.become(State.CALLING)
+
+
+async def _leave(strand: Strand, point: Checkpoint) -> None:
+    if point.prefix not in strand.board.replay.turns:
+        if point.kind in CALLS:
+            strand.resume_at(strand.now())
+        elif point.kind not in FORKS:
+            strand.moment = Moment(max(strand.moment.time, point.due), point.due, point.wall)
+            if strand.races() or strand.lost_races():
+                await strand.block(State.LEAVING)
+            strand.workflow.has_advanced = True
+        point.check_claim()
+        turn = strand.reserve_turn(point.prefix, strand.moment)
+        await point.decide(point.write("turn", None, **turn))
+    await take_turn(strand, point.prefix)

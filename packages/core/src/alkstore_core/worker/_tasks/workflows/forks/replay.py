@@ -1,0 +1,96 @@
+"""What earlier runs of a job have saved about its strands."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
+
+from alkstore_core.worker._tasks.workflows.checkpoint import FORMAT
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.run_state import RunState
+
+_PARTS: Final = {"value", "turn", "begun", "tries", "until", "waited", "children", "items"}
+
+
+class Moment(NamedTuple):
+    """When a strand got an outcome, or would have got it if the job had never been suspended."""
+
+    time: float
+    occurred: float = 0
+    """When the outcome occurred. A signal can come before its strand waits for it."""
+    wall: float = 0
+    """The same by its sender's clock, to order outcomes that have the same time."""
+
+
+class Turn(NamedTuple):
+    """The place of an outcome in the order in which strands get their outcomes."""
+
+    number: int
+    moment: Moment
+    name: str
+
+
+class Replay:
+    """An index of a job's records. The task function's own branch has the name ""."""
+
+    def __init__(self, workflow: RunState) -> None:
+        self._entered = workflow.entered
+        self.turns: dict[str, Turn] = {}
+        """Keyed by a checkpoint's prefix, or by the key of `items` for the start of a fork."""
+        self.branches: set[str] = set()
+        """The strands that have entered a checkpoint."""
+        self._latest: dict[str, tuple[float, int, str]] = {}
+        self._calls: dict[tuple[str, ...], set[str]] = {}
+        self._mismatched: set[str] = set()
+        for key, stored in workflow.saved.items():
+            part = key.rpartition(".")[2]
+            if part in _PARTS and stored.value.startswith(FORMAT):
+                self._read(key, part, json.loads(stored.value))
+        self.last_turn = max((turn.number for turn in self.turns.values()), default=0)
+
+    def is_behind(self, branch: str) -> bool:
+        """Return whether a branch has yet to enter the last checkpoint that it has saved."""
+        return branch in self._latest and self._latest[branch][2] not in self._entered
+
+    def note_mismatch(self, point: Checkpoint) -> None:
+        """Note that a saved checkpoint has got other arguments, which must not be a sibling's."""
+        self._mismatched.add(point.name)
+        for other in self._same_calls(point):
+            _reject_move(point, other)
+
+    def check_new(self, point: Checkpoint, *, may_have_moved: bool) -> None:
+        """Fail the job if a new checkpoint repeats one that a sibling has saved and now omits."""
+        for other in self._same_calls(point):
+            if other in self._mismatched or (may_have_moved and other not in self._entered):
+                _reject_move(point, other)
+
+    def _same_calls(self, point: Checkpoint) -> list[str]:
+        return sorted(self._calls.get(_call_of(point.name, point.fields), set()) - {point.name})
+
+    def _read(self, key: str, part: str, fields: dict[str, Any]) -> None:
+        name, branch = fields["name"], fields.get("branch", "")
+        token = key if part == "items" else key.removesuffix(part)
+        if "turn" in fields and (part == "turn" or token not in self.turns):
+            self.turns[token] = Turn(fields["turn"], Moment(*fields["moment"]), name)
+        if fields["kind"] == "branch":
+            return
+        self.branches.update((branch, *fields.get("losers", ())))
+        place = fields["to"] or fields["from"], fields["n"], name
+        self._latest[branch] = max(self._latest.get(branch, place), place)
+        if branch and part in {"value", "children", "items"}:
+            self._calls.setdefault(_call_of(name, fields), set()).add(name)
+
+
+def _call_of(name: str, fields: dict[str, Any]) -> tuple[str, ...]:
+    """Identify a checkpoint by its fork, its local name and its arguments."""
+    branch = fields["branch"]
+    return branch.rpartition("/")[0], name.removeprefix(branch), *fields.get("args", ())
+
+
+def _reject_move(point: Checkpoint, other: str) -> NoReturn:
+    point.fail(
+        f"an earlier run made this call in another branch, as {other!r}; keep the functions of "
+        "job.parallel in one order, and let job.map hand out the items"
+    )

@@ -1,0 +1,64 @@
+"""Give strands their outcomes one at a time, and in the same order in every run.
+
+Strands can share variables, such as a list or a budget, so that order is part of the workflow's
+state. Each outcome has a numbered *turn*, which is saved before its strand gets it. A step's turn
+is saved with its value, so it costs no further write.
+"""
+
+from __future__ import annotations
+
+import heapq
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from alkstore_core.worker._tasks.workflows.forks.replay import Turn
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
+
+S = TypeVar("S")
+
+
+class Turns(Generic[S]):
+    """The turns that are still to come within the outermost fork, whose name is `fork`."""
+
+    def __init__(self, replay: Replay, fork: str) -> None:
+        self._replay = replay
+        self._last_saved = replay.last_turn
+        saved = replay.turns.items()
+        self._heap = sorted((t.number, key) for key, t in saved if t.name.startswith(f"{fork}/"))
+        self._skipped: set[str] = set()
+        self._ready: dict[str, S] = {}
+
+    def is_replaying(self) -> bool:
+        """Return whether a turn that an earlier run saved is still to come."""
+        return bool(self._heap) and self._heap[0][0] <= self._last_saved
+
+    def reserve(self, token: str, moment: Moment, name: str) -> dict[str, Any]:
+        """Append a turn, and return the fields to save for it. Later turns wait for this one."""
+        replay = self._replay
+        replay.last_turn += 1
+        replay.turns[token] = Turn(replay.last_turn, moment, name)
+        heapq.heappush(self._heap, (replay.last_turn, token))
+        return {"turn": replay.last_turn, "moment": moment}
+
+    def offer(self, token: str, strand: S) -> None:
+        """Note that a strand waits for its turn, which has been saved."""
+        self._ready[token] = strand
+        if token in self._skipped:
+            heapq.heappush(self._heap, (self._replay.turns[token].number, token))
+
+    def take(self, *, may_skip: bool) -> S | None:
+        """Return the strand whose turn it is, if that is ready.
+
+        With `may_skip`, pass over the saved turns that no strand waits for. A deploy may have
+        removed their checkpoints, and a redrive or a new checkpoint can delay them.
+        """
+        while self._heap:
+            token = self._heap[0][1]
+            if token not in self._ready and not (may_skip and self.is_replaying()):
+                break
+            heapq.heappop(self._heap)
+            if token in self._ready:
+                return self._ready.pop(token)
+            self._skipped.add(token)
+        return None
