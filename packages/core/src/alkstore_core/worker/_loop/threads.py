@@ -3,16 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import contextvars
 import logging
 import queue
 import threading
-from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core.support.job_thread import JOB_THREAD
 from alkstore_core.support.logs import event
-from alkstore_core.support.native_threads import AROUND_CALL, HANDLER_THREAD, SPAWN, adopt_locals
+from alkstore_core.support.native_threads import (
+    AROUND_CALL,
+    HANDLER_THREAD,
+    SPAWN,
+    adopt_locals,
+    native,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,6 +27,7 @@ T = TypeVar("T")
 _log = logging.getLogger("alkstore_core.worker._threads")
 
 _Call = tuple["asyncio.Future[Any]", "Callable[[], Any]"]
+_Answer = tuple["asyncio.Future[Any]", Any, "BaseException | None"]
 
 
 class Threads:
@@ -29,6 +35,8 @@ class Threads:
 
     Unlike those of `ThreadPoolExecutor`, they are daemon threads, so a handler that never returns
     cannot prevent the process from exiting. Its claim expires and another worker runs the job.
+
+    Any event loop may call `run`, since a synchronous task can start a loop of its own.
     """
 
     def __init__(self, name: str) -> None:
@@ -36,8 +44,9 @@ class Threads:
         self._calls: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._started = 0
         self._busy = 0
-        self._answers: deque[tuple[asyncio.Future[Any], Any, BaseException | None]] = deque()
-        self._loop_woken = False
+        self._answers: dict[asyncio.AbstractEventLoop, list[_Answer]] = {}
+        """The finished calls of each loop that has been woken and has not taken them yet."""
+        self._lock = native("allocate_lock")()
 
     @property
     def busy(self) -> int:
@@ -62,7 +71,7 @@ class Threads:
             with AROUND_CALL.get()():
                 return function(*args, **kwargs)
 
-        self._submit(loop, (future, lambda: context.run(work)))
+        self._submit((future, lambda: context.run(work)))
         try:
             return await future
         finally:
@@ -75,30 +84,43 @@ class Threads:
         for _ in range(self._started):
             self._calls.put(None)
 
-    def _submit(self, loop: asyncio.AbstractEventLoop, call: _Call) -> None:
-        if (spawn := SPAWN.get()) is not None:
-            # Pass the call in a list that the lambda empties. If the lambda held the call itself,
-            # an error's traceback would refer to the call's future, which holds the error: a cycle
-            # that keeps them all in memory.
-            calls = [call]
-            spawn(lambda: self._execute(loop, calls.pop()))
-        else:
-            if self._busy >= self._started:
-                self._start(loop)
+    def _submit(self, call: _Call) -> None:
+        # Pass the call in a list that `execute` empties. If `execute` held the call itself, an
+        # error's traceback would refer to the call's future, which holds the error: a cycle that
+        # keeps them all in memory.
+        calls = [call]
+
+        def execute() -> None:
+            self._execute(calls.pop())
+
+        with self._lock:
+            self._busy += 1
+        try:
+            if (in_job_thread := JOB_THREAD.get()) is not None and in_job_thread(execute):
+                return
+            if (spawn := SPAWN.get()) is not None:
+                spawn(execute)
+                return
+            if self._busy > self._started:
+                self._start()
             self._calls.put(call)
-        self._busy += 1
+        except RuntimeError:  # No thread could be started.
+            with self._lock:
+                self._busy -= 1
+            raise
 
-    def _start(self, loop: asyncio.AbstractEventLoop) -> None:
+    def _start(self) -> None:
         name = f"{self._name}-{self._started + 1}"
-        threading.Thread(target=self._serve, args=(loop,), name=name, daemon=True).start()
-        self._started += 1
+        threading.Thread(target=self._serve, name=name, daemon=True).start()
+        with self._lock:
+            self._started += 1
 
-    def _serve(self, loop: asyncio.AbstractEventLoop) -> None:
+    def _serve(self) -> None:
         while (call := self._calls.get()) is not None:
-            self._execute(loop, call)
+            self._execute(call)
             del call
 
-    def _execute(self, loop: asyncio.AbstractEventLoop, call: _Call) -> None:
+    def _execute(self, call: _Call) -> None:
         future, work = call
         value: Any = None
         error: BaseException | None = None
@@ -111,23 +133,27 @@ class Threads:
             error.__cause__ = caught
         except BaseException as caught:  # noqa: BLE001 - raised in the awaiting task.
             error = caught
-        self._answers.append((future, value, error))
+        loop = future.get_loop()
+        with self._lock:
+            self._busy -= 1
+            is_woken = loop in self._answers
+            self._answers.setdefault(loop, []).append((future, value, error))
         del call, future, work, value, error
         # Waking the event loop is costly because it releases the GIL. Skip it if a wake-up is
         # already pending, since `_deliver` handles every finished call.
-        if not self._loop_woken:
-            self._loop_woken = True
-            # If the loop has closed, no task is waiting for the result.
-            with contextlib.suppress(RuntimeError):
-                loop.call_soon_threadsafe(self._deliver)
+        if not is_woken:
+            try:
+                loop.call_soon_threadsafe(self._deliver, loop)
+            except RuntimeError:  # The loop has closed, so no task is waiting for the result.
+                del self._answers[loop]
 
-    def _deliver(self) -> None:
-        self._loop_woken = False
-        while self._answers:
-            self._answer(*self._answers.popleft())
+    def _deliver(self, loop: asyncio.AbstractEventLoop) -> None:
+        with self._lock:
+            answers = self._answers.pop(loop)
+        for answer in answers:
+            self._answer(*answer)
 
     def _answer(self, future: asyncio.Future[Any], value: Any, error: BaseException | None) -> None:
-        self._busy -= 1
         if future.done():
             if error is not None:
                 _log.warning(

@@ -1,0 +1,42 @@
+"""A plain task can run an event loop of its own."""
+
+import asyncio
+import threading
+
+from flow_rig import engine_independent
+from task_rig import running
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core.worker._loop.threads import Threads
+
+
+@engine_independent
+async def test_plain_steps(store):
+    """The thread that ran a step for one job's loop serves later jobs too."""
+    app = App(store)
+
+    @app.task(name="outer", keep_result=60)
+    def outer(number: int) -> int:
+        async def inner() -> int:
+            return await current_job().step("abs", abs, -number)
+
+        return asyncio.run(inner())
+
+    async with running(app):
+        assert [await (await outer.enqueue(n)).result() for n in range(4)] == [0, 1, 2, 3]
+
+
+async def test_call_outlives_its_loop():
+    """Its thread becomes free, and answers other loops."""
+    threads, ended = Threads("test"), threading.Event()
+
+    async def abandon():
+        await asyncio.wait([asyncio.create_task(threads.run(ended.wait, 60))], timeout=0)
+
+    await asyncio.to_thread(asyncio.run, abandon())
+    assert threads.busy == 1
+    ended.set()
+    await until(lambda: not threads.busy)
+    assert await threads.run(abs, -1) == 1
+    threads.close()
