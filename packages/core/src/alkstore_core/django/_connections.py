@@ -13,6 +13,12 @@ from django.db import close_old_connections, connections, reset_queries
 
 from alkstore_core.django._backend_pool import Idle, Loan, pool_backends
 from alkstore_core.django._health_checks import check_pooled_connections, start_job
+from alkstore_core.django._tenants import (
+    JobConnections,
+    enter_call,
+    in_own_thread,
+    watch_connections,
+)
 from alkstore_core.support.native_threads import AROUND_CALL, adopt_locals
 
 if TYPE_CHECKING:
@@ -33,6 +39,11 @@ class _Worker:
     @contextlib.contextmanager
     def __call__(self) -> Generator[None]:
         """Wrap a synchronous call as Django wraps a request."""
+        if enter_call():
+            # Closing this connection would lose its state. It is closed when the job ends.
+            with in_own_thread():
+                yield
+            return
         reset_queries()
         close_old_connections()
         loan = Loan(self._sync_backends)
@@ -53,6 +64,7 @@ def managing_connections() -> Generator[None]:
     adopt_locals()
     pool_backends()
     check_pooled_connections()
+    watch_connections()
     token = AROUND_CALL.set(_Worker())
     try:
         yield
@@ -75,6 +87,7 @@ async def job_middleware(_: object, call_next: CallNext) -> object:
     context = ThreadSensitiveContext()
     thread = SyncToAsync.thread_sensitive_context.set(context)
     start_job()
+    JobConnections(context)
     loan: Loan | None = Loan(worker.async_backends)
     try:
         return await call_next()

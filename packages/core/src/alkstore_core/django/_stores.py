@@ -7,7 +7,7 @@ import contextlib
 import importlib
 import os
 import weakref
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from asgiref.sync import sync_to_async
 from django.core.exceptions import ImproperlyConfigured
@@ -16,16 +16,19 @@ from django.utils.connection import ConnectionProxy
 
 from alkstore_core._joined_store import JoinedStore, _HoppingTx, loop_is_running
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, job_aliases, setting
+from alkstore_core.django._tenants import check_tenant, has_tenant
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
 from alkstore_core.tasks._stores.stores import StoreSource
 
 if TYPE_CHECKING:
-    from collections.abc import Generator
+    from collections.abc import Callable, Generator
 
     from alkstore_core.clock import Clock
     from alkstore_core.store import Store
+
+T = TypeVar("T")
 
 
 def in_memory_engine() -> Any:
@@ -154,6 +157,17 @@ class DjangoSource(StoreSource):
         finally:
             for block in blocks:
                 block._from_testcase = False  # noqa: SLF001
+
+    async def with_hooks(self, build: Callable[[], T]) -> T:
+        """Call `build` in the thread whose connections the caller's ORM calls use."""
+        if not setting("ON_ENQUEUE") or has_tenant():
+            return build()
+
+        def checked() -> T:
+            check_tenant(connections[self.alias])
+            return build()
+
+        return await sync_to_async(checked)()
 
     async def open(self) -> Store:
         if self._override() is None:

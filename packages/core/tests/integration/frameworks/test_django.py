@@ -123,6 +123,13 @@ def test_state_of_jobs(run, threads):
     run("shop.state", threads)
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("run", ["postgres"], indirect=True)
+def test_tenant_on_the_connection(run):
+    """Each query and enqueue of a job uses the job's tenant, or is rejected."""
+    run("shop.tenants")
+
+
 def test_pool_after_restart(own_server, tmp_path):
     """Django's own pool gives no job a connection from before a restart."""
     database = {"ENGINE": "django.db.backends.postgresql", "NAME": "postgres", "USER": "postgres"}

@@ -52,7 +52,8 @@ class Batch(Generic[R]):
         if not self._calls:
             return []
         source = _only({await destination.choose(self._source, self._tx, s) for s in self._shards})
-        jobs = self._jobs(target := await destination.find(source, self._tx))
+        target = await destination.find(source, self._tx)
+        jobs = await source.with_hooks(lambda: self._jobs(target))
         async with self._mode.writing(source, target, refs := [job.ref for job in jobs]):
             holders = await destination.write(target, functools.partial(write_many, jobs=jobs))
             refs += holders

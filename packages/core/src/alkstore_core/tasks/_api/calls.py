@@ -80,7 +80,7 @@ class Call(Child[R_co]):
     async def _enqueue(self) -> TaskRef[R_co]:
         source = await destination.choose(self._source, tx := self._options.get("tx"), self._shard)
         target = await destination.find(source, tx)
-        job = self._job(stores.clock_of(target))
+        job = await source.with_hooks(lambda: self._job(stores.clock_of(target)))
         async with self._app._mode.writing(source, target, refs := [job.ref]):  # noqa: SLF001
             if isinstance(target, Store):
                 refs.append(await stores.call(target, job.commit))
@@ -120,9 +120,8 @@ class Call(Child[R_co]):
             InvalidArgument: The arguments exceed 1 MiB, or an option does not suit a schedule.
 
         """
-        new = self._schedule(
-            name, cron=cron, timezone=timezone, every=every, catch_up=catch_up, overlap=overlap
-        )
+        times = {"cron": cron, "timezone": timezone, "every": every, "catch_up": catch_up}
+        new = await self._source.with_hooks(lambda: self._schedule(name, overlap=overlap, **times))
         tx = self._options.get("tx") if tx is None else tx
         return await destination.save(self._source, tx, self._shard, new.write)
 

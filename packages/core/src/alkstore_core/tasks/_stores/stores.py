@@ -147,6 +147,10 @@ class StoreSource:
             with contextlib.suppress(Closed, DatabaseError):
                 watcher(store)
 
+    async def with_hooks(self, build: Callable[[], T]) -> T:
+        """Call a function that runs `on_enqueue` hooks, where they see an async caller's state."""
+        return build()
+
     def current(self) -> StoreSource:
         """Return the `StoreSource` of the current shard, or of the main store if there is none.
 

@@ -1,0 +1,153 @@
+"""Run jobs that keep a tenant on the connection, and check which tenant their queries use."""
+
+import asyncio
+import contextlib
+import logging
+import threading
+
+import django
+from asgiref.sync import sync_to_async
+from django.conf import settings
+from django.core.management import call_command
+from django.db import connection, connections
+from django.db.transaction import atomic
+
+from alkstore_core import StopToken, current_job
+
+settings.ALKSTORE = {"ON_ENQUEUE": ["__main__.remember"]}
+settings.DATABASES["default"]["CONN_MAX_AGE"] = 0
+django.setup()
+
+from alkstore_core.django import app  # noqa: E402
+
+REFUSED = "would use the wrong tenant"
+expected, together = {}, threading.Barrier(2, timeout=60)
+
+
+def remember(_, headers):
+    """Record the caller's tenant."""
+    headers["tenant"] = getattr(connection, "schema_name", "public")
+
+
+def activate(name):
+    """Set the tenant without a query, as django-tenants does."""
+    connection.schema_name = name
+
+
+def query(sql):
+    """Run a statement."""
+    with connection.cursor() as cursor:
+        cursor.execute(sql)
+
+
+def tenant(*_) -> str:
+    """Run a query, and return its tenant."""
+    query("SELECT 1 FROM django_migrations")
+    return getattr(connection, "schema_name", "public")
+
+
+@contextlib.contextmanager
+def directly(job):
+    """Set the tenant in the calling thread."""
+    activate(job.headers["tenant"])
+    try:
+        yield
+    finally:
+        del connection.schema_name
+
+
+@contextlib.asynccontextmanager
+async def in_thread(job):
+    """Set the tenant for async ORM calls."""
+    await sync_to_async(activate)(job.headers["tenant"])
+    yield
+
+
+def case(outcome, *around):
+    """Declare a task, and a text that its result or error must contain."""
+
+    def declare(function):
+        name = f"{function.__name__}{len(expected)}"
+        task = app.task(function, name=name, around=around, keep_result=600, max_attempts=1)
+        expected[task] = outcome
+        return function
+
+    return declare
+
+
+@app.task(keep_result=600)
+def header() -> str:
+    """Return the tenant that enqueued the job."""
+    return current_job().headers["tenant"]
+
+
+@case("acme", in_thread)
+@case(REFUSED, directly)
+async def step(*_) -> str:
+    """Query in a plain step."""
+    return await current_job().step("step", tenant)
+
+
+@case("acme acme acme acme", in_thread)
+async def other_checkpoints() -> str:
+    """Query in branches and in a transaction, and start a child."""
+    job = current_job()
+    seen = [*await job.map("map", step, [1, 2]), await job.transaction("tx", atomic, tenant)]
+    return " ".join([*seen, await job.call("child", header.bind())])
+
+
+@case("acme", in_thread)
+@case("acme", directly)
+async def enqueues() -> str:
+    """Enqueue from async code."""
+    return await (await header.enqueue()).result()
+
+
+@case("None")
+async def session_state() -> None:
+    """Keep state that only the database knows."""
+    await sync_to_async(query)("CREATE TEMPORARY TABLE mine (id integer)")
+    for name in "ab":
+        await current_job().step(name, query, "SELECT id FROM mine")
+
+
+@case("None")
+async def stays_parallel() -> None:
+    """Run two steps at once, after an ordinary query."""
+    await sync_to_async(tenant)()
+    await asyncio.gather(*(current_job().step(name, together.wait) for name in "ab"))
+
+
+@case(REFUSED, directly)
+def own_loop() -> str:
+    """Run a step in a further thread."""
+    return asyncio.run(step())
+
+
+@case(REFUSED, directly)
+async def async_query() -> str:
+    """Query as the async ORM does."""
+    return await sync_to_async(tenant)()
+
+
+case("acme", directly)(case(REFUSED, in_thread)(tenant))
+
+
+async def main():
+    """Enqueue each case as an async view would, and run it."""
+    await sync_to_async(activate)("acme")
+    refs = await app.enqueue_many(task.bind() for task in expected)
+    worker = asyncio.create_task(app.run(stop=(stop := StopToken()), signals=False))
+    seen = await asyncio.gather(*(ref.result(timeout=90) for ref in refs), return_exceptions=True)
+    stop.stop()
+    await worker
+    await sync_to_async(connections.close_all)()
+    pairs = zip(expected, seen, strict=True)
+    wrong = {task.name: got for task, got in pairs if expected[task] not in str(got)}
+    assert not wrong, wrong
+
+
+if __name__ == "__main__":
+    logging.disable()
+    call_command("migrate", verbosity=0)
+    asyncio.run(main())
