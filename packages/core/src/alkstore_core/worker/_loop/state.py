@@ -18,7 +18,7 @@ from alkstore_core.support.decision import (
     decide,
     ending_of,
 )
-from alkstore_core.support.outcomes import Outcome
+from alkstore_core.support.outcomes import RELEASED, Outcome
 from alkstore_core.support.shards import labelled
 
 if TYPE_CHECKING:
@@ -277,6 +277,7 @@ class Run:
         *("_heard_at", "beat_at", "began_at", "begun", "cause", "context", "ends_at", "finished"),
         *(
             "error",
+            "excused",
             "handle",
             "job",
             "ref",
@@ -302,6 +303,8 @@ class Run:
         self.timeout: float | None = timeout
         self.error: BaseException | None = None
         """The error that dead-lettered the job, kept until the death is committed and logged."""
+        self.excused: Settlement | None = None
+        """The release to store instead of this attempt's failure, which does not count."""
         self.route: Route = route
         self.task: asyncio.Task[None] | None = None
         self.cause: Cause | None = None
@@ -349,11 +352,15 @@ class Run:
 
     def ending(self, error: BaseException | None) -> Ending:
         """Return the outcome if the attempt ends now. `error` is `None` if it raised nothing."""
+        if self._is_excused():
+            return RELEASED
         policy = self.route.executor.policy
         return ending_of(self.job, error, self.cause, settled=self.handle.settled, policy=policy)
 
     def decide(self, error: BaseException | None) -> Decision:
         """Decide what to store for an ended attempt. `error` is `None` if the handler returned."""
+        if self._is_excused():
+            return Decision(Outcome.RELEASED, requested=True)
         handle, policy = self.handle, self.route.executor.policy
         decision = decide(
             handle.job, error, self.cause, self.timeout, settled=handle.settled, policy=policy
@@ -364,6 +371,9 @@ class Run:
                 self.error = TimeoutError(decision.message)
                 self.error.__cause__ = error
         return decision
+
+    def _is_excused(self) -> bool:
+        return self.excused is not None and self.cause is not Cause.LOST and not self.handle.settled
 
     @property
     def is_scheduled(self) -> bool:

@@ -123,7 +123,7 @@ class Attempts:
         self._wake()
         if self.left_running:
             self.left_running.discard(run)
-        succeeded = error is None and run.cause is None and not run.handle.settled
+        succeeded = error is None and not (run.cause or run.excused or run.handle.settled)
         decision = SUCCESS if succeeded else run.decide(error)
         if is_plain := succeeded and executor.only_acks(run):
             self._completer.ack(run)

@@ -33,6 +33,8 @@ Batch = dict["Run", Settlement]
 
 def settlement_of(run: Run, decision: Decision) -> Settlement:
     """Return everything that must commit together at the end of an attempt."""
+    if run.excused is not None:
+        return run.excused
     route, handle, last_error = run.route, run.handle, decision.last_error
     # When a job snoozes after an earlier crash, rewrite its `last_error` so that it no longer
     # indicates a crash. A snooze would otherwise leave the attempt count and error unchanged, and

@@ -1,0 +1,94 @@
+"""Send a workflow back to its wait if it fails in a replay that only checks a deploy."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import Records
+from alkstore_core._state.flows import layout
+from alkstore_core.errors import DatabaseError
+from alkstore_core.spi import Settlement, WaitDelay
+from alkstore_core.support.decision import Cause, decide
+from alkstore_core.support.exceptions import ClaimLost, Retry, Snooze
+from alkstore_core.support.logs import job_event
+from alkstore_core.worker._tasks.execution.attempt import attempt_of
+from alkstore_core.worker._tasks.workflows.deploy_checks import check_in, may_be_check, rewritten
+from alkstore_core.worker._tasks.workflows.deploys import listing
+from alkstore_core.worker._tasks.workflows.versions import version_of
+
+if TYPE_CHECKING:
+    from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.store import Store
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.worker._loop.state import Run
+
+OUTAGE_S: Final = 30
+"""Seconds after which to repeat a check that failed because of the store, not of the code."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+async def excuse(run: Run, error: BaseException | None, task: Definition, store: Store) -> None:
+    """Set `run.excused` if this error or timeout ends a replay that only checks a deploy."""
+    job = run.job
+    if not may_be_check(job) or run.excused or run.cause in {Cause.LOST, Cause.SHUTDOWN}:
+        return
+    if issubclass(type(error), Snooze) and run.cause is None:
+        return
+    listed = await _wait_record(run, store)
+    if listed is None or (wait := check_in(listed, job)) is None:
+        return
+    release = Settlement(run.route.queue, run.handle.claim, "release", OUTAGE_S)
+    run.excused = release = release._replace(deletions=(run.lock,) if run.lock else ())
+    if type(error) is ClaimLost or (
+        type(error) is Retry and isinstance(error.__cause__, DatabaseError)
+    ):
+        return
+    failed = decide(job, error, run.cause, run.timeout)
+    _log.warning(
+        "%s: job %d keeps waiting, but the deployed code cannot replay it: %s",
+        *(run.route.executor.label, job.id, failed.message),
+        exc_info=error if failed.failure and failed.failure.printable else None,
+        extra=job_event("deploy.check_failed", job, error=failed.message),
+    )
+    with contextlib.suppress(DatabaseError):
+        left, version = max((wait.until or 0) - await store.now(), 0), version_of(task.function)
+        # Under this code's version, only another deploy checks the job again. The watch finds the
+        # signals that arrived, and the children that ended, while the job was not waiting.
+        records = (
+            rewritten(listed, check=None, version=version),
+            listing(job.queue, version, run.ref),
+            layout.watch(layout.JOB + run.ref),
+        )
+        delay = left and WaitDelay(left, wait.reason, wait.since)
+        run.excused = release._replace(delay=delay, records=records)
+
+
+async def excuse_thread(run: Run, task: Definition, store: Store) -> None:
+    """Abandon the thread of a check that has timed out. An expired claim would use an attempt."""
+    if run.cause is Cause.TIMEOUT and not run.finished:
+        await excuse(run, None, task, store)
+        if run.excused and run.task is not None:
+            run.task.cancel()
+
+
+def passed_check(run: Run) -> list[RecordWrite]:
+    """Return the record that ends a check which got further, so that later runs are normal."""
+    context = attempt_of(run)
+    if context and (workflow := context.workflow) and workflow.has_advanced:
+        listed = workflow.saved.get(layout.wait(run.ref))
+        if listed is not None and check_in(listed, run.job):
+            return [rewritten(listed, check=None)]
+    return []
+
+
+async def _wait_record(run: Run, store: Store) -> StoredRecord | RecordWrite | None:
+    """Return the job's wait record, unless this run has got further than that wait."""
+    context, key = attempt_of(run), layout.wait(run.ref)
+    if context and (workflow := context.workflow) and workflow.is_loaded:
+        return None if workflow.has_advanced else workflow.saved.get(key)
+    with contextlib.suppress(Exception):  # It must not replace the job's own error.
+        return await Records(store).get(key)
+    return None

@@ -1,0 +1,245 @@
+"""A replay that only checks a deploy uses no attempt and leaves the wait as it was."""
+
+import asyncio
+import json
+import sys
+import threading
+
+import pytest
+from flow_rig import engine_independent, stored_job
+from task_rig import counts, running
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core._records import Records, record
+from alkstore_core._state.waits import locate_waits
+from alkstore_core.worker import DeadJob, Snooze
+from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
+from alkstore_core.worker._tasks.workflows.deploys import Deploys
+from alkstore_mem.testing import drain
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+async def old(user: str) -> str:
+    """The code that suspends the job."""
+    await current_job().step("welcome", str, user)
+    return await current_job().wait_for("reply", str, timeout=1000)
+
+
+def typo(user: str) -> None:
+    """Fail before the first checkpoint."""
+    raise NameError(user)
+
+
+async def late_typo(user: str) -> None:
+    """Fail after a saved step."""
+    raise NameError(await current_job().step("welcome", str, user))
+
+
+async def wrong_kind(user: str) -> None:
+    """Make the library raise `Fail`."""
+    await current_job().gather("welcome", [user])
+
+
+async def other_arguments(account: int) -> None:
+    """Reject the stored arguments."""
+
+
+def exits(user: str) -> None:
+    """Raise an error that is no `Exception`."""
+    sys.exit(user)
+
+
+def alert(_: DeadJob) -> None:
+    """Add a run for each death."""
+
+
+def release(store, function, **options):
+    """Return an App that runs `function` as the task `order`, with one attempt, and that task."""
+    app = App(store, grace=0, on_dead="alert")
+    app.task(alert, name="alert")
+    return app, app.task(function, name="order", keep_result=600, max_attempts=1, **options)
+
+
+async def deploy(store, function, **options):
+    """Run what is due with this code, and return the number of runs."""
+    return len(await drain(release(store, function, **options)[0], collect_errors=True))
+
+
+async def suspended(store, function=old, **options):
+    """Enqueue a job, and run it up to its wait."""
+    app, order = release(store, function)
+    ref = await order.using(**options).enqueue("ann")
+    await drain(app)
+    return ref
+
+
+async def state(store, ref):
+    """Return what a failed check must not change."""
+    job, wait = (await locate_waits(Records(store), [ref.id]))[ref.id]
+    return job.state, job.attempts, job.run_at, job.last_error, wait
+
+
+async def test_rollback(store, clock, caplog):
+    """Each deploy checks once, a failure is only logged, and the lock is free afterwards."""
+    ref = await suspended(store, lock="ann")
+    before = await state(store, ref)
+    await clock.advance(100)
+    assert [await deploy(store, each) for each in (typo, typo, late_typo)] == [1, 0, 1]
+    assert await state(store, ref) == before
+    assert caplog.text.count("cannot replay it: NameError: ann") == 2
+    assert (await state(store, await suspended(store, lock="ann")))[-1].reason == "signal"
+    await ref.signal("reply", "yes")
+    await deploy(store, old)
+    assert await ref.result() == "yes"
+
+
+@in_memory
+@pytest.mark.parametrize("function", [wrong_kind, other_arguments, exits, "middleware"])
+async def test_kinds_of_failure(store, function):
+    """However the new code fails, the job keeps waiting."""
+
+    async def middleware(*_):
+        raise NameError
+
+    ref = await suspended(store)
+    before = await state(store, ref)
+    options = {} if callable(function) else {"middlewares": [middleware]}
+    app = release(store, typo if options else function, **options)[0]
+    await Deploys(Records(store), app.runners(store)[0].tasks).resume_all()
+    await counts(store.queue("order"), ready=1)
+    async with running(app):
+        await counts(store.queue("order"), ready=0, processing=0)
+    assert await state(store, ref) == before
+
+
+@in_memory
+@pytest.mark.parametrize("is_async", [False, True])
+async def test_timeout(store, clock, is_async):
+    """Even a thread that never returns uses no attempt."""
+    users, ended = [], threading.Event()
+
+    def blocks(user: str) -> None:
+        users.append(user)
+        ended.wait(60)
+
+    async def hangs(user: str) -> None:
+        users.append(user)
+        await asyncio.Event().wait()
+
+    ref = await suspended(store)
+    before = await state(store, ref)
+    app = release(store, hangs if is_async else blocks, timeout=2)[0]
+    await Deploys(Records(store), app.runners(store)[0].tasks).resume_all()
+    async with running(app):
+        await until(lambda: users)
+        await clock.advance(3)
+        await counts(store.queue("order"), processing=0)
+        ended.set()
+    assert await state(store, ref) == before
+
+
+@in_memory
+@pytest.mark.parametrize("event", ["signal", "deadline"])
+@pytest.mark.parametrize("when", ["during", "after"])
+async def test_wait_still_ends(store, clock, event, when):
+    """The end of the wait starts a normal run, in which the error counts."""
+    ref, runs = await suspended(store), []
+    await clock.advance(999)
+
+    async def end_wait():
+        await (ref.signal("reply", "yes") if event == "signal" else clock.advance(1))
+
+    async def new(user: str) -> None:
+        runs.append(user)
+        if when == "during" and len(runs) == 1:
+            await end_wait()
+        raise NameError
+
+    if when == "after":
+        assert await deploy(store, new) == 1
+        await end_wait()
+    await deploy(store, new)
+    assert (len(runs), (await ref.status()).state) == (2, "failed")
+
+
+@in_memory
+async def test_children_still_wake_it(store):
+    """The job is due once its child has ended."""
+    other = App(store)
+    child = other.task(lambda: None, name="child")
+
+    async def parent(user: str) -> None:
+        await current_job().call(user, child.bind())
+
+    await suspended(store, parent)
+    assert [await deploy(store, typo), await deploy(store, typo)] == [1, 0]
+    await drain(other)
+    assert await deploy(store, typo) == 2
+
+
+@in_memory
+@pytest.mark.parametrize("snoozes", [False, True])
+async def test_getting_further(store, snoozes):
+    """After a new step, this run and the next are normal ones."""
+    errors = [NameError(), Snooze(0)][: 1 + snoozes]
+
+    async def new(user: str) -> None:
+        await current_job().step("added", str, user)
+        raise errors.pop()
+
+    ref = await suspended(store)
+    await deploy(store, new)
+    assert (await ref.status()).state == "failed"
+
+
+@in_memory
+@pytest.mark.parametrize("kind", ["map", "parallel", "race"])
+async def test_typo_in_a_branch(store, kind):
+    """The branch's error is not saved, so a rollback undoes it."""
+
+    async def fork(function, user):
+        job = current_job()
+        if kind == "map":
+            return await job.map("all", function, [user], return_exceptions=True)
+        if kind == "race":
+            return await job.race("all", only=lambda: function(user))
+        return await job.parallel("all", lambda: function(user))
+
+    async def good(user: str) -> str:
+        return (await fork(old, user))[-1]
+
+    async def bad(user: str) -> None:
+        await fork(late_typo, user)
+
+    ref = await suspended(store, good)
+    before = await state(store, ref)
+    assert await deploy(store, bad) == 1
+    assert await state(store, ref) == before
+    await ref.signal("reply", "yes")
+    await deploy(store, good)
+    assert await ref.result() == "yes"
+
+
+@in_memory
+async def test_wait_of_release_0_3(store):
+    """Its record has no version, and does not identify the run."""
+    ref, records = await suspended(store), Records(store)
+    before, wait = await state(store, ref), await records.get(f"step/{ref.id}/wait")
+    value = {k: v for k, v in json.loads(wait.value).items() if k not in {"version", "run"}}
+    await records.reader().put_records(
+        [record(wait.key, value, 60, ref.id), record("chore/code/order", "0", 60)]
+    )
+    assert [await deploy(store, typo), await deploy(store, typo)] == [1, 0]
+    assert await state(store, ref) == before
+
+
+@engine_independent
+async def test_slow_second_worker(store):
+    """What it read before the check does not end the wait again."""
+    ref, records = await suspended(store), Records(store)
+    job, wait = await stored_job(store, ref), (await state(store, ref))[-1]
+    listed = await records.get(f"step/{ref.id}/wait")
+    await deploy(store, typo)
+    assert await begin_checks(records, [(job, wait, listed)]) == 0
