@@ -53,6 +53,7 @@ def opts(postgres_url):
     return PostgresOpts(pgbouncer=True, listen_url=postgres_url)
 
 
+@pytest.mark.slow
 async def test_workers_share_few_connections(postgres_url, pooled_url, opts):
     """Ten workers on three server connections do each of 200 jobs once."""
     done = []
@@ -318,3 +319,21 @@ def test_missing_pooler_is_no_silent_skip(monkeypatch, tmp_path):
     monkeypatch.setattr("pgbouncer.shutil.which", lambda *_, **__: None)
     with pytest.raises(LookupError, match="ALKSTORE_TEST_PGBOUNCER=off"):
         program()
+
+
+async def test_an_engines_statement_cache_is_bypassed(pooled_url, sql):
+    """`tx.connection` survives a type change, even on an engine that caches unnamed statements."""
+    caching = NO_STATEMENTS | {"prepared_statement_cache_size": 100}
+    engine = create_async_engine(
+        sqlalchemy_url(pooled_url), connect_args=caching, pool_size=1, max_overflow=0
+    )
+    await sql.execute("CREATE TABLE items (price bigint)")
+    async with PostgresStore(engine) as store:
+        for price in (100, 250):
+            async with store.transaction() as tx:
+                await tx.connection.execute(text("INSERT INTO items VALUES (:p)"), {"p": price})
+                adapter = (await tx.connection.get_raw_connection()).dbapi_connection
+            await sql.execute("ALTER TABLE items ALTER price TYPE float8")
+    await engine.dispose()
+    assert [100, 250] == await sql.fetchval("SELECT array_agg(price ORDER BY price) FROM items")
+    assert adapter._prepared_statement_cache is not None

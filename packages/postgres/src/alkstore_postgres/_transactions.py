@@ -100,6 +100,8 @@ class Transactions:
                     # A previous user left a transaction open directly on the driver.
                     await raw.execute("ROLLBACK", timeout=self._timeout)
                 await self._connections.reject_standby(raw)
+                if not self._connections.own:
+                    await connection.suspend_cache_if_shared(self._timeout)
                 await raw.execute(self._connections.begin(raw), timeout=self._timeout)
                 await connection.adopt(raw, watch)
                 break
@@ -188,7 +190,9 @@ class Transactions:
 
         Its next user's transaction would otherwise be a savepoint in one that never commits.
         """
-        if dbapi is not None and record.info.pop(_LOSE, None):
+        if dbapi is not None and _LOSE in record.info:
+            connection, _ = record.info.pop(_LOSE)
+            connection.watch.note_close()
             dbapi.driver_connection.terminate()
             record.invalidate()
 

@@ -146,8 +146,22 @@ class Transactions:
             self._engine.sync_engine.dispose(close=False)
             asyncio.get_running_loop().call_soon(lose)
 
+    async def _discard_if_returned(
+        self, connection: AsyncConnection, own: aiosqlite.Connection
+    ) -> None:
+        """Roll back if the application has closed the DBAPI connection.
+
+        That only returns it to the pool, where it would keep the write lock.
+        """
+        sync: Any = connection.sync_connection
+        is_returned = not (sync.closed or sync.invalidated or sync.connection.is_valid)
+        if is_returned and in_transaction(own):
+            await own.rollback()
+            await self._engine.dispose()
+
     async def _commit(self, connection: AsyncConnection, own: aiosqlite.Connection) -> None:
         try:
+            await self._discard_if_returned(connection, own)
             if not in_transaction(own):
                 raise no_transaction()  # noqa: TRY301 - it needs the clean-up below
             await connection.commit()
@@ -170,6 +184,7 @@ class Transactions:
             await connection.close()
             return
         try:
+            await self._discard_if_returned(connection, own)
             await connection.rollback()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()

@@ -158,6 +158,20 @@ async def test_the_application_reuses_the_connection(db, end):
         assert 1 == await connection.scalar(PRICES)
 
 
+@pytest.mark.parametrize("route", ["file", "direct", "application engine"])
+@pytest.mark.parametrize("end", ["commit", "rollback"])
+async def test_closing_the_dbapi_connection_loses_the_transaction(db, end):
+    """A commit raises `DatabaseError`, nothing is committed, and the next transaction works."""
+    async with db.store.begin_tx() as tx:
+        await tx.enqueue_tx("q", 1)
+        await tx.connection.run_sync(lambda sync: sync.connection.close())
+        with pytest.raises(DatabaseError) if end == "commit" else contextlib.nullcontext():
+            await getattr(tx, end)()
+    async with db.store.transaction() as tx:
+        await tx.enqueue_tx("q", 2)
+    assert [2] == [h.job.payload_as(int) for h in await db.store.queue("q").claim_batch("w", 5)]
+
+
 @pytest.mark.parametrize("route", POSTGRES_ROUTES)
 @pytest.mark.parametrize("way", ["autocommit", "transaction", "join"])
 async def test_own_statements_after_a_schema_change(db, way):

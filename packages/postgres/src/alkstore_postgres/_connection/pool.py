@@ -166,7 +166,7 @@ class Connections:
         """Wrap an engine. If `time_limit` is `None`, only the engine's own timeouts apply."""
         self.engine = engine
         self._opts = opts
-        self._own = own
+        self.own = own
         self._describe = describe
         self.time_limit = time_limit
         """Seconds to wait for a connection before raising an error."""
@@ -187,7 +187,7 @@ class Connections:
     def begin(self, raw: asyncpg.Connection) -> str:
         """Return the SQL that begins a transaction shared with the application's statements."""
         statements = [BEGIN if APART.get() else _BEGIN]
-        if self._own and raw.is_direct:
+        if self.own and raw.is_direct:
             statements.append(_DEFAULT_PLANS)
         if (lease := CURRENT_LEASE.get()) is not None:
             statements.append(mark_sql(lease))
@@ -200,7 +200,7 @@ class Connections:
             DatabaseError: none was free in time, or the server cannot be reached.
 
         """
-        if self._own:
+        if self.own:
             return await self._take_own(is_long=False, is_urgent=APART.get())
         if not APART.get():
             await self._guard.wait(self.engine.sync_engine.pool)
@@ -227,7 +227,7 @@ class Connections:
     async def borrow(self) -> AsyncIterator[asyncpg.Connection]:
         """Lend a connection even if transactions exhaust the pool. An error closes it."""
         pool, extra = self.engine.sync_engine.pool, None
-        if not (self._own or (isinstance(pool, QueuePool) and pool.checkedin())):
+        if not (self.own or (isinstance(pool, QueuePool) and pool.checkedin())):
             # At the server's limit, wait for the pool after all.
             with contextlib.suppress(asyncpg.PostgresError):
                 extra = await connect_like(self.engine)
@@ -237,7 +237,7 @@ class Connections:
             finally:
                 extra.terminate()
             return
-        lease = await (self._take_own(is_long=False, is_urgent=True) if self._own else self.take())
+        lease = await (self._take_own(is_long=False, is_urgent=True) if self.own else self.take())
         try:
             yield lease.raw
         except BaseException:
@@ -250,7 +250,7 @@ class Connections:
 
         Pass a connection of the store's own engine to `take_back` once SQLAlchemy has it again.
         """
-        if self._own:
+        if self.own:
             apart = APART.get()
             (await self._take_own(is_long=not (apart or BRIEF.get()), is_urgent=apart)).put_back()
             return await self._connect(connect, self.engine)
@@ -272,7 +272,7 @@ class Connections:
 
     async def take_back(self, raw: asyncpg.Connection) -> None:
         """Resume pooling a connection that a transaction has just returned to SQLAlchemy."""
-        if self._own and not raw.is_closed():
+        if self.own and not raw.is_closed():
             # SQLAlchemy reconnects here if another connection has been lost meanwhile.
             with contextlib.suppress(DatabaseError):
                 self._pool.put(await self._connect(self._lease_of, self.engine))
@@ -282,7 +282,7 @@ class Connections:
         await self._pool.close()
         if self._apart is not None:
             await self._apart.dispose()
-        if self._own:
+        if self.own:
             await self.engine.dispose()
 
     async def reject_standby(self, raw: asyncpg.Connection) -> None:
@@ -292,7 +292,7 @@ class Connections:
         because it rejects standbys when it connects.
         """
         # Ask the server too, because a pooler may report outdated status.
-        suspected = not self._own and is_standby(raw)
+        suspected = not self.own and is_standby(raw)
         if suspected and await holds(raw, "pg_is_in_recovery()", timeout=GRACE):
             raise UnfitError(STANDBY)
 
@@ -341,7 +341,7 @@ class Connections:
 
     async def _lease_of(self, engine: AsyncEngine) -> Lease:
         fairy = await engine.raw_connection()
-        if not self._own:
+        if not self.own:
             return Lease(fairy, guard=self._guard if engine is self.engine else None)
         lease = Lease(fairy, put=self._pool.put)
         lease.bare = lease.raw.is_direct

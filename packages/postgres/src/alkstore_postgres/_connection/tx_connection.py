@@ -12,6 +12,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from alkstore_core import DatabaseError
 from alkstore_postgres._connection.lease import GRACE
+from alkstore_postgres._connection.poolers import is_direct
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -20,6 +21,8 @@ if TYPE_CHECKING:
     from sqlalchemy import Connection
     from sqlalchemy.ext.asyncio import AsyncTransaction
     from sqlalchemy.pool import ConnectionPoolEntry
+
+_DIRECT: Final = "alkstore_postgres_direct"
 
 INVALIDATION_S: Final = 3.0
 """The longest wait for SQLAlchemy to close a connection, which asyncpg 0.30 does not limit."""
@@ -41,19 +44,23 @@ class RollbackWatch:
     def __init__(self, raw: asyncpg.Connection) -> None:
         self.raw: asyncpg.Connection | None = raw
         """The driver's connection, or `None` once the store has begun to end the transaction."""
-        self._rolled_back = False
+        self._reason: str | None = None
 
     def check(self) -> None:
         """Raise `DatabaseError` if the application has rolled back."""
-        if self._rolled_back:
-            raise DatabaseError(ROLLED_BACK)
+        if self._reason is not None:
+            raise DatabaseError(self._reason)
+
+    def note_close(self) -> None:
+        """Record that the application has closed the connection, which rolls back."""
+        self._reason = self._reason or "nothing was committed: tx.connection was closed"
 
     def __call__(self, connection: Connection) -> None:
         """Handle SQLAlchemy's `rollback` event."""
         raw = self.raw
         if raw is None:
             return
-        self._rolled_back = True
+        self._reason = self._reason or ROLLED_BACK
         if connection.invalidated or raw.is_closed() or not raw.is_in_transaction():
             return
         adapter: Any = connection.connection.dbapi_connection
@@ -72,6 +79,7 @@ class TxConnection(AsyncConnection):
     on_return: Callable[[], Awaitable[None]] | None = None
     """Called right after `close` has returned the connection to SQLAlchemy's pool."""
     _invalidation: tuple[ConnectionPoolEntry, object, Any] | None = None
+    _suspended_cache: tuple[Any, object] | None = None
 
     def note_invalidation(self, entry: ConnectionPoolEntry) -> None:
         """Record that SQLAlchemy has begun to invalidate this connection, in this greenlet."""
@@ -100,6 +108,21 @@ class TxConnection(AsyncConnection):
             await asyncio.sleep(0.01)
         return True
 
+    async def suspend_cache_if_shared(self, seconds: float) -> None:
+        """Bypass an application engine's statement cache behind a pooler, until `disown`.
+
+        See `disable_cache_if_shared`, which does this for the store's own engine.
+        """
+        pooled = await self.get_raw_connection()
+        adapter: Any = pooled.dbapi_connection
+        if (cache := adapter._prepared_statement_cache) is None:  # noqa: SLF001
+            return
+        if _DIRECT not in pooled.info:
+            pooled.info[_DIRECT] = await is_direct(adapter.driver_connection, timeout=seconds)
+        if not pooled.info[_DIRECT]:
+            self._suspended_cache = adapter, cache
+            adapter._prepared_statement_cache = None  # noqa: SLF001
+
     async def adopt(self, raw: asyncpg.Connection, watch: RollbackWatch) -> None:
         """Tell SQLAlchemy and asyncpg about the transaction that the store has begun."""
         # An ORM session that finds no transaction begins its own, and rolls it back on close.
@@ -115,6 +138,9 @@ class TxConnection(AsyncConnection):
         if self.watch is not None and self.watch.raw is not None:
             self.watch.raw._top_xact = None  # noqa: SLF001
             self.watch.raw = None
+        if self._suspended_cache is not None:
+            (adapter, cache), self._suspended_cache = self._suspended_cache, None
+            adapter._prepared_statement_cache = cache  # noqa: SLF001
 
     def begin(self) -> AsyncTransaction:
         """Begin a savepoint, because the transaction itself has already begun."""
