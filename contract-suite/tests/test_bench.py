@@ -138,6 +138,7 @@ def test_a_ratio_is_of_rates_of_one_round(written):
     assert row["spread"] == [min(ratios), max(ratios)]
 
 
+@pytest.mark.slow
 def test_an_engine_that_reaches_further_is_woken_there(written):
     """Its file is shared with another process, and its plain driver works on the same file."""
     only = [word for name in ("drain-4", "wake-process") for word in ("--only", name)]

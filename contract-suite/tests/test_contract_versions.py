@@ -29,6 +29,7 @@ def test_older_contract(place, core):
     assert "fake.newer" in place.cli("verify", "report.json", check=1)[1]
 
 
+@pytest.mark.slow
 def test_pytest(place):
     """Under pytest the newer property is skipped with its reason, and the engine conforms."""
     place.engine(core="alkstore-core>=0.1.0,<0.3")
@@ -37,6 +38,7 @@ def test_pytest(place):
     assert "4 of 4 properties held: conforms" in output
 
 
+@pytest.mark.slow
 def test_current_contract(place):
     """An engine that requires core 0.2 has to pass the properties of 0.2."""
     _, _, report = place.run(check=1)

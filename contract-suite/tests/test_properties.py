@@ -72,6 +72,7 @@ def test_digest_without_source():
     assert made(namespace["conjured"]).digest not in {p.digest for p in manifest().values()}
 
 
+@pytest.mark.slow
 def test_digests_are_stable():
     """Every digest is the same in another process with other hash seeds."""
     listed = subprocess.run(

@@ -11,6 +11,8 @@ from fake_kit import Place, install_kit, record
 import alkstore_core
 from alkstore_contract._report.schema import seal
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def place(tmp_path):

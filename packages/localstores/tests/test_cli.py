@@ -116,6 +116,7 @@ def test_migrate_legacy_refuses_what_is_not_there(run, tmp_path):
     assert "no queue to move" in complaint
 
 
+@pytest.mark.slow
 def test_the_module_is_the_command(tmp_path):
     """`python -m alkstore_localstores.cli` does the same."""
     done = subprocess.run(
@@ -157,6 +158,7 @@ def test_output_survives_a_legacy_encoding(run, tmp_path, monkeypatch):
     assert str(folder / "localkv.sqlite") == json.loads(report)["file"]
 
 
+@pytest.mark.slow
 def test_a_closed_pipe_ends_quietly(tmp_path):
     """Piping into `head` prints no traceback."""
     command = [sys.executable, "-m", cli.__name__, "kv", "scan", "--data-dir", tmp_path, "k"]

@@ -82,6 +82,7 @@ def test_a_queue_that_cannot_be_opened_is_counted_out(tmp_path, capsys):
     assert "migrate" in err or str(tmp_path / "queue" / "bad") in err
 
 
+@pytest.mark.slow
 def test_a_served_queue_is_used_and_outlives_its_owner(tmp_path, capsys, driver):
     """SIGTERM ends it in good order; what it has taken is there afterwards."""
     with served(tmp_path, "--driver", driver) as (process, address):

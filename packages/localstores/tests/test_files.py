@@ -229,6 +229,7 @@ def test_a_full_disk_loses_nothing_that_was_acknowledged(tmp_path, driver, spawn
     assert again.do("page", "k:", 200)[: len(kept)] == kept
 
 
+@pytest.mark.slow
 def test_a_disk_that_is_full_from_the_start_leaves_nothing(tmp_path, driver, spawn):
     """Without room for the file there is no half a file."""
     actor = spawn("actor.py", "kv", driver, tmp_path / "kv")
@@ -241,6 +242,7 @@ def test_a_disk_that_is_full_from_the_start_leaves_nothing(tmp_path, driver, spa
     assert actor.do("put", "k", "v") is True
 
 
+@pytest.mark.slow
 def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
     """By an open, not by the first write; nothing is changed, and rights make it whole."""
     ours = spawn("actor.py", "kv", driver, tmp_path)
@@ -262,6 +264,7 @@ def test_a_read_only_file_is_refused(tmp_path, driver, spawn, snapshot):
     assert actor.do("get", "k") == "v"
 
 
+@pytest.mark.slow
 def test_a_read_only_directory_is_refused(tmp_path, driver, spawn):
     """As the system says it."""
     home = tmp_path / "kv"
@@ -302,6 +305,7 @@ sys.exit(asyncio.run(main(*sys.argv[1:])))
 """
 
 
+@pytest.mark.slow
 def test_a_forked_child_does_not_join_its_parents_file(tmp_path, driver):
     """The parent's locks are not the child's: it is refused, and the parent goes on."""
     done = subprocess.run(
@@ -315,6 +319,7 @@ def test_a_forked_child_does_not_join_its_parents_file(tmp_path, driver):
     assert done.returncode == 7, done.stderr
 
 
+@pytest.mark.slow
 async def test_a_scan_of_a_large_table_reads_a_page_at_a_time(tmp_path, driver):
     """The memory of a scan does not grow with what lies behind its page."""
     async with LocalKv(tmp_path, driver=driver) as kv:

@@ -17,6 +17,8 @@ from schemathesis.specs.openapi import checks as openapi_checks
 from alkstore_localstores.owner.owner import QueueOwner
 from alkstore_localstores.owner.server import serving
 
+pytestmark = pytest.mark.slow
+
 CHECKS = [
     openapi_checks.status_code_conformance,
     openapi_checks.content_type_conformance,

@@ -70,6 +70,7 @@ async def test_a_log_is_read_and_kept(tmp_path, snapshot, index):
     assert found.wal_bytes == (copy / "localkv.sqlite-wal").stat().st_size
 
 
+@pytest.mark.slow
 async def test_a_live_store_is_refused(tmp_path, driver, spawn):
     """Of this process and of another one, which is named."""
     path = tmp_path / "localkv.sqlite"

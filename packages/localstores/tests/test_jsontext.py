@@ -45,6 +45,7 @@ def rewritten(value):
     return f"{{{','.join(members)}}}"
 
 
+@pytest.mark.slow
 @given(values)
 @example([0.00001, 1e-6, -1.5e-7, 1e16, 1e-4, -1e-5, 1.25e-5, 5e-324, 1.7976931348623157e308])
 @example([2**63, 2**64 - 1, 2**64, -(2**63), -(2**63) - 1, 10**300])
@@ -54,6 +55,7 @@ def test_text_follows_the_rules(value):
     assert rewritten(value) == dumps(value)
 
 
+@pytest.mark.slow
 @given(values)
 @example([0.00001, 1e-6, "e-", {"b": -0.0, "a": 2**64}])
 @example({"b": [[[]]], "a": "\x00\u2028"})
@@ -95,6 +97,7 @@ def test_text_of_a_value(value, text):
     assert text == dumps(value)
 
 
+@pytest.mark.slow
 @given(values)
 def test_values_come_back(value):
     """What was written reads as the same value; integers beyond 64 bits as the nearest float."""

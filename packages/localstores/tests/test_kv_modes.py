@@ -27,6 +27,7 @@ async def test_turso_modes_never_share_a_file(tmp_path, multiprocess):
             await LocalKv(tmp_path, driver="turso", multiprocess=not multiprocess).open()
 
 
+@pytest.mark.slow
 async def test_single_process_turso_excludes_other_processes(tmp_path):
     """Another process cannot write."""
     async with LocalKv(tmp_path, driver="turso", multiprocess=False) as kv:

@@ -45,6 +45,7 @@ def test_a_cursor_is_what_the_format_says():
     assert decode(cursor_after("a:", "a:b")) == '{"version":1,"prefix":"a:","last_key":"a:b"}'
 
 
+@pytest.mark.slow
 @given(KEYS, st.text(), st.none() | st.integers(-(2**63), I64_MAX))
 def test_a_version_token_comes_back(key, backend, expires_at):
     """What is written is read, whatever a foreign writer has taken for a version."""

@@ -50,6 +50,7 @@ def nested(depth):
     return value
 
 
+@pytest.mark.slow
 @given(payloads, st.lists(payloads, max_size=10))
 def test_messages_arrive_as_they_were_sent(payload, many):
     """The stored text is the same on either way into the queue."""

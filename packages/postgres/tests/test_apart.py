@@ -2,8 +2,12 @@
 
 import asyncio
 
+import pytest
+
 from alkstore_core import StopToken
 from alkstore_postgres import PostgresOpts, PostgresStore
+
+pytestmark = pytest.mark.slow
 
 SESSIONS = """
 SELECT count(*) FROM pg_stat_activity

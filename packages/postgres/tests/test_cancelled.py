@@ -4,6 +4,8 @@ import asyncio
 import contextlib
 import random
 
+import pytest
+
 from alkstore_postgres import PostgresOpts, PostgresStore
 
 SESSIONS = """
@@ -39,6 +41,7 @@ def calls(store):
     )
 
 
+@pytest.mark.slow
 async def test_three_hundred_cancelled_calls(postgres_url, sql):
     """On a pool of 5: sessions stay within pool and listener, all jobs can be claimed after it."""
     chance = random.Random(3)

@@ -52,6 +52,7 @@ def test_upgrade_current_check(run):
     )
 
 
+@pytest.mark.slow
 def test_installed_command(postgres_url):
     """The script exits with the command's status and prints no warnings."""
     command = [Path(sys.executable).with_name("alkstore-postgres"), "check", "--url", postgres_url]

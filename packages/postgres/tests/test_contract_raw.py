@@ -13,6 +13,7 @@ TINY = Pace(rounds=3, slices=1, seconds=0.001, wakes=2)
 BY_NAME = {workload.name: workload for workload in WORKLOADS}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("workload", get_args(RawWorkload))
 def test_plain_asyncpg_does_every_workload(workload, postgres_url, monkeypatch):
     """The kit counts after each call what it left in the tables, and there is a ratio."""

@@ -12,6 +12,8 @@ from alkstore_core.spi import Share
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._ops import promotion
 
+pytestmark = pytest.mark.slow
+
 JOBS = "alkstore.__alkstore_jobs"
 STEP = 16
 SHAPES = {

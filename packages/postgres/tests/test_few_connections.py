@@ -15,6 +15,8 @@ from alkstore_core.worker import App
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._connection import own_pool
 
+pytestmark = pytest.mark.slow
+
 SESSIONS = """
 SELECT count(*) FROM pg_stat_activity
 WHERE datname = current_database() AND backend_type = 'client backend' AND pid <> pg_backend_pid()
@@ -172,7 +174,6 @@ async def test_an_applications_engine_at_the_limit(limited_to):
     await engine.dispose()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "settings",
     [{"max_client_conn": "3"}, {"pool_mode": "session", "default_pool_size": "2"}],

@@ -15,6 +15,8 @@ from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.worker import Consumer
 from alkstore_postgres import PostgresStore
 
+pytestmark = pytest.mark.slow
+
 EXPIRE = "UPDATE alkstore.__alkstore_locks SET expires_at = 0"
 JOBS = "SELECT count(*) FROM alkstore.__alkstore_jobs"
 
@@ -77,7 +79,6 @@ async def test_a_frozen_consumer_is_replaced(store, postgres_url, sql, spawn, ca
     assert "terminated it" in caplog.text
 
 
-@pytest.mark.slow
 async def test_a_call_frozen_before_its_commit_is_aborted(store, postgres_url, spawn):
     """Behind a pooler every call has a separate COMMIT; this one holds the token counter."""
     await spawn("freezing.py", postgres_url, "call")

@@ -92,6 +92,7 @@ def test_statements(module):
     assert path.read_text(encoding="utf-8") == content
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("schema", ["alkstore", "Mixed Case", 'quo"te', "100%", "ünïcode"])
 @pytest.mark.parametrize(
     "dialect", [asyncpg.dialect(), psycopg.dialect()], ids=["asyncpg", "psycopg"]

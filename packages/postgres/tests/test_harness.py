@@ -15,6 +15,7 @@ def harnesses(postgres_url, monkeypatch):
     return PostgresHarness(), PostgresHarness()
 
 
+@pytest.mark.slow
 async def test_two_processes_have_two_databases(harnesses):
     """What one notifies wakes nobody of the other, and what one cuts off is its own."""
     mine, other = harnesses

@@ -13,6 +13,8 @@ from alkstore_postgres import migrations
 from alkstore_postgres._connection import driver
 from alkstore_postgres._notify import cooldown
 
+pytestmark = pytest.mark.slow
+
 TOPIC = Topic("queue", "q")
 
 

@@ -131,6 +131,7 @@ async def test_a_lock_handle_cannot_use_a_reissued_token(store, sql):
     assert await current.release()
 
 
+@pytest.mark.slow
 async def test_effects_happen_exactly_once_across_a_real_failover(own_server):
     """A lagging standby refuses stream reads. Once promoted, it gets every effect once."""
 

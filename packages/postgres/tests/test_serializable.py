@@ -10,6 +10,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_core import ManualClock, StopToken
 from alkstore_postgres import PostgresStore
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 async def serializable(postgres_url, sql):

@@ -10,6 +10,8 @@ from sqlalchemy.ext.asyncio import create_async_engine
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._ops import stale_plans
 
+pytestmark = pytest.mark.slow
+
 SCHEMA = "Odd \"100%\" 'name'"
 QUOTED = '"{}"'.format(SCHEMA.replace('"', '""'))
 JOBS = f"{QUOTED}.__alkstore_jobs"

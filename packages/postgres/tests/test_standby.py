@@ -14,6 +14,8 @@ from alkstore_core.worker._loop.jobs import intake, rotation, standby
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._notify.signals import PostgresSignals
 
+pytestmark = pytest.mark.slow
+
 CROWD = rotation.FEW + 2
 NEVER = 3600.0
 
@@ -157,7 +159,6 @@ async def test_a_few_workers_do_not_take_turns(fleet, store):
     assert {each._rotation.rank for each in fleet.members} == {None}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("together", [False, True])
 async def test_long_jobs_reach_every_worker(fleet, store, together):
     """A busy worker passes the duty on, and a backlog calls on all, without any timeout."""
@@ -179,7 +180,6 @@ async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
     await until(lambda: fleet.started)
 
 
-@pytest.mark.slow
 async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, monkeypatch):
     """A due time sends no notification, so the missing reports end the standby."""
     await fleet.add(CROWD)
@@ -193,7 +193,6 @@ async def test_others_watch_due_times_for_a_frozen_worker(fleet, store, sql, mon
     await until(lambda: fleet.started)
 
 
-@pytest.mark.slow
 async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
     """The next job needs no timeout."""
     await fleet.add(CROWD)
@@ -203,7 +202,6 @@ async def test_a_stopping_worker_passes_the_duty_on(fleet, store):
     await until(lambda: fleet.started)
 
 
-@pytest.mark.slow
 async def test_a_worker_with_other_queues_is_not_relied_on(fleet, store):
     """It stays outside the crowd, and responds to its own wakes."""
     await fleet.add(CROWD)

@@ -21,6 +21,8 @@ from alkstore_postgres import PostgresOpts, PostgresStore, _vacuum
 from alkstore_postgres._connection import driver
 from alkstore_postgres.migrations import qualified
 
+pytestmark = pytest.mark.slow
+
 JOBS = "alkstore.__alkstore_jobs"
 RECORDS = "alkstore.__alkstore_records"
 RUNNING = (
@@ -154,7 +156,6 @@ def test_an_invalid_url_value_is_named():
         PostgresStore("postgresql://localhost/d?vacuum=never")
 
 
-@pytest.mark.slow
 async def test_a_backlog_raises_the_threshold(store, sql):
     """A vacuum would read all its index entries to free little."""
     await add_jobs(sql, 5 * DEAD)
@@ -166,7 +167,6 @@ async def test_a_backlog_raises_the_threshold(store, sql):
     assert await vacuums(sql) == 1
 
 
-@pytest.mark.slow
 async def test_processes_share_the_pause(postgres_url, sql, monkeypatch):
     """One of several stores vacuums, and none does so again before the pause is over."""
     monkeypatch.setattr(_vacuum, "REST", 1e9)
@@ -194,7 +194,6 @@ async def test_an_old_snapshot_suspends_vacuums(store, sql, postgres_url):
     assert await vacuums(sql) == 2
 
 
-@pytest.mark.slow
 async def test_a_futile_vacuum_is_followed_by_a_long_pause(store, sql, postgres_url, monkeypatch):
     """This limits the cost when old snapshots overlap, so that the oldest keeps changing."""
     monkeypatch.setattr(_vacuum, "FUTILE_REST", 1e9)
@@ -223,7 +222,6 @@ async def test_a_migration_cancels_it(postgres_url, sql):
         assert await vacuums(sql) == 0
 
 
-@pytest.mark.slow
 async def test_it_gives_up_a_poolers_only_connection(store, sql, postgres_url, monkeypatch):
     """The store's own calls then get no answer, as they do behind a waiting migration."""
     await slow_down(sql)
@@ -237,7 +235,6 @@ async def test_it_gives_up_a_poolers_only_connection(store, sql, postgres_url, m
             await until(lambda: none_running(sql))
 
 
-@pytest.mark.slow
 async def test_closing_cancels_it_and_passes_the_turn_on(postgres_url, sql):
     """A deployment neither waits for the vacuum nor goes without one."""
     for _ in range(2):
@@ -258,7 +255,6 @@ async def test_a_locked_table_is_skipped(store, sql, postgres_url):
         assert await vacuums(sql) == 0
 
 
-@pytest.mark.slow
 async def test_through_a_pooler(store, sql, postgres_url):
     """It leaves no setting in the pooler's sessions."""
     await leave_dead_rows(sql)

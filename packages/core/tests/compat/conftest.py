@@ -10,7 +10,7 @@ from pathlib import Path
 import psycopg
 import pytest
 from peer_processes import Calls
-from releases import RELEASES
+from releases import LATEST, RELEASES
 from sample_data import NOW
 
 from alkstore_core import ManualClock, open_store
@@ -20,7 +20,9 @@ sys.path.append(str(Path(__file__).parents[3] / "postgres/tests"))
 from postgres_fixtures import *  # noqa: F403
 
 
-@pytest.fixture(params=RELEASES)
+@pytest.fixture(
+    params=[pytest.param(v, marks=() if v == LATEST else pytest.mark.slow) for v in RELEASES]
+)
 def release(request):
     """Return each earlier release."""
     return RELEASES[request.param]

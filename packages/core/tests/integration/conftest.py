@@ -24,6 +24,13 @@ POOLER_SENSITIVE = re.compile(
     r"test_(app_store|claim_many|extensions|flow_processes|settle|task_stores|task_workers)\.py"
     r"|test_transfers"
 )
+# Tests that start Django or other processes, or repeat a feature on every driver. One Django test
+# stays in `make test`.
+SLOW_GROUPS = re.compile(
+    r"on_postgres/|test_(gunicorn|untraced|shard_workers|flows_on_drivers)\.py"
+    r"|test_django\w*\.py::(?!test_app_under_the_test_runner)"
+    r"|joined_(transactions|connections)\[.*(asyncpg|psycopg|postgres)"
+)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -31,6 +38,9 @@ def pytest_collection_modifyitems(items):
     """Divide the runs of each test among the tox environments."""
     _mark_further_engines(items)
     _mark_pooler_repeats(items)
+    for item in items:
+        if SLOW_GROUPS.search(item.nodeid):
+            item.add_marker(pytest.mark.slow)
 
 
 def _mark_further_engines(items):

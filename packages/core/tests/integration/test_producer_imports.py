@@ -5,6 +5,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 PLAIN = """
 from alkstore_core import otel, prometheus, web
 from alkstore_core.fleet import Fleet

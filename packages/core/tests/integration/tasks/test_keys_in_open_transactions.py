@@ -18,6 +18,8 @@ from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
 from alkstore_core.worker import App, ClaimLost, current_job
 from alkstore_postgres._session import JoinedSession
 
+pytestmark = pytest.mark.slow
+
 SNAPSHOT_LEVELS = ["REPEATABLE READ", "SERIALIZABLE"]
 LEVELS = ["READ COMMITTED", *SNAPSHOT_LEVELS]
 DAY = 86_400

@@ -22,7 +22,7 @@ from alkstore_postgres import PostgresStore
 from alkstore_postgres._engine import PostgresEngine
 from alkstore_sqlite import SqliteOpts, SqliteStore
 
-pytestmark = pytest.mark.asyncio(loop_scope="module")
+pytestmark = [pytest.mark.slow, pytest.mark.asyncio(loop_scope="module")]
 
 LEVELS = ["READ UNCOMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"]
 UNTIL = ["finished", "started"]

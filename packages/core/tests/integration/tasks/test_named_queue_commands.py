@@ -8,6 +8,8 @@ import pytest
 
 from alkstore_core import App
 
+pytestmark = pytest.mark.slow
+
 QUEUES = [f"q{number}" for number in range(1, 13)]
 MODULE = f"""
 from alkstore_core import App

@@ -9,6 +9,8 @@ import pytest
 from alkstore_core import open_store
 from alkstore_core.sync import SyncStore
 
+pytestmark = pytest.mark.slow
+
 # Forks a worker process after each crash, with the clock past the previous one's claims.
 SUPERVISOR = """
 import asyncio, os, signal, sys
