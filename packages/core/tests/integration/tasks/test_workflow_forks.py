@@ -105,6 +105,103 @@ class TestMap(OnEveryEngine):
 
 
 @pytest.mark.parametrize("url", ["mem"], indirect=True)
+class TestChangedReplay(OnEveryEngine):
+    """The saved order holds after a deploy or a redrive."""
+
+    async def test_a_step_before_the_saved_ones(self, app):
+        """A finished branch runs it, and the same branch gets a shared budget."""
+        paid, audited, deployed = [], [], []
+
+        async def flow(job):
+            budget = [1]
+
+            async def one(n):
+                if deployed:
+                    await job.step("audit", audited.append, n)
+                await job.sleep("pause", 10 - n)
+                if budget:
+                    return await job.step("pay", paid.append, (n, budget.pop()))
+                return await job.step("fail", int, "x")
+
+            await job.map("all", one, range(3), return_exceptions=True)
+            deployed.append(1)
+            await job.sleep("first", 5)
+            await job.sleep("second", 5)
+
+        assert (await (await start(app, flow)).status()).state == "succeeded"
+        assert (paid, sorted(audited)) == ([(2, 1)], [0, 1, 2])
+
+    async def test_a_step_that_hides_that_of_a_loser(self, app, store):
+        """The job fails, because it would no longer know what to undo."""
+        deployed = []
+
+        async def flow(job):
+            async def work():
+                if deployed:
+                    await job.step("audit", int)
+                await job.step("charge", int)
+                await job.wait_for("never")
+
+            await job.race("order", work=work, late=partial(job.sleep, "deadline", 5))
+            deployed.append(1)
+            await job.sleep("pause", 5)
+
+        assert "hides the saved 'order/work/charge'" in await error_of(
+            store, await start(app, flow)
+        )
+
+    async def test_redriven_branches_follow_the_finished_ones(self, app, store):
+        """They also stay within `concurrency`."""
+        broken, running, most = {0, 1, 2}, set(), []
+
+        async def work(n):
+            if n in broken:
+                raise Fail
+            running.add(n)
+            await asyncio.sleep(0.001)
+            most.append(len(running))
+            running.remove(n)
+
+        async def flow(job):
+            done = []
+
+            async def one(n):
+                await job.step("work", work, n)
+                done.append(n)
+
+            await job.map("all", one, range(5), concurrency=1)
+            return done
+
+        ref = await start(app, flow)
+        broken.clear()
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == [3, 4, 0, 1, 2]
+        assert most == [1] * 5
+
+    @pytest.mark.parametrize("seconds", [0, 0.001])
+    async def test_work_that_is_moved_into_a_step(self, app, store, seconds):
+        """The items that have succeeded without the step are not repeated."""
+        paid, deployed = [], []
+
+        async def pay(n):
+            await asyncio.sleep(seconds)
+            if n == 1 and not deployed:
+                raise Fail
+            paid.append(n)
+
+        async def flow(job):
+            await job.map("all", partial(job.step, "pay", pay) if deployed else pay, range(3))
+
+        ref = await start(app, flow)
+        deployed.append(1)
+        await redrive(store, ref)
+        await settle(app)
+        assert (await ref.status()).state == "succeeded"
+        assert sorted(paid) == [0, 1, 2]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
 class TestWithoutCheckpoints(OnEveryEngine):
     """Branches that are saved as a whole."""
 

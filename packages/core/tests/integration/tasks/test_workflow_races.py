@@ -7,7 +7,7 @@ import pytest
 from flow_rig import engine_independent, error_of, redrive, settle, start
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core.worker import TaskFailed, current_job
+from alkstore_core.worker import Fail, TaskFailed, current_job
 from alkstore_mem.testing import drain
 
 
@@ -106,6 +106,24 @@ class TestRace(OnEveryEngine):
                 return "failed"
 
         assert await (await start(app, flow)).result(timeout=0) == "work"
+
+    async def test_a_signal_for_a_dead_job_wins(self, app, store, clock):
+        """After the redrive, it comes before the deadline that has made the job dead."""
+
+        async def flow(job):
+            async def late():
+                await job.sleep("deadline", 10)
+                raise Fail("too late")
+
+            return (await job.race("reply", late=late, ok=partial(job.wait_for, "ok")))[0]
+
+        ref = await start(app, flow)
+        assert await error_of(store, ref) == "too late"
+        await clock.advance(100)
+        assert await ref.signal("ok")
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == "ok"
 
     async def test_a_late_signal_is_refused_until_the_job_is_dead(self, app, store, clock):
         """No worker has to notice the deadline first."""

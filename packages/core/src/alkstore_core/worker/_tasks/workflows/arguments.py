@@ -53,6 +53,7 @@ def fingerprint(call: Callable[..., Any]) -> list[str]:
     name, values = getattr(function, "__name__", type(function).__name__), list(bound.args)
     if name == "<lambda>":
         # In `lambda: save(item)`, the item is an argument in all but name.
+        name += str(function.__code__.co_names + function.__code__.co_freevars)
         values += function.__defaults__ or ()
         for cell in function.__closure__ or ():
             with contextlib.suppress(ValueError):  # The variable has no value yet.

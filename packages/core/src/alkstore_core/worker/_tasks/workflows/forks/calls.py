@@ -40,14 +40,19 @@ async def parallel(
     point: Checkpoint, functions: Sequence[Callable[[], Any]], return_exceptions: bool
 ) -> tuple[Any, ...]:
     """Run a branch for each function. A branch's records are found by its position."""
-    given = ["".join(fingerprint(each)) for each in functions]
+    given = [fingerprint(each) for each in functions]
     if len(saved := await _open(point, given)) != len(given):
         point.fail(
             f"it had {len(saved)} functions in an earlier run, and now has {len(given)}; for a "
             "list that can change, use job.map"
         )
-    if saved != given and sorted(saved) == sorted(given):
-        point.fail("its functions are in another order than in an earlier run; use job.map")
+    # Calls of one function differ only in their arguments, so those identify them.
+    is_batch = len({signature for signature, _ in saved + given}) == 1
+    if saved != given and (is_batch or sorted(saved) == sorted(given)):
+        point.fail(
+            "its functions have another order or other arguments than in an earlier run; for a "
+            "list that can change, use job.map"
+        )
     return tuple(await _results(point, functions, None, return_exceptions))
 
 

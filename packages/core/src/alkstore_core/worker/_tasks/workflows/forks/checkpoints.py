@@ -11,7 +11,13 @@ from alkstore_core.support.exceptions import Fail, Snooze, Suspended
 from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment
-from alkstore_core.worker._tasks.workflows.forks.strands import CALLS, CANCELLED, FORKS, State
+from alkstore_core.worker._tasks.workflows.forks.strands import (
+    CALLS,
+    CANCELLED,
+    FORKS,
+    AlreadyEnded,
+    State,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -24,6 +30,8 @@ async def pass_through(
     strand: Strand, point: Checkpoint, work: Callable[[], Awaitable[Any]]
 ) -> Any:
     """Do a checkpoint's work, again after each wait, and return or raise in the strand's turn."""
+    if strand.has_outcome and point.kind != "branch":
+        raise AlreadyEnded
     point.strand, point.fields["branch"] = strand, strand.name
     point.on_begin = functools.partial(_begin, strand)
     strand.point, strand.failures = point, []
@@ -49,6 +57,7 @@ async def pass_through(
             strand.workflow.end(Fail(f"{point} {CANCELLED}"))
         strand.stop()
     finally:
+        strand.board.inserted.pop(strand, None)
         strand.failures = [point, *point.inner] if point.resets else []
         strand.become(State.RUNNING)
 
@@ -74,10 +83,27 @@ async def _enter(strand: Strand, point: Checkpoint) -> None:
             # The items before this one must be replayed after all; see `whole_branches.py`.
             await point.put([point.write("begun", attempt=None)])
             point.stop(Snooze(0))
+    if _is_inserted(strand, point):
+        point.fields["inserted"], strand.board.inserted[strand] = True, None
     # A loser repeats what it had permission for, and nothing else.
     is_permitted = point.prefix in replay.turns or point.has("begun") or point.has("items")
     if not is_permitted and strand.lost_races():
+        if step := replay.unreached_step(strand.name):
+            point.fail(
+                f"it is new in a branch that has already lost its race, and hides the saved "
+                f"{step!r}; move it behind that checkpoint, or out of the race"
+            )
         await strand.block(State.BEGINNING)
+
+
+def _is_inserted(strand: Strand, point: Checkpoint) -> bool:
+    """Return whether a step is one of `Board.inserted`. In a race it needs permission instead."""
+    if point.kind not in CALLS or point.prefix in strand.board.replay.turns:
+        return False
+    if saved := point.get("value") or point.get("tries"):
+        return "inserted" in saved
+    in_race = strand.races() or strand.lost_races()
+    return strand.is_behind() and strand.board.turns.is_replaying() and not in_race
 
 
 async def _begin(strand: Strand, point: Checkpoint) -> None:
@@ -88,9 +114,10 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
     # A step that was interrupted may have had its effect, so it is finished even in a loser.
     if (point.get("begun") or {}).get("attempt") != point.token:
         in_race = bool(strand.races()) and not is_fork
-        if in_race or board.turns.is_replaying() or strand.lost_races():
+        is_held = board.turns.is_replaying() or strand.lost_races() or not strand.has_room()
+        if (in_race or is_held) and strand not in board.inserted:
             await strand.block(State.BEGINNING)
-        for fork, key in strand.path.items():
+        for fork, key in () if strand.is_behind() else strand.path.items():
             await check_success(fork, key)
         may_have_moved = strand.fork.point.kind == "parallel" or strand.is_behind()
         board.replay.check_new(point, may_have_moved=may_have_moved)
@@ -103,6 +130,9 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
 
 
 async def _leave(strand: Strand, point: Checkpoint) -> None:
+    if strand in strand.board.inserted:
+        await strand.block(State.READY)
+        return
     if point.prefix not in strand.board.replay.turns:
         if point.kind in CALLS:
             strand.resume_at(strand.now())

@@ -14,7 +14,7 @@ from alkstore_core.support.exceptions import Fail, Retry, Snooze
 from alkstore_core.worker._tasks.workflows.branches import inside
 from alkstore_core.worker._tasks.workflows.forks import whole_branches
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_failure
-from alkstore_core.worker._tasks.workflows.forks.strands import State
+from alkstore_core.worker._tasks.workflows.forks.strands import AlreadyEnded, State
 from alkstore_core.worker._tasks.workflows.run_state import unknown_order
 from alkstore_core.worker._tasks.workflows.step_calls import in_thread
 
@@ -33,7 +33,8 @@ class StrandFunction:
     def __init__(self, strand: Strand, function: Callable[[], Any]) -> None:
         self._strand = strand
         self._function = function
-        self._has_awaited = False
+        self._has_worked = False
+        """Whether it has awaited or called something that may have had an effect."""
 
     async def run(self) -> None:
         """Give the strand its outcome, or stop it. This never raises."""
@@ -63,30 +64,46 @@ class StrandFunction:
     async def _finish(self) -> None:
         strand = self._strand
         saved, started_at = whole_branches.saved_outcome(strand), strand.workflow.host.now()
-        if not (saved or strand.has_checkpoints()) and strand.lost_races():
+        fork = strand.fork
+        is_new = fork.has_checkpoints and int(strand.key) >= fork.started_before
+        if strand.lost_races() and not saved and (is_new or not strand.has_checkpoints()):
             strand.stop()
-        if not (saved and whole_branches.restore(strand, saved)):
-            try:
-                strand.value = await self._call()
-            except (Retry, Snooze):
-                raise
-            except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
-                if not strand.is_stopped:
-                    check_failure(strand, error)
-                strand.error = error
-        is_whole = strand.point is strand.fork.point and not strand.is_stopped
-        if is_whole and (saved or not strand.has_checkpoints()):
-            await whole_branches.finish(strand, started_at, has_awaited=self._has_awaited)
+        strand.has_outcome = "value" in (saved or ())
+        is_skipped = saved is not None and whole_branches.can_restore(strand, saved)
+        try:
+            strand.value = None if is_skipped else await self._call()
+        except AlreadyEnded:
+            is_skipped = True  # A deploy has put its work into a step.
+        except (Retry, Snooze):
+            raise
+        except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
+            if not strand.is_stopped:
+                check_failure(strand, error)
+            strand.error = error
+        if saved and is_skipped:
+            whole_branches.restore(strand, saved)
+            self._lose_order()
+        is_whole = saved or whole_branches.is_whole(strand, has_worked=self._has_worked)
+        if is_whole and strand.point is fork.point and not strand.is_stopped:
+            await whole_branches.finish(strand, started_at, has_worked=self._has_worked)
 
     async def _call(self) -> Any:
         strand = self._strand
-        if strand.has_checkpoints() or not _may_block(self._function):
-            value = self._function()
-        else:
+        blocks = not strand.has_checkpoints() and _may_block(self._function)
+        if (blocks and strand.races()) or not (strand.has_checkpoints() or strand.has_room()):
+            await strand.block(State.BEGINNING)
+            strand.become(State.RUNNING)
+        if blocks:
             self._leave_turn(State.CALLING)
             value = await in_thread(strand.workflow, self._function)
             strand.become(State.RUNNING)
-        return await self._observe(value) if inspect.isawaitable(value) else value
+        else:
+            value = self._function()
+        if inspect.isawaitable(value):
+            return await self._observe(value)
+        # A lambda may have called a blocking client, unless it skips the item.
+        self._has_worked |= value is not None
+        return value
 
     @types.coroutine
     def _observe(self, work: Any) -> Generator[Any, Any, Any]:
@@ -113,11 +130,21 @@ class StrandFunction:
 
     def _leave_turn(self, state: State) -> None:
         """Let other strands go on. The code after this point runs in an order that is not saved."""
-        strand, self._has_awaited = self._strand, True
-        strand.fork.order = unknown_order()
+        strand, self._has_worked = self._strand, True
+        self._lose_order()
         if strand.is_at_lock:
             strand.order = unknown_order()
         strand.become(state)
+
+    def _lose_order(self) -> None:
+        """Note that the workflow's variables may differ from run to run, if it can reach any."""
+        call, fork = functools.partial(self._function), self._strand.fork
+        # The last argument of a `map` is its own copy of the item.
+        bound = *call.args[: -1 if fork.point.kind == "map" else None], *call.keywords.values()
+        function = inspect.unwrap(call.func)
+        is_isolated = inspect.isfunction(function) and not function.__closure__
+        if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
+            fork.order = unknown_order()
 
 
 def _may_block(function: Callable[[], Any]) -> bool:

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
 
 def requests(board: Board) -> list[Strand]:
     """Return the strands that wait for permission. Those that have ended wait to win."""
-    asking = board.strands(State.BEGINNING, State.LEAVING)
+    asking = [each for each in board.states[State.BEGINNING] if each.has_room()]
+    asking += board.states[State.LEAVING]
     asking += [each for race in board.races if race.is_undecided() for each in race.finished]
     return [each for each in asking if not each.lost_races()]
 

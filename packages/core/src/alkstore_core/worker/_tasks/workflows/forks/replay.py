@@ -41,6 +41,9 @@ class Replay:
         """Keyed by a checkpoint's prefix, or by the key of `items` for the start of a fork."""
         self.branches: set[str] = set()
         """The strands that have entered a checkpoint."""
+        self.whole: set[str] = set()
+        """The strands that have ended without one."""
+        self._steps: dict[str, list[str]] = {}
         self._latest: dict[str, tuple[float, int, str]] = {}
         self._calls: dict[tuple[str, ...], set[str]] = {}
         self._mismatched: set[str] = set()
@@ -54,11 +57,15 @@ class Replay:
         """Return whether a branch has yet to enter the last checkpoint that it has saved."""
         return branch in self._latest and self._latest[branch][2] not in self._entered
 
+    def unreached_step(self, branch: str) -> str | None:
+        """Return a step that a branch has saved, and has not got to in this run."""
+        steps = self._steps.get(branch, ()) if self.is_behind(branch) else ()
+        return next((each for each in steps if each not in self._entered), None)
+
     def note_mismatch(self, point: Checkpoint) -> None:
         """Note that a saved checkpoint has got other arguments, which must not be a sibling's."""
         self._mismatched.add(point.name)
-        for other in self._same_calls(point):
-            _reject_move(point, other)
+        self.check_new(point, may_have_moved=False)
 
     def check_new(self, point: Checkpoint, *, may_have_moved: bool) -> None:
         """Fail the job if a new checkpoint repeats one that a sibling has saved and now omits."""
@@ -75,7 +82,11 @@ class Replay:
         if "turn" in fields and (part == "turn" or token not in self.turns):
             self.turns[token] = Turn(fields["turn"], Moment(*fields["moment"]), name)
         if fields["kind"] == "branch":
+            self.whole.add(branch)
+        if fields["kind"] == "branch" or "inserted" in fields:
             return
+        if part in {"value", "items"} and fields["kind"] != "wait_for":
+            self._steps.setdefault(branch, []).append(name)
         self.branches.update((branch, *fields.get("losers", ())))
         place = fields["to"] or fields["from"], fields["n"], name
         self._latest[branch] = max(self._latest.get(branch, place), place)

@@ -76,14 +76,32 @@ class Scheduler:
         if board.states[State.RUNNING]:
             return True
         self._stop_strands()
+        if first := next(iter(board.inserted), None):
+            if first.state is State.READY:
+                first.wake(State.RUNNING)
+            return board.changed.is_set()
         while board.to_advance and not board.changed.is_set():
             del board.to_advance[fork := next(iter(board.to_advance))]
             self._advance(fork)
         if not board.changed.is_set() and self._workflow.ending is None:
             may_come = board.has(State.STORING) or (self._is_patient and board.has(State.AWAITING))
-            if strand := board.turns.take(may_skip=not may_come):
+            if strand := board.turns.take():
                 strand.wake(State.RUNNING)
+            elif board.turns.is_replaying() and not may_come:
+                self._pass_missing_turn()
         return board.changed.is_set()
+
+    def _pass_missing_turn(self) -> None:
+        """Go on with a replay although no strand has come to the next saved turn."""
+        for fork in self._board.forks:
+            # A redriven strand holds the place that its failure had freed for the next one.
+            if self._board.turns.next_name().startswith(
+                tuple(f"{fork.point.name}/{key}/" for key, _ in fork.functions[len(fork.strands) :])
+            ):
+                _start(fork)
+                return
+        self._board.turns.skip()
+        self._board.changed.set()
 
     def _advance(self, fork: Fork) -> None:
         """Start the strands for which there is room, or end the fork."""
@@ -91,11 +109,7 @@ class Scheduler:
         while goes_on and len(fork.strands) < min(
             len(fork.functions), len(fork.finished) + fork.limit
         ):
-            key, function = fork.functions[len(fork.strands)]
-            fork.strands[key] = strand = Strand(fork, key)
-            fork.alive += 1
-            work = StrandFunction(strand, function).run()
-            strand.runner = asyncio.create_task(work, context=fork.context.copy())
+            _start(fork)
         has_lost = fork.owner is not None and fork.owner.lost_races()
         needs_winner = goes_on and fork.is_undecided() and fork.finished and not has_lost
         if fork in board.forks and not (fork.alive or needs_winner):
@@ -217,6 +231,14 @@ class Scheduler:
 
 def _is_replayable(strand: Strand) -> bool:
     return strand.has_checkpoints() or strand.is_at_lock
+
+
+def _start(fork: Fork) -> None:
+    key, function = fork.functions[len(fork.strands)]
+    fork.strands[key] = strand = Strand(fork, key)
+    fork.alive += 1
+    work = StrandFunction(strand, function).run()
+    strand.runner = asyncio.create_task(work, context=fork.context.copy())
 
 
 def _stop(strand: Strand) -> None:

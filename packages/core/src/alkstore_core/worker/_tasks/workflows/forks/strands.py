@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import enum
+import itertools
 import math
 import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn
@@ -41,6 +42,10 @@ class State(enum.Enum):
     DONE = "ended"
 
 
+class AlreadyEnded(BaseException):
+    """Unwinds a strand that comes to a checkpoint although it `has_outcome`."""
+
+
 class Board:
     """What an outermost fork shares with the forks inside it."""
 
@@ -53,6 +58,11 @@ class Board:
         self.changed_at = time.monotonic()
         """When a strand last changed its state."""
         self.waits = LiveWaits(workflow, self.changed.set)
+        self.inserted: dict[Strand, None] = {}
+        """The strands at a step that a deploy has put before their saved checkpoints.
+
+        They keep their turn over that step, so that the saved order still holds.
+        """
         self.is_aborted = False
         """Whether the scheduler has cancelled the strands, and will not wake any."""
         self.forks: dict[Fork, None] = {}
@@ -91,16 +101,27 @@ class Fork:
         """That of the last strand to finish, at which the next one starts."""
         self.order = 0
         """A checksum of the order of the turns inside it; see `RunState.order`."""
-        self.has_checkpoints = point.kind == "map" and any(
-            f"{point.name}/{key}" in self.board.replay.branches for key in functions
+        names, replay = [f"{point.name}/{key}" for key in functions], self.board.replay
+        known = (
+            n for n, name in enumerate(names, 1) if name in replay.branches or name in replay.whole
         )
+        self.started_before = max(known, default=0)
+        """How many strands earlier runs are known to have started."""
+        self.has_checkpoints = point.kind == "map" and not replay.branches.isdisjoint(names)
         """Whether this is a `map` whose function has entered a checkpoint for any item."""
         self.has_skipped = False
-        """Whether this run has used a strand's saved outcome instead of calling its function."""
+        """Whether this run has skipped a strand that it would replay if `has_checkpoints`."""
 
     def is_undecided(self) -> bool:
         """Return whether this is a race without a winner."""
         return self.point.kind == "race" and self.winner is None
+
+    def has_room_for(self, key: str) -> bool:
+        """Return whether a strand is within the limit, which a redriven fork can exceed."""
+        if self.alive <= self.limit:
+            return True
+        alive = (each.key for each in self.strands.values() if each.state is not State.DONE)
+        return key in itertools.islice(alive, int(self.limit))
 
     def has_winner_ended(self) -> bool:
         """Return whether this is a race whose winner has ended in this run."""
@@ -117,6 +138,8 @@ class Strand(Branch):
     error: Exception | None = None
     is_stopped = False
     """Whether it is unwinding without an outcome, because it has lost or the run has ended."""
+    has_outcome = False
+    """Whether an earlier run saved its outcome, because it ended without a checkpoint."""
     is_at_lock = False
     """Whether its function last awaited one of asyncio's locks, events or queues."""
     _woken: asyncio.Future[None]
@@ -154,6 +177,8 @@ class Strand(Branch):
 
     def reserve_turn(self, token: str, moment: Moment | None = None) -> dict[str, Any]:
         """Append a turn for its checkpoint, and return the fields to save for that."""
+        if self in self.board.inserted:
+            return {"moment": self.moment}
         return self.board.turns.reserve(token, moment or self.now(), self.point.name)
 
     def races(self) -> list[tuple[Fork, str]]:
@@ -171,6 +196,10 @@ class Strand(Branch):
     def is_behind(self) -> bool:
         """Return whether an earlier run got further."""
         return self.board.replay.is_behind(self.name)
+
+    def has_room(self) -> bool:
+        """Return whether it is within the limit of each fork that it is inside."""
+        return all(fork.has_room_for(key) for fork, key in self.path.items())
 
     def is_alone(self) -> bool:
         """Return whether no other strand is calling a step's function."""

@@ -47,18 +47,16 @@ class Turns(Generic[S]):
         if token in self._skipped:
             heapq.heappush(self._heap, (self._replay.turns[token].number, token))
 
-    def take(self, *, may_skip: bool) -> S | None:
-        """Return the strand whose turn it is, if that is ready.
-
-        With `may_skip`, pass over the saved turns that no strand waits for. A deploy may have
-        removed their checkpoints, and a redrive or a new checkpoint can delay them.
-        """
-        while self._heap:
-            token = self._heap[0][1]
-            if token not in self._ready and not (may_skip and self.is_replaying()):
-                break
-            heapq.heappop(self._heap)
-            if token in self._ready:
-                return self._ready.pop(token)
-            self._skipped.add(token)
+    def take(self) -> S | None:
+        """Return the strand whose turn it is, if that is ready."""
+        if self._heap and self._heap[0][1] in self._ready:
+            return self._ready.pop(heapq.heappop(self._heap)[1])
         return None
+
+    def next_name(self) -> str:
+        """Return the name of the checkpoint whose turn it is."""
+        return self._replay.turns[self._heap[0][1]].name
+
+    def skip(self) -> None:
+        """Pass over a saved turn, whose checkpoint a deploy has removed or put behind a wait."""
+        self._skipped.add(heapq.heappop(self._heap)[1])

@@ -1,7 +1,8 @@
 """Save the outcome of a branch that has no checkpoint, as if the whole branch were a step.
 
-That keeps `job.map("mail", send_mail, users)` from sending again in every run. The function of a
-`map` counts as one: if it enters a checkpoint for any item, it is replayed for all of them.
+That keeps `job.map("mail", send_mail, users)` from sending again in every run. An exception is
+an item for which the function returns at once, although it has checkpoints for other items. That
+branch has only skipped its item, and is replayed like the others.
 """
 
 from __future__ import annotations
@@ -16,7 +17,6 @@ from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.worker._tasks.workflows import values
 from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.forks.checkpoints import pass_through
-from alkstore_core.worker._tasks.workflows.run_state import unknown_order
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.forks.strands import Strand
@@ -28,18 +28,28 @@ def saved_outcome(strand: Strand) -> dict[str, Any] | None:
     return None if stored is None else json.loads(stored.value)
 
 
-def restore(strand: Strand, saved: dict[str, Any]) -> bool:
-    """Give a strand its saved outcome. Return false if its function must be called instead."""
+def is_whole(strand: Strand, *, has_worked: bool) -> bool:
+    """Return whether to treat a strand that has entered no checkpoint as a step."""
+    is_skip = strand.fork.has_checkpoints and not has_worked
+    return not is_skip and strand.name not in strand.board.replay.branches
+
+
+def can_restore(strand: Strand, saved: dict[str, Any]) -> bool:
+    """Return whether to use a strand's saved outcome instead of calling its function."""
+    if "value" in saved:
+        return is_whole(strand, has_worked=saved["worked"])
+    if saved["worked"] and "error" not in saved and not strand.has_checkpoints():
+        strand.fork.point.fail(
+            f"branch {strand.key!r} has no checkpoint and its value could not be saved, so this "
+            f"run would repeat its work; return another value: {saved['unsaved']}"
+        )
+    return False
+
+
+def restore(strand: Strand, saved: dict[str, Any]) -> None:
+    """Give a strand its saved outcome."""
     fork = strand.fork
-    if strand.has_checkpoints():
-        return False
-    if "value" not in saved:
-        if saved["awaited"] and "error" not in saved:
-            fork.point.fail(
-                f"branch {strand.key!r} has no checkpoint and its value could not be saved, so "
-                f"this run would repeat its work; call it in job.step: {saved['unsaved']}"
-            )
-        return False
+    fork.has_skipped |= not saved["worked"]
     try:
         if "error" in saved:
             strand.error = values.decode_error(saved, strand.workflow.task)
@@ -47,12 +57,9 @@ def restore(strand: Strand, saved: dict[str, Any]) -> bool:
             strand.value = values.decode_typed(saved, strand.workflow.task)
     except CodecError as error:
         fork.point.fail(f"cannot decode the saved outcome of branch {strand.key!r}: {error}")
-    # Any variable that the function has changed is now different.
-    fork.has_skipped, fork.order = True, unknown_order()
-    return True
 
 
-async def finish(strand: Strand, started_at: float, *, has_awaited: bool) -> None:
+async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None:
     """Save the outcome of a strand that has entered no checkpoint, and wait for its turn."""
     workflow = strand.workflow
     point = Checkpoint(workflow, strand, "branch", f"{strand.name}/", blocks=False)
@@ -62,7 +69,7 @@ async def finish(strand: Strand, started_at: float, *, has_awaited: bool) -> Non
         point.resets = () if strand.error is None else ("value",)
         if not point.has("value"):
             text, fields = _encoded(strand)
-            await point.save_value(point.write("value", text, awaited=has_awaited, **fields))
+            await point.save_value(point.write("value", text, worked=has_worked, **fields))
 
     await pass_through(strand, point, save)
 
