@@ -17,6 +17,7 @@ from alkstore_core.worker._tasks.drain import Drain, error_of, handler_route
 from alkstore_core.worker._tasks.execution.executor import TaskExecutor
 from alkstore_core.worker._tasks.host import Host
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
+from alkstore_core.worker._tasks.workflows.loop_hooks import tracking
 
 __all__ = [
     "Callee",
@@ -43,5 +44,6 @@ __all__ = [
     "loop_is_running",
     "parent_of",
     "ref_of",
+    "tracking",
     "unstructure",
 ]

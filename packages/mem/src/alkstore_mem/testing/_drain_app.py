@@ -26,6 +26,7 @@ from alkstore_core.testing_support import (
     handler_route,
     in_shard,
     loop_is_running,
+    tracking,
 )
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._draining import Draining, Handled, Options, Report, raised
@@ -185,6 +186,7 @@ class AppDrain:
         host = Host(store, threads, waits=waits.count)
         original = store.original if isinstance(store, JoinedStore) else store
         async with contextlib.AsyncExitStack() as stack:
+            stack.enter_context(tracking(asyncio.get_running_loop()))
             stack.callback(threads.close)
             stack.callback(SPAWN.reset, SPAWN.set(spawn))
             is_nested = app in DRAINING.get({})

@@ -1,0 +1,96 @@
+"""Build the checkpoint records that are written or deleted together with an attempt's outcome."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._records import record
+from alkstore_core._state.flows import layout
+from alkstore_core._state.statistics.failures import attempt_record
+from alkstore_core.support.exceptions import Parked
+from alkstore_core.support.outcomes import Outcome
+from alkstore_core.worker._tasks.workflows.forks.strands import FORKS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+
+    from alkstore_core.spi import RecordWrite, Settlement
+    from alkstore_core.support.decision import Decision
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.run_state import RunState
+
+_UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
+_PERMISSIONS: Final[tuple[layout.Part, ...]] = ("turn", "begun")
+
+
+def with_records(
+    workflow: RunState, resets: Sequence[Checkpoint], decision: Decision, settlement: Settlement
+) -> Settlement:
+    """Add a workflow's records to `settlement`. `resets` are the failures it has not acted on."""
+    records = list((workflow.deferred | workflow.times).values())
+    deletions: list[tuple[str, str]] = []
+    if decision.outcome is Outcome.ACKED:
+        records = list(workflow.times.values()) if workflow.task.keep_result else []
+        deletions += _attached_children(workflow)
+    elif decision.outcome is Outcome.DEAD:
+        keys = {each.key(part) for each in resets for part in (*each.resets, *_PERMISSIONS)}
+        records = [write for write in records if write.key not in keys]
+        records += _for_redrive(workflow, resets)
+        deletions += _versions(workflow, sorted(keys))
+    elif not isinstance(workflow.ending, Parked):
+        # The next attempt may get past an error outside steps, or past an asyncio timeout.
+        for point in resets:
+            if point.kind in {*FORKS, "branch"}:
+                deletions += _versions(workflow, (point.key("value"), point.key("turn")))
+        records += _void(workflow, [each for each in resets if each.kind == "timeout"])
+    elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:
+        settlement = workflow.waits.suspend(workflow.context, workflow.task, settlement)
+        records += _attempt_start(workflow)
+    merged = {write.key: write for write in (*settlement.records, *records)}
+    return settlement._replace(
+        records=list(merged.values()), deletions=(*settlement.deletions, *deletions)
+    )
+
+
+def _versions(workflow: RunState, keys: Iterable[str]) -> list[tuple[str, str]]:
+    return [(key, workflow.saved[key].version) for key in keys if key in workflow.saved]
+
+
+def _attached_children(workflow: RunState) -> Iterator[tuple[str, str]]:
+    """Yield the records to delete so that the children of an unfinished `gather` keep running."""
+    if workflow.context.cancel_seen:
+        return  # They are cancelled with their parent.
+    for key, stored in workflow.saved.items():
+        if key.endswith(".children") and key[:-8] + "value" not in workflow.saved:
+            base = json.loads(stored.value)["base"]
+            yield layout.fan_outs(workflow.context.ref) + base, base
+
+
+def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
+    """Yield the records of a dead job, whose redrive is going to resume `resets`."""
+    for point in resets:
+        # The timeline still shows an outcome that is being deleted.
+        saved = point.get("value") or {}
+        shown = ("value", "raised") if point.kind in FORKS else ("error",)
+        if copy := {field: saved[field] for field in shown if field in saved}:
+            yield point.write("failure", None, **copy, **_UNTIMED)
+        if point.has("children"):
+            yield point.write("again")
+    yield from _void(workflow, resets)
+
+
+def _void(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
+    """Yield the record that removes these outcomes from the saved order."""
+    if tokens := [point.token for point in resets if point.sequencer]:
+        ttl, ref = workflow.task.status_ttl, workflow.context.ref
+        yield record(workflow.void_key, workflow.void + tokens, ttl, ref)
+
+
+def _attempt_start(workflow: RunState) -> Iterator[RecordWrite]:
+    """Yield the record of when this attempt began, unless an earlier run has stored it."""
+    run = workflow.run
+    began = round(workflow.host.time_at(run.began_at), 3)
+    write = attempt_record(run.job, "waiting", (began, None), None, workflow.task.status_ttl)
+    if write.key not in workflow.saved:
+        yield write
