@@ -8,7 +8,10 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import itertools
 import json
+import time
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.keys import digest
@@ -23,6 +26,8 @@ if TYPE_CHECKING:
 
 _IMMUTABLE: Final = (int, float, str, bytes, tuple, frozenset)
 _LENGTH: Final = 12
+_MANUAL_RUN_S: Final = 60
+"""The real seconds that a run is taken to have lasted, if the store has a manual clock."""
 
 
 def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
@@ -32,11 +37,20 @@ def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
         return
     signature, arguments = fingerprint(call)
     point.fields |= {"args": [signature, arguments], "order": order}
+    if times := _current_times(point, call):
+        point.fields["times"] = times
     saved = point.get("value") or point.get("children") or {}
     # Another signature comes from a deploy, so the arguments cannot be compared.
-    if "args" not in saved or saved["args"][0] != signature or saved["args"][1] == arguments:
+    before = saved["args"][1] if saved.get("args", [""])[0] == signature else ""
+    changes = [
+        (f"{signature} {n}", old, new)
+        for n, (old, new) in enumerate(itertools.zip_longest(before.split(), arguments.split()))
+        if old != new and not (n in times and n in saved.get("times", ()))
+    ]
+    has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes)
+    if not (has_moved or (before and changes)):
         return
-    if saved["order"] != order:
+    if has_moved or saved["order"] != order:
         point.fail(
             "its arguments differ from those of an earlier run, and branches may have run in "
             "another order; use the list that job.map returns instead of one that branches share, "
@@ -48,6 +62,24 @@ def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
 
 def fingerprint(call: Callable[..., Any]) -> list[str]:
     """Return the digests of a function's name and parameters, and of the values bound to it."""
+    signature, values = _bound(call)
+    return [digest(signature)[:_LENGTH], " ".join(digest(_text(v))[:_LENGTH] for v in values)]
+
+
+def _current_times(point: Checkpoint, call: Callable[..., Any]) -> list[int]:
+    """Return the positions of the arguments that are a time within this run."""
+    now, found = time.time(), []
+    is_real = point.workflow.host.has_real_clock
+    began = now - (point.store.mark() - point.workflow.run.began_at if is_real else _MANUAL_RUN_S)
+    for position, value in enumerate(_bound(call)[1]):
+        with contextlib.suppress(ValueError, OverflowError, OSError):  # As for `datetime.min`.
+            at = value.timestamp() if isinstance(value, datetime) else value
+            if isinstance(at, float) and began <= at <= now:
+                found.append(position)
+    return found
+
+
+def _bound(call: Callable[..., Any]) -> tuple[str, list[Any]]:
     bound = functools.partial(call)
     function: Any = bound.func
     name, values = getattr(function, "__name__", type(function).__name__), list(bound.args)
@@ -59,8 +91,7 @@ def fingerprint(call: Callable[..., Any]) -> list[str]:
             with contextlib.suppress(ValueError):  # The variable has no value yet.
                 values += [cell.cell_contents] if type(cell.cell_contents) in _IMMUTABLE else []
     keywords = sorted(bound.keywords)
-    texts = [_text(value) for value in (*values, *(bound.keywords[key] for key in keywords))]
-    return [digest(str(each))[:_LENGTH] for each in ([name, len(values), keywords], texts)]
+    return str([name, len(values), keywords]), values + [bound.keywords[key] for key in keywords]
 
 
 def _text(value: object) -> str:

@@ -123,7 +123,8 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
         board.replay.check_new(point, may_have_moved=may_have_moved)
         if in_race:
             point.check_claim()
-            await point.put([point.write("begun", attempt=point.token)])
+            write = point.write("begun", attempt=point.token)
+            await (point.put([write]) if point.has("begun") else point.add(write))
     strand.resume_at(strand.moment)
     if point.kind in CALLS:
         strand.become(State.CALLING)

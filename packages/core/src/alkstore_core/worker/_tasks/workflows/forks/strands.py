@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core.support.exceptions import Suspended
 from alkstore_core.worker._tasks.workflows.branches import Branch
+from alkstore_core.worker._tasks.workflows.forks.batching import Batcher
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
 from alkstore_core.worker._tasks.workflows.forks.turns import Turns
 from alkstore_core.worker._tasks.workflows.live_waits import LiveWaits
@@ -41,6 +42,8 @@ class State(enum.Enum):
     JOINING = "waiting for its own strands"
     DONE = "ended"
 
+    __hash__ = object.__hash__  # That of `Enum` is written in Python, and is slow.
+
 
 class AlreadyEnded(BaseException):
     """Unwinds a strand that comes to a checkpoint although it `has_outcome`."""
@@ -54,6 +57,7 @@ class Board:
         workflow.replay = workflow.replay or Replay(workflow)
         self.replay: Replay = workflow.replay
         self.turns: Turns[Strand] = Turns(self.replay, point.name)
+        self.batcher = Batcher()
         self.changed = asyncio.Event()
         self.changed_at = time.monotonic()
         """When a strand last changed its state."""

@@ -1,0 +1,40 @@
+"""Store the records of many strands in one statement, instead of taking a connection for each."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._records import PAGE
+
+if TYPE_CHECKING:
+    from alkstore_core._records import Records
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+
+MAX_LENGTH: Final = 8192
+"""A longer record is stored alone, which limits the size of a statement."""
+
+
+class Batcher:
+    """Collects the records that arrive while an earlier batch is being stored."""
+
+    def __init__(self) -> None:
+        self._lock = asyncio.Lock()
+        self._pending: dict[str, RecordWrite] = {}
+
+    async def add(self, point: Checkpoint, write: RecordWrite) -> bool:
+        """Create a record. Return false if it may not have been stored, or another has its key."""
+        if len(write.value) > MAX_LENGTH:
+            return False
+        self._pending[write.key] = write
+        async with self._lock:
+            if write.key in self._pending:
+                batch = [self._pending.pop(key) for key in list(self._pending)[:PAGE]]
+
+                async def add(records: Records) -> int:
+                    return await (await records.writer()).add_records(batch)
+
+                if await point.on_store(add) == len(batch):
+                    point.workflow.remember(batch)
+        return point.workflow.saved.get(write.key) is write
