@@ -8,9 +8,10 @@ from functools import partial
 
 import pytest
 from flow_rig import engine_independent, error_of, redrive, settle, start
-from task_rig import OnEveryEngine
+from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
+from alkstore_core import StopToken
 from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
 from alkstore_core.worker._tasks.workflows.forks import scheduler
@@ -82,6 +83,60 @@ class TestMap(OnEveryEngine):
         await settle(app)
         assert (await ref.status()).state == "succeeded"
         assert sorted(done) == list(range(6))
+
+    async def test_a_redrive_after_a_timeout_resumes_a_failed_sibling(self, app, store, clock):
+        """The job has died of one branch's timeout, after another one had failed for good."""
+        texts, failed = ["x"], asyncio.Event()
+
+        async def hang():
+            while texts == ["x"]:
+                await asyncio.Event().wait()
+
+        @app.task(keep_result=600, timeout=5, max_attempts=1)
+        async def flow() -> tuple[int, None]:
+            job = current_job()
+
+            async def parse():
+                try:
+                    return await job.step("parse", int, texts[0])
+                finally:
+                    failed.set()
+
+            return await job.parallel("both", parse, partial(job.step, "hang", hang))
+
+        ref = await flow.enqueue()
+        async with running(app):
+            await failed.wait()
+            await clock.advance(6)
+            await reaches(ref, state="failed")
+        texts[0] = "7"
+        await redrive(store, ref)
+        await drain(app)
+        assert await ref.result(timeout=0) == (7, None)
+
+    async def test_a_stopping_worker_hands_the_rest_over(self, app, clock, monkeypatch):
+        """Late in the grace period, the running step is saved and no other one starts."""
+        monkeypatch.setattr(app, "_grace", 30)
+        paid, stop = [], StopToken()
+
+        async def pay(n):
+            paid.append(n)
+            if n == 0:
+                stop.stop()
+                for _ in range(20):  # Let the grace period begin.
+                    await asyncio.sleep(0.001)
+                await clock.advance(20)
+
+        @app.task(keep_result=600)
+        async def flow():
+            job = current_job()
+            await job.map("all", partial(job.step, "pay", pay), range(3), concurrency=1)
+
+        ref = await flow.enqueue()
+        await app.run(stop=stop, signals=False)
+        assert paid == [0]
+        await settle(app)
+        assert (paid, (await ref.status()).attempts) == ([0, 1, 2], 1)
 
     async def test_a_shared_list_is_replayed_in_its_order(self, app):
         """Steps that are numbered from a list that branches fill get each item once."""

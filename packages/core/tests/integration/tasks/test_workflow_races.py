@@ -1,13 +1,16 @@
 """The rules of `job.race`, `job.using` and deadlines."""
 
 import asyncio
+import threading
 from functools import partial
 
 import pytest
 from flow_rig import engine_independent, error_of, redrive, settle, start
 from task_rig import OnEveryEngine, reaches, running
+from waiting import until
 
 from alkstore_core.worker import Fail, TaskFailed, current_job
+from alkstore_core.worker._tasks import thread_limit
 from alkstore_mem.testing import drain
 
 
@@ -88,6 +91,30 @@ class TestRace(OnEveryEngine):
         await settle(app)
         assert await ref.result(timeout=0) == ["stop", ["receipt"]]
         assert calls == []
+
+    async def test_a_loser_drops_the_steps_that_wait_for_a_thread(self, app, monkeypatch):
+        """Only the running one finishes, and a replay does not start the others."""
+        monkeypatch.setattr(thread_limit, "MAX_THREADS", 1)
+        paid, lost = [], threading.Event()
+
+        def pay(n):
+            paid.append(n)
+            lost.wait(30)
+
+        async def flow(job):
+            async def observe():
+                try:
+                    await job.wait_for("never")
+                finally:
+                    lost.set()
+
+            work = partial(job.map, "all", partial(job.step, "pay", pay), range(4))
+            stop = partial(job.step, "stop", until, lambda: bool(paid))
+            await job.race("r", work=work, stop=stop, observe=observe)
+            await job.sleep("pause", 5)
+
+        assert (await (await start(app, flow)).status()).state == "succeeded"
+        assert paid == [0]
 
     async def test_an_error_in_a_replay_does_not_win(self, app):
         """It fails only the attempt, because an earlier run got past that code."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import os
 import platform
 import uuid
@@ -49,6 +50,7 @@ class Runner(ABC):
         check_options(grace=grace)
         self._store = store
         self._grace = to_seconds(grace)
+        self._grace_ends_at = math.inf
         self._started = False
         self._stopping = False
         self._leaving = False
@@ -172,7 +174,8 @@ class Runner(ABC):
         self._abort.ring()
 
     async def _end(self) -> None:
-        await self._abort.wait(self._store.mark() + self._grace)
+        self._grace_ends_at = self._store.mark() + self._grace
+        await self._abort.wait(self._grace_ends_at)
         self._cut_all()
         self._alarm.ring()
         await self._store.sleep_until(self._store.mark() + CLEANUP_S)

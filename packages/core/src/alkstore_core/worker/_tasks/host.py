@@ -53,6 +53,8 @@ class Host:
         self.has_real_clock: bool = clock is None or isinstance(clock, SystemClock)
         self.progressed = progressed
         self.waits = waits
+        self.is_closing: Callable[[], bool] = bool
+        """Returns whether the worker is stopping, and has used half of its grace period."""
         self.cancelled: frozenset[str] = frozenset()
         """The refs of the jobs that were cancelled while they were claimed."""
 

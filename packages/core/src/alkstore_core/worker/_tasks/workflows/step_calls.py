@@ -9,29 +9,36 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Callable
+    from collections.abc import AsyncGenerator, Awaitable, Callable
 
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 
-async def call_step(workflow: RunState, call: Callable[[], Any], seconds: float | None) -> Any:
+async def call_step(point: Checkpoint, call: Callable[[], Any], seconds: float | None) -> Any:
     """Return the value of a plain or async function. Waiting for a free thread is not timed."""
+    workflow = point.workflow
     if inspect.iscoroutinefunction(call):
+        await point.confirm_call()
         if seconds is None:
             return await call()
         async with time_limit(seconds):
             return await call()
     async with contextlib.AsyncExitStack() as thread:
         await thread.enter_async_context(workflow.host.thread_limit.hold(workflow))
+        await point.confirm_call()
         async with time_limit(seconds):
             value = await _run(workflow, call)
             await thread.aclose()
             return await value if inspect.isawaitable(value) else value
 
 
-async def in_thread(workflow: RunState, call: Callable[[], Any]) -> Any:
-    """Call a plain function as soon as a thread is free."""
+async def in_thread(
+    workflow: RunState, call: Callable[[], Any], confirm: Callable[[], Awaitable[None]]
+) -> Any:
+    """Call a plain function as soon as a thread is free, unless `confirm` then raises."""
     async with workflow.host.thread_limit.hold(workflow):
+        await confirm()
         return await _run(workflow, call)
 
 
@@ -77,6 +84,10 @@ async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
         if returned.cancel():  # It has not started, and now never will.
             raise
         if run.route.executor.keeps_claim(run):
+            if not workflow.is_interrupted():
+                # This was the step's own timeout. The worker's cancellation must wait as well.
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.wrap_future(returned)
             await asyncio.wrap_future(returned)
         else:
             host.thread_limit.abandon(returned)

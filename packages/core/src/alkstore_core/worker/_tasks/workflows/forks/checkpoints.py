@@ -34,7 +34,7 @@ async def pass_through(
         raise AlreadyEnded
     point.strand, point.fields["branch"] = strand, strand.name
     point.on_begin = functools.partial(_begin, strand)
-    strand.point, strand.failures = point, []
+    strand.point, strand.failures, entered_at = point, [], strand.moment
     strand.become(State.CALLING if point.kind == "branch" else State.STORING)
     try:
         if point.kind != "branch":
@@ -55,6 +55,7 @@ async def pass_through(
     except (asyncio.CancelledError, Suspended):
         if not (strand.is_stopped or strand.workflow.ending):
             strand.workflow.end(Fail(f"{point} {CANCELLED}"))
+        strand.moment = entered_at  # A loser has not waited until its deadline.
         strand.stop()
     finally:
         strand.board.inserted.pop(strand, None)
@@ -112,7 +113,8 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
     if point.due > strand.moment.time:
         strand.moment = Moment(point.due)  # It has waited for a retry.
     # A step that was interrupted may have had its effect, so it is finished even in a loser.
-    if (point.get("begun") or {}).get("attempt") != point.token:
+    strand.is_new_call = (point.get("begun") or {}).get("attempt") != point.token
+    if strand.is_new_call:
         in_race = bool(strand.races()) and not is_fork
         is_held = board.turns.is_replaying() or strand.lost_races() or not strand.has_room()
         if (in_race or is_held) and strand not in board.inserted:
@@ -139,8 +141,7 @@ async def _leave(strand: Strand, point: Checkpoint) -> None:
             strand.resume_at(strand.now())
         elif point.kind not in FORKS:
             strand.moment = Moment(max(strand.moment.time, point.due), point.due, point.wall)
-            if strand.races() or strand.lost_races():
-                await strand.block(State.LEAVING)
+            await strand.block(State.LEAVING)
             strand.workflow.has_advanced = True
         point.check_claim()
         turn = strand.reserve_turn(point.prefix, strand.moment)

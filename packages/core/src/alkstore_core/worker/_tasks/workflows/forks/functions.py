@@ -95,9 +95,11 @@ class StrandFunction:
             strand.become(State.RUNNING)
         if blocks:
             self._leave_turn(State.CALLING)
-            value = await in_thread(strand.workflow, self._function)
+            strand.is_new_call = True
+            value = await in_thread(strand.workflow, self._function, strand.confirm_call)
             strand.become(State.RUNNING)
         else:
+            await strand.confirm_call()
             value = self._function()
         if inspect.isawaitable(value):
             return await self._observe(value)

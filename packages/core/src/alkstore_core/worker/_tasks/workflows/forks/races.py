@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from alkstore_core.worker._tasks.workflows.forks.strands import CALLS, State
+from alkstore_core.worker._tasks.workflows.forks.strands import CALLS, FORKS, State
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.forks.strands import Board, Fork, Strand
@@ -26,7 +26,7 @@ def requests(board: Board) -> list[Strand]:
 
 
 def delays(board: Board, *, is_patient: bool) -> dict[Strand, float]:
-    """Return the real seconds for which to hold back each request, unless a strand changes.
+    """Return the real seconds for which to hold back each request, earliest request first.
 
     If `is_patient`, wait for the rivals that await something on the way to a saved checkpoint.
     """
@@ -38,8 +38,12 @@ def delays(board: Board, *, is_patient: bool) -> dict[Strand, float]:
             sides.setdefault(race, {}).setdefault(side, []).append(strand)
     outcomes = (each for each in asking if each.state is not State.BEGINNING)
     overdue = max((each.moment.time for each in outcomes if _is_overdue(each)), default=0)
-    found = dict.fromkeys(asking, 0.0)
+    found = dict.fromkeys(sorted(asking, key=lambda each: _rank(each, overdue)), 0.0)
+    # Outside races too, waits that have ended together are left in the order of their times.
+    is_reading = any(each.point.kind not in CALLS | FORKS for each in board.states[State.STORING])
     for strand in asking:
+        if is_reading and strand.state is State.LEAVING and not strand.races():
+            found[strand] = math.inf
         others = (s for race, own in strand.races() for key, s in sides[race].items() if key != own)
         for rival in (each for side in others for each in side):
             found[strand] = max(

@@ -10,7 +10,7 @@ import math
 import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from alkstore_core.support.exceptions import Suspended
+from alkstore_core.support.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.branches import Branch
 from alkstore_core.worker._tasks.workflows.forks.batching import Batcher
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
@@ -57,6 +57,8 @@ class Board:
         workflow.replay = workflow.replay or Replay(workflow)
         self.replay: Replay = workflow.replay
         self.turns: Turns[Strand] = Turns(self.replay, point.name)
+        self.store_transaction = asyncio.Lock()
+        """Keeps `job.store.transaction` from using up the pool that heartbeats need."""
         self.batcher = Batcher()
         self.changed = asyncio.Event()
         self.changed_at = time.monotonic()
@@ -144,6 +146,8 @@ class Strand(Branch):
     """Whether it is unwinding without an outcome, because it has lost or the run has ended."""
     has_outcome = False
     """Whether an earlier run saved its outcome, because it ended without a checkpoint."""
+    is_new_call = False
+    """Whether it is about to make a call that no earlier run has begun."""
     is_at_lock = False
     """Whether its function last awaited one of asyncio's locks, events or queues."""
     _woken: asyncio.Future[None]
@@ -208,6 +212,17 @@ class Strand(Branch):
     def is_alone(self) -> bool:
         """Return whether no other strand is calling a step's function."""
         return len(self.board.states[State.CALLING]) == 1
+
+    async def confirm_call(self) -> None:
+        """Unwind instead of calling a function, if the race or the run has ended meanwhile."""
+        point, workflow = self.point, self.workflow
+        if workflow.host.is_closing():
+            workflow.end(Parked(0))  # The calls in flight at the end of the grace period repeat.
+        if workflow.ending or (self.is_new_call and self.lost_races()):
+            if self.is_new_call and point.has("begun"):
+                await point.put([point.write("begun", attempt=None)])
+            self.stop()
+        self.is_new_call = False
 
     def become(self, state: State) -> None:
         """Change its state, and wake the scheduler."""
