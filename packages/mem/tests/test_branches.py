@@ -126,3 +126,54 @@ async def test_timeout_around_a_wait(app, how):
     ref = await order.enqueue()
     await drain(app, collect_errors=True)
     assert "asyncio timeout" in (await ref.status()).last_error
+
+
+@pytest.mark.parametrize("how", ["wait", "watchdog", "shield", "as_completed"])
+async def test_expired_timeout_is_replayed(app, how):
+    """Each run sees it expire twice before the step, although that has been saved since."""
+    late, seen = asyncio.Event(), []
+
+    async def poll(work):
+        for _ in range(2):
+            with contextlib.suppress(TimeoutError):
+                if how == "shield":
+                    await asyncio.wait_for(asyncio.shield(work), 0.02)
+                elif how == "as_completed":
+                    await next(asyncio.as_completed([work], timeout=0.02))
+                else:  # A replay does not wait for this timeout again.
+                    await asyncio.wait([work], timeout=3600 if late.is_set() else 0.001)
+            seen.append(work.done())
+        late.set()
+
+    @app.task(keep_result=60)
+    async def order() -> None:
+        work = asyncio.create_task(current_job().step("build", late.wait))
+        await (asyncio.create_task(poll(work)) if how == "watchdog" else poll(work))
+        await work
+        await current_job().sleep("pause", 1)
+
+    ref = await order.enqueue()
+    await drain(app, advance=True)
+    assert (await ref.result(), seen) == (None, [False] * 4)
+    assert not {"create_task", "call_at", "call_soon"} & set(vars(asyncio.get_running_loop()))
+
+
+@pytest.mark.parametrize("is_plain", [False, True])
+async def test_suspension_ends_a_consumer(app, monkeypatch, is_plain):
+    """It is at its queue, and has not entered a checkpoint."""
+    monkeypatch.setattr(branches, "GRACE_S", 0)
+    consumers = []
+
+    async def consume():
+        consumers.append(asyncio.current_task())
+        await asyncio.Queue().get()
+
+    async def order() -> None:
+        producer = asyncio.create_task(current_job().wait_for("go"))
+        producer.add_done_callback(asyncio.Task.exception)
+        await (consume() if is_plain else asyncio.gather(producer, consume()))
+
+    ref = await app.task((lambda: asyncio.run(order())) if is_plain else order, name="a").enqueue()
+    await drain(app)
+    status = await ref.status()
+    assert (consumers[0].cancelling(), status.state, status.last_error) == (1, "pending", None)

@@ -102,12 +102,16 @@ class AsyncioRun:
             run.cause, run.ends_at = None, workflow.context.store.mark() + (limit or math.inf)
             owner.uncancel()
 
-    async def cancel_steps(self) -> None:
-        """Cancel the steps that are still running, so that none outlives the job's claim."""
+    async def cancel_rest(self) -> None:
+        """Cancel running steps and stranded branches, so that none outlives the job's claim."""
         for task in self.sequencer.open.values():
             if not task.cancelling():
                 task.cancel()
         await self.sequencer.emptied()
+        # `gather` passes `Suspended` on without cancelling its other members.
+        for task, branch in list(self.branches.tasks.items()) if self._workflow.ending else ():
+            if branch.is_stranded():
+                task.cancel()
 
     def close(self) -> None:
         """Stop tracking, and drop the reference cycles."""

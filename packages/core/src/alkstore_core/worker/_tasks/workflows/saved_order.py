@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
+import json
 import zlib
+from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import record
 from alkstore_core.worker._tasks.workflows import timeouts
 
 if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
@@ -24,11 +28,16 @@ def start_of(point: Checkpoint) -> str:
 class SavedOrder:
     """One run's position in `RunState.history`."""
 
-    def __init__(self, workflow: RunState) -> None:
+    def __init__(self, workflow: RunState, branches: Branches) -> None:
+        self._branches = branches
         self._workflow = workflow
         self._passed: set[str] = set()
         """The saved turns that this run went on without, and no longer waits for."""
         self._has_departed = False
+        self._is_partial = False
+        """Whether a branch has awaited something else, which may end in another order."""
+        self._lost: set[tuple[str, str]] = set()
+        self._gained: set[tuple[str, str]] = set()
 
     def head(self) -> str | None:
         """Return the saved turn that should come next."""
@@ -56,6 +65,36 @@ class SavedOrder:
             if self._has_departed:
                 # With a checksum, two runs that depart in the same way still agree.
                 workflow.order = zlib.crc32(token.encode(), workflow.order)
+
+    def has_moved(self, changes: list[tuple[str, str | None, str]]) -> bool:
+        """Return whether awaits that have no turn gave one step's saved argument to another.
+
+        Each change has a parameter, the digest of its saved value if any, and that of its new one.
+        """
+        lost = {(parameter, old) for parameter, old, _ in changes if old}
+        if lost and not self._is_partial:
+            self.note_busy(self._branches.busy())
+        self._lost |= lost
+        self._gained.update((parameter, new) for parameter, _, new in changes)
+        moved = self._lost & self._gained if self._is_partial else ()
+        # A value that several steps had, such as a server chosen at random, is not an item.
+        return any(self._saved_arguments[each] == 1 for each in moved)
+
+    def note_busy(self, busy: list[Branch]) -> None:
+        """Note the branches that await something other than a checkpoint."""
+        self._is_partial = self._is_partial or not all(each.is_acquiring() for each in busy)
+
+    @functools.cached_property
+    def _saved_arguments(self) -> Counter[tuple[str, str]]:
+        values = (
+            each.value for key, each in self._workflow.saved.items() if key.endswith(".value")
+        )
+        calls = filter(None, (json.loads(value).get("args") for value in values))
+        return Counter(
+            (f"{signature} {n}", value)
+            for signature, arguments in calls
+            for n, value in enumerate(arguments.split())
+        )
 
     async def append(self, point: Checkpoint, begun: list[str], tokens: list[str]) -> None:
         """Save the turns that have already `begun`, and those that come next."""

@@ -1,0 +1,356 @@
+"""Workflows with asyncio's queues, semaphores and timeouts are right, or die with a clear error."""
+
+import asyncio
+import contextlib
+import itertools
+import time
+from datetime import UTC, datetime
+
+import pytest
+from flow_rig import error_of, redrive, settle, start
+from task_rig import OnEveryEngine, reaches, running
+from waiting import until
+
+from alkstore_core.worker import Fail, Retry, current_job
+from alkstore_core.worker._tasks.workflows import asyncio_run, branches
+from alkstore_mem.testing import drain
+
+pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+@pytest.fixture(autouse=True)
+def _short_grace(monkeypatch):
+    monkeypatch.setattr(branches, "GRACE_S", 0.01)
+    monkeypatch.setattr(branches, "LOCK_SHARE", 0)
+    monkeypatch.setattr(asyncio_run, "WATCH_S", 0.01)
+
+
+async def ignore(*_):
+    """Do nothing, as a step."""
+
+
+class TestOrder(OnEveryEngine):
+    """Replays in which the branches come in another order."""
+
+    @pytest.mark.parametrize("names", ["numbered", "by item"])
+    async def test_items_change_order(self, app, store, names):
+        """That is fatal only if a saved step gets another item. The time may differ."""
+        items = [1, 2, 3]
+
+        async def flow(job):
+            limit = asyncio.Semaphore(1)
+
+            async def fetch(item):
+                async with limit:
+                    return await job.step(f"fetch-{item}", int, item)
+
+            items.reverse()
+            tasks = [asyncio.create_task(fetch(item)) for item in items]
+            for n, done in enumerate(asyncio.as_completed(tasks)):
+                item = await done
+                name = f"save-{n if names == 'numbered' else item}"
+                await job.step(name, ignore, item, time.time(), datetime.now(UTC))
+            await job.sleep("pause", 5)
+
+        ref = await start(app, flow)
+        if names == "numbered":
+            assert "job.map" in await error_of(store, ref)
+        else:
+            assert await ref.result(0) is None
+
+    async def test_awaits_outside_steps_swap_items(self, app, store):
+        """The checkpoints keep their order, but two of them exchange an argument."""
+        items = [1, 2]
+
+        async def flow(job):
+            queue, taken = asyncio.Queue(), asyncio.Event()
+
+            async def fetch(item):
+                if item != items[0]:
+                    await taken.wait()
+                queue.put_nowait(item)
+
+            items.reverse()
+            tasks = asyncio.gather(fetch(1), fetch(2))
+            for n in range(2):
+                await job.step(f"save-{n}", ignore, n, await queue.get())
+                taken.set()
+            await tasks
+            await job.sleep("pause", 5)
+
+        assert "job.map" in await error_of(store, await start(app, flow))
+
+    async def test_steps_may_swap_servers(self, app):
+        """A value that several steps share is not taken for an item."""
+        servers = ["a", "b"]
+
+        async def fetch(job, n):
+            await asyncio.sleep(0.001 * n)
+            await job.step(f"fetch-{n}", ignore, servers[n % 2])
+
+        async def flow(job):
+            servers.reverse()
+            await asyncio.gather(*(fetch(job, n) for n in range(4)))
+            await job.sleep("pause", 5)
+
+        assert await (await start(app, flow)).result(0) is None
+
+    async def test_arguments_may_differ_in_the_same_order(self, app):
+        """Steps before, in and after the branches get a new number and a growing list."""
+        numbers, log = itertools.count(), []
+
+        async def flow(job):
+            for names in ("ab", "c", "de", "f"):
+                steps = (job.step(name, list.append, log, next(numbers)) for name in names)
+                await asyncio.gather(*steps)
+                await job.sleep(f"after {names}", 5)
+
+        assert (await (await start(app, flow)).result(0), len(log)) == (None, 6)
+
+
+class TestTime(OnEveryEngine):
+    """Waits and asyncio timeouts beside running branches."""
+
+    @pytest.mark.parametrize("beside", ["step", "busy branch"])
+    @pytest.mark.parametrize("event", ["sleep", "signal"])
+    async def test_wait_ends_on_time(self, app, clock, monkeypatch, beside, event):
+        """The other branch ends only after the wait, and the job is never suspended."""
+        monkeypatch.setattr(branches, "GRACE_S", 3600)
+        ended, runs = asyncio.Event(), []
+
+        async def wait(job):
+            await (job.sleep("a", 5) if event == "sleep" else job.wait_for("a"))
+            ended.set()
+
+        async def work(job):
+            runs.append(await job.step("first", int))
+            await (job.step("work", ended.wait) if beside == "step" else ended.wait())
+
+        @app.task(keep_result=60)
+        async def order() -> None:
+            await asyncio.gather(wait(current_job()), work(current_job()))
+
+        ref = await order.enqueue()
+        async with running(app):
+            await until(lambda: runs)
+            await (clock.advance(5) if event == "sleep" else ref.signal("a"))
+            await reaches(ref, state="succeeded")
+        assert len(runs) == 1
+
+    async def test_late_signal_is_refused(self, app, store, clock):
+        """No worker has noticed the deadline yet."""
+        ref = await start(app, lambda job: job.wait_for("go", timeout=2), advance=False)
+        await clock.advance(8)
+        assert not await ref.signal("go")
+        await settle(app)
+        assert "did not arrive" in await error_of(store, ref)
+
+    async def test_timeout_ends_a_step_that_hangs(self, app):
+        """The function may return a fallback."""
+
+        async def flow(job):
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(job.step("quote", asyncio.Event().wait), 0.01)
+            return "fallback"
+
+        assert await (await start(app, flow)).result(0) == "fallback"
+
+    @pytest.mark.parametrize("has_failed", [False, True])
+    async def test_timeout_that_ends_the_attempt_is_undone(self, app, store, has_failed):
+        """A retry or a redrive gets the value that the step has saved since."""
+        late = asyncio.Event()
+
+        async def flow(job):
+            work = asyncio.create_task(job.step("build", late.wait))
+            await asyncio.wait([work], timeout=3600 if late.is_set() else 0.001)
+            late.set()
+            if not work.done():
+                raise Fail if has_failed else TimeoutError
+
+        ref = await start(app, flow)
+        if has_failed:
+            await redrive(store, ref)
+            await settle(app)
+        assert await ref.result(0) is None
+
+    @pytest.mark.parametrize("slow_run", [0, 1])
+    async def test_timeout_in_a_library(self, app, slow_run):
+        """It expires beside a step in one run, and is not forced on the other one."""
+        seen, called = [], asyncio.Event()
+
+        async def request(is_slow):
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(0.001 if is_slow else 3600):
+                    return await asyncio.sleep(3600 if is_slow else 0.01, "answer")
+
+        async def flow(job):
+            work = asyncio.create_task(job.step("work", called.wait))
+            await job.step("before", int)
+            seen.append(await request(len(seen) == slow_run))
+            await job.step("after", ignore, len(seen))
+            called.set()
+            await work
+            await job.sleep("pause", 5)
+
+        assert await (await start(app, flow)).result(0) is None
+        assert (seen[slow_run], seen[1 - slow_run]) == (None, "answer")
+
+
+class TestStalls(OnEveryEngine):
+    """Branches that await something other than a checkpoint."""
+
+    @pytest.mark.parametrize("how", ["retry", "plain task", "redrive"])
+    async def test_pipeline_resumes(self, app, store, how):
+        """The consumer is at its queue when a step of the producer fails."""
+        errors, saved = [Fail() if how == "redrive" else Retry("", 1)], []
+
+        async def fetch(page):
+            if page == 1 and errors:
+                raise errors.pop()
+            return page
+
+        async def flow():
+            job, queue = current_job(), asyncio.Queue()
+
+            async def produce():
+                for page in range(3):
+                    queue.put_nowait(await job.step(f"fetch-{page}", fetch, page))
+
+            async def consume():
+                for n in range(3):
+                    await job.step(f"save-{n}", saved.append, await queue.get())
+
+            tasks = asyncio.create_task(produce()), asyncio.create_task(consume())
+            await (asyncio.gather(*tasks) if how == "redrive" else tasks[1])
+
+        function = (lambda: asyncio.run(flow())) if how == "plain task" else flow
+        ref = await app.task(function, name="flow", keep_result=60).enqueue()
+        async with asyncio.timeout(branches.MAX_GRACE_S):
+            await settle(app)
+            if how == "redrive":
+                await redrive(store, ref)
+                await settle(app)
+        assert (await ref.result(0), saved) == (None, [0, 1, 2])
+
+    async def test_branch_that_gathers_futures_is_tried_again(self, app):
+        """It is busy, unlike one that gathers tasks."""
+        read, asked = asyncio.get_running_loop().create_future(), []
+
+        async def ask(job):
+            await asyncio.gather(asyncio.shield(read))
+            await job.step("ask", asked.append, 1)
+
+        await start(app, lambda job: asyncio.gather(ask(job), job.wait_for("go")), advance=False)
+        read.set_result(None)
+        await settle(app)
+        assert asked == [1]
+
+    async def test_application_is_left_alone(self, app):
+        """Its background task outlives a suspension, and its loop is unwrapped afterwards."""
+        loop, tasks = asyncio.get_running_loop(), []
+        stop, before = loop.create_future(), set(vars(loop))
+
+        async def flow(job):
+            tasks.append(asyncio.create_task(asyncio.wait([stop])))
+            await job.sleep("pause", 5)
+
+        await start(app, flow)
+        async with running(app):
+            await until(lambda: "create_task" in vars(loop))
+            await drain(app)
+            assert "create_task" in vars(loop)
+        assert set(vars(loop)) == before
+        stop.set_result(None)
+        await asyncio.gather(*tasks)
+
+    async def test_waits_in_one_loop_after_another(self, app):
+        """A plain task's second event loop gets its signal while a step runs."""
+
+        async def part(job, name):
+            came = asyncio.Event()
+
+            async def wait():
+                await job.wait_for(name)
+                came.set()
+
+            async def send():
+                await ref.signal(name)
+                await came.wait()
+
+            waiting = asyncio.create_task(wait())
+            await job.step(f"before {name}", int)
+            await asyncio.gather(waiting, job.step(f"send {name}", send))
+
+        @app.task(keep_result=60)
+        def order() -> None:
+            for name in "ab":
+                asyncio.run(part(current_job(), name))
+
+        ref = await order.enqueue()
+        async with running(app):
+            await reaches(ref, state="succeeded")
+
+
+class TestBesideMap(OnEveryEngine):
+    """asyncio branches and timeouts must not overlap `map`, `parallel` or `race`."""
+
+    @pytest.mark.parametrize("where", ["waits", "between steps", "starts during", "starts after"])
+    async def test_branch_beside(self, app, store, where):
+        """The job is dead, wherever that branch happens to be."""
+
+        async def flow(job):
+            reached, mapped = asyncio.Event(), asyncio.Event()
+
+            async def beside():
+                if where == "between steps":
+                    await job.step("first", int)
+                reached.set()
+                if where in {"between steps", "starts after"}:
+                    await mapped.wait()
+                await job.sleep("beside", 5)
+
+            task = asyncio.create_task(beside())
+            if where != "starts during":
+                await reached.wait()
+            await job.map("map", ignore, [1])
+            mapped.set()
+            await task
+
+        assert "mixes job.map" in await error_of(store, await start(app, flow))
+
+    @pytest.mark.parametrize("is_inside", [False, True])
+    @pytest.mark.parametrize("what", ["task", "timeout"])
+    async def test_around_or_inside(self, app, store, what, is_inside):
+        """The job is dead before any step runs."""
+        calls = []
+
+        async def wrapped(work):
+            async with asyncio.timeout(3600 if what == "timeout" else None):
+                await (asyncio.create_task(work) if what == "task" else work)
+
+        async def item(n):
+            step = current_job().step("a", calls.append, n)
+            await (wrapped(step) if is_inside else step)
+
+        async def flow(job):
+            fork = job.map("map", item, [1])
+            await (fork if is_inside else wrapped(fork))
+
+        assert "job.race" in await error_of(store, await start(app, flow))
+        assert not calls
+
+    async def test_branches_before_and_after(self, app):
+        """That includes a loser that was only just cancelled, and a task without checkpoints."""
+
+        async def flow(job):
+            loser = asyncio.create_task(job.wait_for("never"))
+            await asyncio.gather(job.step("a", int), job.sleep("b", 5))
+            loser.cancel()
+            background = asyncio.create_task(asyncio.Event().wait())
+            try:
+                await job.map("map", lambda n: job.sleep("nap", n), [1, 2])
+            finally:
+                background.cancel()
+            await asyncio.gather(job.step("c", int), job.sleep("d", 5))
+
+        assert await (await start(app, flow)).result(0) is None
