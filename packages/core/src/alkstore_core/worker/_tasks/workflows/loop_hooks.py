@@ -129,9 +129,12 @@ class _Hooks:
     def _note_task(self, coro: Any, **options: Any) -> Any:
         if (branches := _branches()) is None:
             return self._create_task(coro, **options)
-        parent, task = branches.current(), self._create_task(coro, **options)
-        # An eager task may already have reached a checkpoint.
-        branches.tasks.setdefault(task, Branch(task, parent)).parent = parent
+        outer, branches.starter = branches.starter, branches.current()
+        try:
+            task = self._create_task(coro, **options)
+            branches.tasks.setdefault(task, Branch(task, branches.starter))
+        finally:
+            branches.starter = outer
         return task
 
 
@@ -143,7 +146,7 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
         branch = branches.current() if branches else inside.get()
         if not isinstance(branch, Branch):  # A `Strand` is one too, so that it can reject them.
             return schedule(*given, **options)
-        timeout = Timeout(branch, functools.partial(*given[1:]))
+        timeout = Timeout(branch, functools.partial(given[1], *given[2:]))
         timeout.handle = schedule(given[0], _ring, branches, timeout, **options)
         branch.timeouts = [weakref.ref(each) for each in (*branch.live_timeouts(), timeout)]
         return timeout.handle
