@@ -2,8 +2,8 @@
 
 | Module | Role |
 |---|---|
-| `scenarios`, `programs` | Generate a scenario, which is plain data |
-| `source` | Writes the scenario's tasks as Python modules |
+| `scenarios`, `branching`, `programs` | Generate a scenario, which is plain data |
+| `source`, `patterns` | Write the scenario's tasks as Python modules |
 | `probe` | What those tasks call: the outside world, which records what it sees |
 | `history`, `facts` | What happened, and which jobs a fault has touched |
 | `simulation`, `world`, `process` | Run one scenario, on workers and a client |
@@ -12,4 +12,5 @@
 | `engine`, `databases` | Inject faults between a worker and a real engine |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
 | `shrinking` | Reduces a failing scenario |
+| `mutants` | Measures how many planted bugs the simulator catches |
 """

@@ -10,8 +10,10 @@ import pprint
 import secrets
 import signal
 import sys
+import time
 from pathlib import Path
 
+from .branching import generate_branching
 from .databases import DATABASES
 from .determinism import real_time
 from .scenarios import FEATURES, generate
@@ -29,6 +31,7 @@ def _arguments():
     add("--seconds", type=float, help="how long to run (default: 60 without --seed or --count)")
     add("--always", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
     add("--without", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
+    add("--branches", action="store_true", help="small workflows with branches; keeps going")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
@@ -51,7 +54,8 @@ def _scenarios(options):
     for seed in itertools.islice(itertools.count(first), count):
         if interrupts or (seconds is not None and real_time() - began > seconds):
             return
-        yield generate(seed, options.without, options.always)
+        draw = generate_branching if options.branches else generate
+        yield draw(seed, options.without, options.always)
 
 
 def _show(scenario, violations, log, *, with_source):
@@ -67,6 +71,7 @@ def _report(scenario, promise, runner, options):
         return any(broken == promise for broken, _ in violations)
 
     arguments = f"--engine {options.engine} --seed {scenario['seed']}"
+    arguments += " --branches" * options.branches
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"
@@ -78,7 +83,7 @@ def _report(scenario, promise, runner, options):
 def main():
     """Run the command, and return its exit status."""
     options = _arguments()
-    began, count, failures, reported = real_time(), 0, 0, set()
+    began, count, failures, reported = real_time(), 0, [], set()
     with contextlib.ExitStack() as stack:
         runner = DATABASES[options.engine](stack)
         for scenario in _scenarios(options):
@@ -88,16 +93,19 @@ def main():
                 _show(scenario, violations, log, with_source=True)
             if not violations:
                 continue
-            failures += 1
+            failures.append(scenario["seed"])
             for promise, text in dict(reversed(violations)).items():
                 print(f"seed {scenario['seed']} FAILED, {promise}: {text}")
                 if promise not in reported and not options.no_shrink:
                     reported.add(promise)
                     _report(scenario, promise, runner, options)
-            if not options.keep_going:
+            if not (options.keep_going or options.branches):
                 break
-    print(f"{count - failures} of {count} scenarios passed in {real_time() - began:.0f} s")
-    return int(failures > 0)
+    if failures:
+        print("Failing seeds:", *failures)
+    took = f"{real_time() - began:.0f} s ({time.process_time():.0f} s of CPU)"
+    print(f"{count - len(failures)} of {count} scenarios passed in {took}")
+    return int(bool(failures))
 
 
 if __name__ == "__main__":

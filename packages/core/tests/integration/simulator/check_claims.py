@@ -40,7 +40,9 @@ def _options(history, job, claim):
 def _unused(history, job, claim):
     """A job that was claimed but not started keeps its attempt."""
     allowed = {None, "release", "refund"}
-    if history.may_be_cancelled(job):
+    if claim.has_typo and history.is_sound(claim):
+        allowed = {"release"}
+    if history.may_be_cancelled(job, claim.settled):
         allowed.add("ack")
     if "unique_key" in job.options or not history.is_sound(claim) or job.has_hung:
         allowed |= {"dead", "retry"}
@@ -60,7 +62,7 @@ def _outcome(history, job, claim):
         return is_wrong and run.ending == "interrupted" and "lost an attempt to a shutdown"
     if overtime > -0.02 and kind and history.is_sound(claim):
         expected, kind = failure, "timeout"
-    elif run.is_disturbed or run.ending == "interrupted":
+    elif run.is_disturbed or run.ending in {"interrupted", "rejected"}:
         return None
     elif run.ending != "raised" or kind == "snooze":
         expected = "ack" if run.ending == "returned" else "release"
@@ -129,10 +131,12 @@ def _step_delays(history, job):
     """A step's backoff doubles, as a job's does."""
     if job.hurried or job.was_redriven(0, math.inf) or history.was_touched(job):
         return
-    for name in {call.name for call in job.calls if call.outcome == "error"}:
+    for name in {
+        call.name for call in job.calls if call.outcome == "error" and "bare" not in call.name
+    }:
         calls = [call for call in job.calls if call.name == name]
         for attempt, (call, later) in enumerate(itertools.pairwise(calls), 1):
-            least, _ = retry_delays(history.options(job), call.outcome, attempt)
+            least, _ = retry_delays(history.options(job, name), call.outcome, attempt)
             is_sound = not any(each.run.is_disturbed for each in calls) and not history.went_back
             if is_sound and later.wall - call.wall < call.ended - call.began + least - 1:
                 yield "early", f"{job} retried {name} before its backoff of {least} s"

@@ -63,12 +63,14 @@ def _deaths(history, job):
         is_scripted = any(
             text in error for text in ("scripted", "child", "sub-exception", "in time")
         )
+        is_scripted |= "timed out" in error and any(c.outcome == "timeout" for c in job.calls)
         is_troubled = history.was_touched(job, before=at)
         if not (
-            (is_scripted and any(run.ending == "raised" for run in runs))
+            history.may_reject(job, error)
+            or (is_scripted and any(run.ending == "raised" for run in runs))
             or (is_troubled and any(text in error for text in _LOST_CLAIM))
             or (is_troubled and "DatabaseError" in error and _uses_database(history, job))
-            or ("timeout" in options and ("time" in error or "max attempts" in error))
+            or ("timeout" in options and ("timed out" in error or "max attempts" in error))
             or ("expires" in options and "expired" in error)
             or ("unique_key" in options and "unique" in error and job.redrives)
         ):

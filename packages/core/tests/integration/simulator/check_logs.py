@@ -7,12 +7,20 @@ from collections import Counter
 
 from .check_limits import LIMITS
 from .loop import PROCESS
+from .model import COORDINATED, is_opaque, stored_name
 
-_OF_FAILURES = {"job.dead", "job.failed", "step.failed", "job.isolated"}
+_OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
 _OF_TIMEOUTS |= {"thread.raised_late", "jobs.unsettled"}
+_OF_CLAIMS = {
+    "job.isolated": lambda history, claim: history.may_be_suspect(claim),
+    "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
+    "branch.left": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
+    "deploy.check_failed": lambda _, claim: claim.has_typo,
+}
+"""For each of these events, whether a claim of its job explains it."""
 _BUGS = (AttributeError, TypeError, NameError, KeyError, IndexError, AssertionError, ValueError)
-_PLACES = re.compile(r"\nfuture: .*| at 0x\w+")
+_PLACES = re.compile(r"\nfuture: .*| at 0x\w+|<_Task .*>")
 """The paths and addresses in a message, which differ between two runs of a seed."""
 
 
@@ -48,9 +56,10 @@ def _is_explained(history, worker, claims, record):
         return False
     if record.name == "asyncio":
         # A generated task ignores the failure of a branch that has lost a race.
-        return "coro=<part" in record.msg and isinstance(record.exc_info[1], Exception)
-    if record.event == "job.isolated":
-        return any(c.row.id == record.job_id and history.may_be_suspect(c) for c in claims)
+        is_own = "coro=<part" in record.msg or "coro=<as_completed" in record.msg
+        return is_own and isinstance(record.exc_info[1], Exception)
+    if explains := _OF_CLAIMS.get(record.event):
+        return any(c.row.id == record.job_id and explains(history, c) for c in claims)
     if record.event in _OF_FAILURES:
         is_death = record.event == "job.dead"
         lacks_exception = is_death and "scripted" in record.error and not record.exc_info
@@ -78,7 +87,8 @@ def _failures(history, claim):
     if found != [(outcome, outcome == "dead", run.attempt)] * bool(outcome):
         yield "failure log", f"{run.job} ended with {saved.action}, but logged {found}"
     steps = sorted(each.step for each in records if each.event == "step.failed")
-    failed = sorted(call.name for call in run.calls if call.has_failed and call.name in run.entered)
+    names = [call.name for call in run.calls if call.has_failed and call.name in run.entered]
+    failed = sorted(stored_name(history.body(run.job), name) for name in names)
     if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
 
@@ -117,8 +127,13 @@ def _shutdown(history, worker, claims):
         each.began < worker.exited and worker.ended < each.ended for each in history.transactions
     ):
         yield "shutdown", f"{worker} took {worker.exited - worker.ended:.2f} s to stop"
-    if worker.has_left and worker.left_tasks and all(run.claim.is_saved for run in runs):
-        yield "shutdown tasks", f"{worker} left {worker.left_tasks} running"
+    # After a failure, `asyncio.gather` leaves the other tasks running, as it does in any program.
+    has_failed = any(
+        run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
+    )
+    left = [name for name in worker.left_tasks if not (has_failed and name.startswith(COORDINATED))]
+    if worker.has_left and left and all(run.claim.is_saved for run in runs):
+        yield "shutdown tasks", f"{worker} left {left} running"
 
 
 def _load(history, worker, claims):

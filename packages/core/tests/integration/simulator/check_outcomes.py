@@ -5,9 +5,10 @@ Each function returns what is wrong with an outcome, or something false.
 
 import math
 
-from .model import signal_of
+from .model import forks_around, signal_of
 
 _ERROR_TYPES = {"error": "ServiceError", "other": "LookupError", "database": "DatabaseError"}
+_ERROR_TYPES["timeout"] = "TimeoutError"
 
 
 def outcomes(workflow):
@@ -21,15 +22,19 @@ def outcomes(workflow):
 
 
 def _step(workflow, name, seen, _run):
-    node, options, job = workflow.node(name), workflow.options, workflow.job
+    node, job = workflow.node(name), workflow.job
+    options = workflow.history.options(job, name)
     calls = [call for call in workflow.calls if call.name == name and call.began < seen.at]
     if not seen.failed:
         values = [call.value for call in calls if call.outcome == "ok"]
         return seen.value not in values and f"it returned {values}"
+    if node["do"] == "bare":
+        is_own = seen.value.startswith("ServiceError") and any(call.has_failed for call in calls)
+        return not is_own and "it did not raise that"
     is_touched = workflow.history.was_touched(job, before=seen.at)
     if node["do"] == "transaction" and is_touched:
         return None  # The failure of a transaction's own statements uses an attempt.
-    fatal = {"fail", "other"} if options.get("retry_on") else {"fail"}
+    fatal = {"fail", "other", "database"} if options.get("retry_on") else {"fail"}
     failed = [call.outcome for call in calls if call.outcome not in {"ok", "snooze"}]
     limit = options.get("max_attempts", 3)
     may_repeat = (
@@ -60,16 +65,20 @@ def _sleep(workflow, name, seen, _run):
 def _wait(workflow, name, seen, run):
     node, job = workflow.node(name), workflow.job
     sent = workflow.accepted(signal_of(node, name))
+    (earliest, latest), wall_at = workflow.deadline(name), workflow.history.wall_at
     if not seen.failed:
+        if any(wall_at(each.began) > latest for each in sent):
+            return "it was sent after the deadline"
         return seen.value not in [each.value for each in sent] and "nobody sent that"
-    if "signal" in node:
-        # The signal stays open, so only one that came before the wait must win.
-        closes_at = min(each.began for each in job.runs if name in each.entered)
+    if "signal" in node or forks_around(workflow.body, name):
+        # The signal stays open, so only one that came before the deadline must win.
+        is_due = any(wall_at(each.ended) < earliest for each in sent)
     else:
         # The job's death opens the signal again.
-        deaths = [each.ended for each in job.runs if each.ending == "raised"]
-        closes_at = min((at for at in deaths if at > seen.at), default=math.inf)
-    if any(each.ended < closes_at for each in sent) and not run.is_disturbed:
+        deaths = [each.ended for each in job.runs if each.ending in {"raised", "rejected"}]
+        opens_at = min((at for at in deaths if at > seen.at), default=math.inf)
+        is_due = any(each.ended < opens_at for each in sent)
+    if is_due and not run.is_disturbed:
         return "the signal was accepted"
     return _too_soon(workflow, name, seen, node.get("timeout") or math.inf)
 
@@ -100,12 +109,16 @@ def _may_fail(workflow, jobs, task):
         workflow.has_troubled_child(task)
         or "timeout" in history.scenario["tasks"][task].get("options", {})
         or history.may_be_cancelled(workflow.job)
-        or any(job.cancels or any(run.ending == "raised" for run in job.runs) for job in jobs)
+        or any(
+            job.cancels or any(run.ending in {"raised", "rejected"} for run in job.runs)
+            for job in jobs
+        )
     )
 
 
 _PROBLEMS = {
     "step": _step,
+    "bare": _step,
     "transaction": _step,
     "sleep": _sleep,
     "wait": _wait,

@@ -63,7 +63,11 @@ class _Moment:
             elif claim in self._busy and claim.run and at < claim.run.busy_until + SNAPSHOT_S:
                 yield POLL_S if claim.run.is_disturbed else 0
             return
-        if claim and at - claim.began < SNAPSHOT_S and (claim.run or claim.row.id != row["id"]):
+        if (
+            claim
+            and at - claim.began < SNAPSHOT_S
+            and (claim.run or claim.has_typo or claim.row.id != row["id"])
+        ):
             yield 0
         if self._has_expired(ref):
             yield POLL_S
@@ -125,6 +129,8 @@ class _Moment:
 
     def _delay(self, ref, row, claim):
         """Yield a reason until a delay, a backoff or one of a workflow's waits has ended."""
+        if claim and claim.has_typo:  # The job is back at its wait.
+            claim = self._history.claim_at(ref, claim.began)
         run = claim and claim.row.id == row["id"] and claim.run
         if self._wall < row["run_at"] < self._wall + SNAPSHOT_S:
             yield POLL_S
@@ -154,7 +160,7 @@ class _Moment:
             if not calls or run.is_disturbed:
                 return 0
             since = calls[-1].wall + calls[-1].run.claim.settled - calls[-1].began
-            seconds = retry_delays(history.options(job), calls[-1].outcome, len(calls))[1]
+            seconds = retry_delays(history.options(job, name), calls[-1].outcome, len(calls))[1]
         else:
             sent = (each for each in job.signals if each.name == signal_of(node, name))
             if any(each.answer and each.ended < self._at for each in sent):

@@ -7,7 +7,7 @@ from collections import Counter
 from alkstore_core._state.keys import SENT_HEADER
 from alkstore_core.fleet import Fleet
 
-from .model import find
+from .model import find, stored_name
 from .workflow import has_failure
 
 REPORT_S = 2
@@ -177,7 +177,8 @@ def _attempts(history, claims, events):
 def _checkpoints(history, job, events):
     run = job.runs[-1]
     for name, seen in run.seen.items() if not history.went_back else ():
-        node, own = find(history.body(job), name), [each for each in events if each.name == name]
+        node, stored = find(history.body(job), name), stored_name(history.body(job), name)
+        own = [each for each in events if each.name == stored]
         if name not in run.entered or has_failure(seen):
             continue
         # Limitation: a finished job keeps a signal for only a minute from when it was sent,

@@ -4,7 +4,7 @@ import itertools
 import math
 
 from .check_outcomes import outcomes
-from .model import Model, enclosing, walk
+from .model import TIMERS, Model, ancestors, enclosing, forks_around, walk
 from .workflow import Workflow, has_failure
 
 _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
@@ -25,7 +25,13 @@ def _agreement(workflow):
     job = workflow.job
     for name, pairs in workflow.seen.items():
         node = workflow.node(name)
-        for (seen, run), (later, later_run) in itertools.pairwise(pairs):
+        kept = pairs
+        if workflow.is_opaque and node["do"] in {"try", "parallel"}:
+            # These are not checkpoints, so an outcome binds only once its run has been saved.
+            kept = [
+                (s, run) for s, run in pairs if run.ending != "rejected" and not run.is_disturbed
+            ]
+        for (seen, run), (later, later_run) in itertools.pairwise(kept):
             if (seen.failed, seen.value) == (later.failed, later.value):
                 continue
             # New code may change which branch finishes first.
@@ -66,10 +72,10 @@ def _effects(workflow):
         if values and values[0].at < call.run.began:
             yield "effect repeats", f"{call.name} of {job} ran again after it was saved"
         is_cancelled = workflow.history.may_be_cancelled(job, call.run.busy_until + 1)
-        if is_cancelled or workflow.node(call.name)["do"] != "step":
+        if is_cancelled or workflow.node(call.name)["do"] not in {"step", "bare"}:
             continue
         is_overdue = call.ended - call.run.began > workflow.options.get("timeout", math.inf) - 1
-        if call.outcome == "interrupted" and not is_overdue:
+        if call.outcome == "interrupted" and not (is_overdue or _may_be_cut(workflow, call)):
             yield "step is interrupted", f"{call.name} of {job} was cancelled"
         # Of two overlapping deliveries, the one that lost its claim may save its failure first.
         is_overruled = any(
@@ -82,12 +88,21 @@ def _effects(workflow):
             yield "effect repeats", f"{call.name} of {job} ran again without a lost claim"
 
 
+def _may_be_cut(workflow, call):
+    """Return whether a call may lose a race without a checkpoint, or has met an asyncio timer."""
+    return any(
+        (node.get("style") in TIMERS and inside == 0)
+        or (node["do"] == "fork" and node["style"] == "race" and call.name.startswith("bare"))
+        for node, _, inside in ancestors(workflow.body, call.name)
+    )
+
+
 def _abandoned_branches(workflow):
     """Once a failure has been compensated, no step starts in the code that it has ended."""
     for call in [call for call in workflow.calls if not call.run.is_disturbed]:
         for _, name, path in enclosing(workflow.body, call.name, "body"):
             # `asyncio.gather` lets the other branches continue.
-            goes_on = any("branches" in node and node.get("style") != "group" for node, _ in path)
+            goes_on = any(n["do"] == "parallel" and n.get("style") != "group" for n, _ in path)
             if not goes_on and workflow.final_at(name) < call.began:
                 yield "abandoned branch", f"{call.name} of {workflow.job} ran after {name} caught"
 
@@ -154,6 +169,10 @@ def _redrives(workflow):
             continue
         tries = [node for node, _, _ in enclosing(workflow.body, name, "body")]
         is_caught = any(node.get("handler") or not node.get("reraise") for node in tries)
+        is_caught |= any(
+            fork.get("collects") or (fork["style"] == "race" and name not in redrive.answer)
+            for fork, _, _ in forks_around(workflow.body, name)
+        )
         if is_caught or kind not in {"step", "transaction", "children"}:
             continue
         later = [seen for seen, run in pairs if run.began > redrive.began and not run.is_disturbed]
@@ -179,13 +198,13 @@ def _may_fail_anew(workflow, name, since):
 def _needless_runs(workflow):
     """Nothing wakes a waiting job without a reason, not even a deploy of other code."""
     job = workflow.job
-    is_changed = any("only" in node for node, _ in walk(workflow.body))
     if (
         job.signals
         or job.hurried
         or workflow.history.was_touched(job)
         or workflow.history.went_back
-        or is_changed
+        or workflow.history.has_new_code(job)
+        or workflow.is_opaque
     ):
         return
     for run, later in itertools.pairwise(job.runs):
@@ -213,10 +232,13 @@ def _signals(workflow):
         if signal.answer and (has_ended or len(accepted) > 1):
             yield "signal", f"{job} accepted {signal.name} twice, or after it had ended"
         if signal.answer is False and job.enqueue and job.enqueue.ended < signal.began:
-            is_closed = accepted or any(
-                seen.failed for seen, _ in workflow.seen.get(signal.name, ())
-            )
-            if any(run.began > signal.ended for run in runs) and not (
-                is_closed or history.was_touched(job, before=signal.ended)
-            ):
+            is_closed = accepted or _may_be_closed(workflow, signal)
+            if any(run.began > signal.ended for run in runs) and not is_closed:
                 yield "signal", f"{job} refused {signal.name}"
+
+
+def _may_be_closed(workflow, signal):
+    """Return whether a signal came after the deadline of a wait that closes its name."""
+    if not signal.name.startswith("wait") or forks_around(workflow.body, signal.name):
+        return False
+    return workflow.history.wall_at(signal.ended) >= workflow.deadline(signal.name)[0]

@@ -49,6 +49,8 @@ class Claim:
     started: float = math.inf
     settled: float = math.inf
     settlement: Any = None
+    has_typo: bool = False
+    """Whether the function raised at once, in a replay that only checked a deploy."""
     is_saved: bool = False
     """Whether the database certainly accepted the settlement."""
 
@@ -85,6 +87,17 @@ class Call:
 
 
 @dataclass(eq=False)
+class Branch:
+    """One call of a function that was given to a fork."""
+
+    began: float
+    ended: float = math.inf
+    ending: str = "stopped"
+    """Otherwise `returned` or `raised`."""
+    error: str | None = None
+
+
+@dataclass(eq=False)
 class Run:
     """One call of a task's function."""
 
@@ -97,10 +110,18 @@ class Run:
     is_plain: bool
     ended: float = math.inf
     ending: str = "interrupted"
-    """Otherwise `returned`, `raised` or `suspended`."""
+    """Otherwise `returned`, `raised`, `suspended`, or `rejected` for its use of branches."""
     value: Any = None
     entered: dict[str, tuple[float, float]] = field(default_factory=dict)
     """The time and wall time at which it entered each checkpoint."""
+    left: dict[str, float] = field(default_factory=dict)
+    """When it left each checkpoint, with or without an outcome."""
+    lost: set[str] = field(default_factory=set)
+    """The checkpoints at which the losers of `job.race` stopped."""
+    branches: dict[str, dict[int, Branch]] = field(default_factory=dict)
+    """The branches that each fork has called, by position."""
+    arguments: dict[str, list] = field(default_factory=dict)
+    """The shared list, as each step got it."""
     parked: list[str] = field(default_factory=list)
     """The checkpoints that suspended it."""
     seen: dict[str, Seen] = field(default_factory=dict)
@@ -111,7 +132,8 @@ class Run:
     @property
     def waits(self):
         """The checkpoints that it entered and got nothing from."""
-        return [name for name in self.entered if name not in self.seen]
+        over = {*self.seen, *self.lost}
+        return [name for name in self.entered if name not in over and not name.startswith("fork")]
 
     @property
     def busy_until(self):

@@ -1,14 +1,17 @@
 """What happened in a simulation, as the application and its operator saw it."""
 
 import math
+import re
 from collections import defaultdict
 
 from alkstore_core.headers import REF_HEADER
 
 from .facts import Claim, Trouble
+from .model import find, is_opaque, walk
 
 VISIBILITY_S = 30
 SNAPSHOT_S = 0.25
+_ADVICE = re.compile(r"job\.(map|parallel|race|using|wait_for)\b")
 
 
 class History:
@@ -117,9 +120,24 @@ class History:
         """Return the nodes of a job's task."""
         return self.scenario["tasks"][job.task].get("body", [])
 
-    def options(self, job):
-        """Return the options of a job's task, overridden by its own."""
-        return self.task_options(job.task) | job.options
+    def options(self, job, step=None):
+        """Return the options of a job's task, overridden by its own and by those of a step."""
+        own = find(self.body(job), step).get("using", {}) if step else {}
+        return self.task_options(job.task) | job.options | own
+
+    def may_reject(self, job, error):
+        """Return whether an error names the call to use, for a workflow that the guide warns of."""
+        if not _ADVICE.search(error or ""):
+            return False
+        nodes = [node for node, _ in walk(self.body(job))]
+        if is_opaque(self.body(job)) or {"fork", "parallel"} <= {node["do"] for node in nodes}:
+            return True
+        return "arguments differ" in error and self.has_new_code(job)
+
+    def has_new_code(self, job):
+        """Return whether a deploy has changed a job's function between its runs."""
+        is_changed = any("only" in node for node, _ in walk(self.body(job)))
+        return is_changed and len({run.worker.version for run in job.runs}) > 1
 
     def task_options(self, queue):
         """Return the options of a task, given its name or that of one of its stored queues."""
@@ -172,6 +190,9 @@ class History:
         for job in self.jobs.values():
             for run in job.runs:
                 run.is_disturbed = self._is_disturbed(run, self.options(job))
+                error = run.claim.action == "dead" and run.claim.settlement.error
+                if self.may_reject(job, error):
+                    run.ending = "rejected"
 
     def _is_disturbed(self, run, options):
         claim = options.get("visibility_timeout", VISIBILITY_S)

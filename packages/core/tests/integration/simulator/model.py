@@ -1,6 +1,7 @@
 """What a workflow means if it is never suspended. It uses nothing of alkstore.
 
 A task's body is a list of nodes. Each is a dict with a kind in `do` and a unique `name`.
+A `fork` is a call of `job.map`, `job.parallel` or `job.race`. A `parallel` node uses asyncio.
 """
 
 from typing import NamedTuple
@@ -10,6 +11,11 @@ LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
 RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
+TIMERS = ("wait_timeout", "timeout")
+"""The styles of `parallel` nodes that run one branch against an asyncio timer."""
+TIMED_OUT = -1
+COORDINATED = ("semaphore", "queue", "pipeline", "as_completed")
+"""The styles of `parallel` nodes that mean the same as `gather`."""
 _BLOCKS = ("body", "handler", "then", "otherwise")
 
 
@@ -47,22 +53,66 @@ def find(nodes, name):
     return locate(nodes, name)[0]
 
 
+def ancestors(nodes, name):
+    """Yield each node around a checkpoint, with its name and the block or branch that leads on."""
+    indexes, at = iter(name.split("-")[1:]), ""
+    for node, inside in locate(nodes, name)[1]:
+        if node["do"] == "loop" or node.get("style") == "map":
+            yield node, node["name"] + at, int(index := next(indexes))
+            at += f"-{index}"
+        else:
+            yield node, node["name"] + at, inside
+
+
+def forks_around(nodes, name):
+    """Return those of a checkpoint's `ancestors` that are forks."""
+    return [each for each in ancestors(nodes, name) if each[0]["do"] == "fork"]
+
+
 def enclosing(nodes, name, block):
     """Yield each `try` or `parallel` node that has the checkpoint in a block or numbered branch.
 
     It comes with its name and the rest of the path.
     """
-    path, indexes = locate(nodes, name)[1], name.split("-")[1:]
-    for depth, (node, inside) in enumerate(path):
+    for depth, (node, outer, inside) in enumerate(ancestors(nodes, name)):
         if node["do"] in {"try", "parallel"} and inside == block:
-            loops = sum(outer["do"] == "loop" for outer, _ in path[:depth])
-            yield node, "-".join([node["name"], *indexes[:loops]]), path[depth + 1 :]
+            yield node, outer, locate(nodes, name)[1][depth + 1 :]
 
 
 def are_concurrent(nodes, name, other):
     """Return whether two checkpoints are in different branches of one node."""
-    steps = zip(locate(nodes, name)[1], locate(nodes, other)[1], strict=False)
-    return any(a is b and "branches" in a and i != j for (a, i), (b, j) in steps)
+    steps = zip(ancestors(nodes, name), ancestors(nodes, other), strict=False)
+    return any(
+        a == b and node["do"] in {"parallel", "fork"} and i != j
+        for (node, a, i), (_, b, j) in steps
+    )
+
+
+def branches_of(node, name):
+    """Return the nodes of each branch of a fork, with the suffix of their names."""
+    at = name.removeprefix(node["name"])
+    if node["style"] == "map":
+        return [(node["body"], f"{at}-{n}") for n in range(node.get("times", 1))]
+    return [(branch, at) for branch in node["branches"]]
+
+
+def stored_name(nodes, name):
+    """Return the name that logs and timelines give to a checkpoint."""
+    prefix, in_loop = "", False
+    for node, outer, index in ancestors(nodes, name):
+        if node["do"] == "fork":
+            key = f"b{index}" if node["style"] == "race" else index
+            prefix, in_loop = f"{prefix}{outer if in_loop else node['name']}/{key}/", False
+        in_loop |= node["do"] == "loop"
+    node = find(nodes, name)
+    return prefix + (name if in_loop or node["do"] == "wait" else node["name"])
+
+
+def is_opaque(nodes):
+    """Return whether a body awaits things that are not checkpoints, other than its branches."""
+    return any(
+        node["do"] == "nap" or node.get("style") in TIMERS + COORDINATED for node, _ in walk(nodes)
+    )
 
 
 def signal_of(node, name):
@@ -106,7 +156,12 @@ class Model:
         self.reached.add(node["name"] + at)
         return Verdict("returned")
 
-    _once = _work
+    _once = _nap = _work
+
+    def _bare(self, node, at):
+        # The function sees the outcome of a branch without checkpoints only if its fork returns.
+        verdict = self._checkpoint(node, at)
+        return Verdict("returned") if verdict.ending == "waiting" else verdict
 
     def _checkpoint(self, node, at):
         self.reached.add(name := node["name"] + at)
@@ -131,13 +186,27 @@ class Model:
 
     def _parallel(self, node, at):
         verdicts = [self.run(branch, at) for branch in node.get("branches", [])]
-        if node.get("style") == "race" and verdicts:
+        if node.get("style") in {"race", *TIMERS} and verdicts:
             winner = self._outcomes.get(node["name"] + at)
+            if winner is not None and winner.value == TIMED_OUT:
+                return self.run(node.get("otherwise", []), at)
             return Verdict("waiting") if winner is None else verdicts[winner.value]
         for ending in ("raised", "waiting"):
             if any(verdict.ending == ending for verdict in verdicts):
                 return Verdict(ending)
         return Verdict("returned", sum((verdict.values for verdict in verdicts), ()))
+
+    def _fork(self, node, at):
+        verdicts = [self.run(*each) for each in branches_of(node, node["name"] + at)]
+        endings = {verdict.ending for verdict in verdicts}
+        if node["style"] == "race":
+            if (winner := self._outcomes.get(node["name"] + at)) and not winner.failed:
+                return verdicts[winner.value]
+            return Verdict("raised" if winner and "raised" in endings else "waiting")
+        if "waiting" in endings or ("raised" in endings and not node.get("collects")):
+            return Verdict("waiting" if "waiting" in endings else "raised")
+        parts = (each.values if each.ending == "returned" else ("failed",) for each in verdicts)
+        return Verdict("returned", sum(parts, ()))
 
     def _try(self, node, at):
         if (verdict := self.run(node.get("body", []), at)).ending != "raised":

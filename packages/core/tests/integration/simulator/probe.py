@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import math
 import time
 from contextvars import ContextVar
 from datetime import UTC, datetime
@@ -10,9 +11,9 @@ from uuid import UUID
 
 from alkstore_core.worker import Fail, Retry, Snooze, current_job
 
-from .facts import Call, Job, Run, Seen
+from .facts import Branch, Call, Job, Run, Seen
 from .loop import PROCESS
-from .model import RETRY_DELAY_S, find
+from .model import LONG_S, RETRY_DELAY_S, branches_of, find, forks_around, is_opaque
 
 LEDGER = "ledger"
 TENANT = ContextVar("tenant", default=None)
@@ -89,6 +90,8 @@ class Probe:
         self._world, self.app = worker.world, worker.app
         self._history = history = worker.world.history
         self._body = history.scenario["tasks"][task].get("body", [])
+        self.finished = []
+        """A list that all branches share. Each step that succeeds adds its name."""
         self._current = current = current_job()
         job = history.jobs.setdefault(current.id, Job(current.id, key or task, task))
         if "/" in key:
@@ -105,6 +108,10 @@ class Probe:
         )
 
     def __enter__(self):
+        if self._history.scenario.get("typo") and self._only_checks_deploy():
+            self._run.claim.has_typo = True
+            self._note("has a typo")
+            raise ImportError("scripted typo")
         self._run.job.runs.append(self._run)
         self._run.claim.run, self._run.claim.started = self._run, self._run.began
         self._note(f"starts, attempt {self._run.attempt}")
@@ -140,8 +147,11 @@ class Probe:
             self.got(name, error)
             raise
         except BaseException as error:
-            self._run.parked += [name] * (type(error).__name__ == "Suspended")
+            if type(error).__name__ == "Suspended" and not name.startswith("fork"):
+                self._run.parked.append(name)
             raise
+        finally:
+            self._run.left[name] = self._history.now()
 
     def got(self, name, value):
         """Record what a checkpoint gave to the function, and return that as JSON."""
@@ -150,7 +160,64 @@ class Probe:
         if not any(name in run.seen and run.seen[name][2:] == seen[2:] for run in self._runs):
             self._note(f"gets {name}: {seen.value}")
         self._run.seen[name] = seen
+        if name.startswith("step") and not failed:
+            self.finished.append(name)
+        for inner in tuple(self._run.parked) if name.startswith("fork") else ():
+            if any(outer == name for _, outer, _ in forks_around(self._body, inner)):
+                self._run.parked.remove(inner)
+                self._run.lost.add(inner)
         return seen.value
+
+    def shared(self, name):
+        """Return the shared list, as the argument of a step."""
+        return self._run.arguments.setdefault(name, list(self.finished))
+
+    def items(self, name):
+        """Return the items of a `map`, like a query that leaves out those that have been begun."""
+        begun = {index for run in self._runs for index in run.branches.get(name, ())}
+        return [n for n in range(find(self._body, name).get("times", 1)) if n not in begun]
+
+    async def branch(self, fork, part, index):
+        """Run a branch that has checkpoints."""
+        with self._branch(fork, index) as (_, at):
+            return await part(self._current, self, at)
+
+    async def bare(self, fork, index):
+        """Run a branch that has none."""
+        with self._branch(fork, index) as ((node,), at):
+            return await self.function(node["name"] + at, plain=False)()
+
+    def bare_sync(self, fork, index):
+        """Do the same as `bare`, in a plain function."""
+        with self._branch(fork, index) as ((node,), at):
+            return self.function(node["name"] + at, plain=True)()
+
+    @contextlib.contextmanager
+    def _branch(self, fork, index):
+        self._run.branches.setdefault(fork, {})[index] = branch = Branch(self._history.now())
+        try:
+            yield branches_of(find(self._body, fork), fork)[index]
+            branch.ending = "returned"
+        except Exception as error:
+            branch.ending, branch.error = "raised", describe(error)
+            raise
+        finally:
+            branch.ended = self._history.now()
+
+    def joined(self, name, result):
+        """Record a fork's winner or the error of each branch, and return the branches' values."""
+        node, out = find(self._body, name), []
+        if node["style"] == "race":
+            results = {(outcome := int(result[0][1:])): result[1]}
+        else:
+            results = dict(enumerate(result))
+            outcome = [each if isinstance(each, Exception) else None for each in result]
+        for index, value in results.items():
+            (first, *_), at = branches_of(node, name)[index]
+            values = [self.got(first["name"] + at, value)] if first["do"] == "bare" else value
+            out += ["failed"] if isinstance(value, Exception) else values
+        self.got(name, outcome)
+        return out
 
     def caught(self, name, error):
         """Record which failure an `except` clause has caught."""
@@ -175,14 +242,16 @@ class Probe:
         node, follow_up = find(self._body, name), self._worker.tasks.get("follow_up")
         kind, make = _VALUES.get(node.get("value", "int"), (None, None))
         takes = self._world.durations.get(self._run.job.key) or node.get("takes", 0)
+        if name.endswith("-1"):
+            takes /= 2  # The items of a `map` end in another order than they start.
 
-        def step_sync():
+        def step_sync(_shared=None):
             with self._call(name) as call:
                 time.sleep(takes)
                 self._fail(call)
                 return self._made(call, make(call.value) if make else follow_up.enqueue_sync())
 
-        async def step():
+        async def step(_shared=None):
             with self._call(name) as call:
                 await asyncio.sleep(takes)
                 self._fail(call)
@@ -233,6 +302,25 @@ class Probe:
     def _runs(self):
         return self._run.job.runs
 
+    def _only_checks_deploy(self):
+        """Return whether nothing but new code can have woken the job, which still has its waits."""
+        job, history = self._run.job, self._history
+        if not job.runs or job.signals or job.hurried or job.redrives or history.troubles:
+            return False
+        last = job.runs[-1]
+        is_new = last.worker.version < self._worker.version and not is_opaque(self._body)
+        nodes = [find(self._body, name) for name in last.parked]
+        return (
+            is_new
+            and nodes
+            and all(
+                node["do"] in {"sleep", "wait"}
+                and node.get("seconds", node.get("timeout", LONG_S)) == LONG_S
+                and "only" not in node
+                for node in nodes
+            )
+        )
+
     def _note(self, text):
         self._history.activity.append(self._history.now())
         self._history.note(f"{self._worker}: {self._run.job} {text}")
@@ -258,6 +346,11 @@ class Probe:
         except Exception:
             if call.outcome == "interrupted":
                 call.outcome = "database"
+            raise
+        except asyncio.CancelledError:
+            limit = find(self._body, name).get("using", {}).get("timeout", math.inf)
+            if history.now() - call.began > limit - 0.001:
+                call.outcome = "timeout"
             raise
         finally:
             call.ended = history.now()

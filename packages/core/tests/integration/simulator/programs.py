@@ -2,15 +2,16 @@
 
 import itertools
 
-from .model import LONG_S
+from .model import COORDINATED, LONG_S, TIMERS
 
 _NODES = {
     "transaction": "transactions",
     "sleep": "sleeps",
     "wait": "waits",
     "children": "children",
+    "nap": "asyncio",
 }
-_NESTING_NODES = {"parallel": "parallel", "try": "catching", "loop": "loops"}
+_NESTING_NODES = {"parallel": "parallel", "fork": "forks", "try": "catching", "loop": "loops"}
 
 
 class Programs:
@@ -25,6 +26,7 @@ class Programs:
         self._room = 0
         self._fan_outs = 1
         self._is_plain = False
+        self._excluded = set()
 
     def has(self, feature, chance):
         """Decide whether to use a feature here."""
@@ -35,10 +37,10 @@ class Programs:
         """Return `values` if a feature is used here, or else nothing."""
         return values if self.has(feature, chance) else {}
 
-    def task(self, *, is_workflow=True):
+    def task(self, *, is_workflow=True, has_branches=False):
         """Return a task. Its children are among the earlier tasks."""
         rng = self.rng
-        self._is_plain = self.has("plain", 0.5)
+        self._is_plain = not has_branches and self.has("plain", 0.5)
         is_fragile = (
             self.features & {"kill", "freeze", "traps", "stop", "crashes", "long_jobs"}
             and rng.random() < 0.8
@@ -56,9 +58,14 @@ class Programs:
             **self.maybe("limits", 0.4, rate_limit=rng.choice(["1/s", "2/3s"])),
             **self.maybe("timeouts", 0.6, timeout=2, interrupt=self._is_plain and self.coin()),
         }
-        if is_workflow and self.has("workflows", 0.8):
-            self._room = rng.randint(3, 9)
-            body = self._block(0, rng.randint(1, 4))
+        if has_branches or (is_workflow and self.has("workflows", 0.8)):
+            self._excluded = set() if self.tasks else {"children"}
+            if self._is_plain:
+                self._excluded |= {"parallel", "fork", "nap"}
+            elif self.features >= {"parallel", "forks"} and rng.random() < 0.85:
+                # A workflow that overlaps the two is rejected, which tests little else.
+                self._excluded.add(rng.choice(["parallel", "fork"]))
+            body = self._workflow()
         else:
             body = [self._node("work", **self._service(), progress=self.coin())]
             if self.has("transactions", 0.8):
@@ -69,6 +76,10 @@ class Programs:
     def coin(self):
         """Return true half of the time."""
         return self.rng.random() < 0.5
+
+    def _workflow(self):
+        self._room = self.rng.randint(3, 9)
+        return self._block(0, self.rng.randint(1, 4))
 
     def _node(self, kind, **fields):
         return {"do": kind, "name": f"{kind}{next(self._numbers)}", **fields}
@@ -100,16 +111,14 @@ class Programs:
         versions = self.rng.choice([[1], [1], [2], [1, 2]])
         return [self._node(kind, only=version, **fields) for version in versions]
 
-    def _any(self, depth, risk):
+    def _any(self, depth, risk, kind=None):
         rng = self.rng
         self._room -= 1
         kinds = ["step", "step", *(kind for kind in _NODES if _NODES[kind] in self.features)]
         if depth < 3 and self._room > 0:
             kinds += 2 * [kind for kind in _NESTING_NODES if _NESTING_NODES[kind] in self.features]
         kinds += 2 * [kind for kind in kinds if (_NODES | _NESTING_NODES).get(kind) in self.focus]
-        kind = rng.choice(kinds)
-        if (kind == "children" and not self.tasks) or (kind == "parallel" and self._is_plain):
-            kind = "step"
+        kind = kind or rng.choice([kind for kind in kinds if kind not in self._excluded])
 
         def block(least=1, risk=risk):
             length = rng.randint(least, 2) if self._room > 0 else least
@@ -119,14 +128,25 @@ class Programs:
 
     def _step_fields(self, _block, risk):
         value = self.rng.choice(["time", "id", "money", "pair", "ref"])
-        return {
+        fields = {
             **self._service(risk),
             **self.maybe("plain", 0.4, plain=True),
             **self.maybe("values", 0.6, value=value, untyped=self.coin()),
+            **self.maybe("sharing", 0.6, shares=True),
         }
+        return fields | self._using(can_time_out=not (self._is_plain or "plain" in fields))
 
     def _transaction_fields(self, _block, risk):
-        return self._failure(risk)
+        return self._failure(risk) | self._using(can_time_out=False)
+
+    def _using(self, *, can_time_out):
+        options = [("max_attempts", self.rng.randint(1, 3)), ("backoff", self.rng.choice([0, 3]))]
+        options += [("timeout", 1)] * can_time_out
+        using = dict(self.rng.sample(options, self.rng.randint(1, 2)))
+        return self.maybe("using", 0.5, using=using)
+
+    def _nap_fields(self, _block, _risk):
+        return {"takes": self.rng.choice([0, 0.05, 0.3, 1.7])}
 
     def _sleep_fields(self, _block, _risk):
         return {"seconds": self.rng.choice([1, 1, 3, LONG_S])}
@@ -159,11 +179,37 @@ class Programs:
     def _parallel_fields(self, block, risk):
         branches = [block(risk=max(risk, 0.4)) for _ in range(self.rng.choice([2, 2, 3]))]
         style = "race" if self.has("races", 0.5) else self.rng.choice(["gather", "group"])
+        if self.has("asyncio", 0.8):
+            style = self.rng.choice(TIMERS + COORDINATED)
+        if style in TIMERS:
+            timer = {"limit": self.rng.choice([0.35, 1.2, 6]), "otherwise": block(0)}
+            return {"style": style, "branches": branches[:1], **timer}
         return {"style": style, "branches": branches}
 
+    def _fork_fields(self, block, risk):
+        rng = self.rng
+        style = "race" if self.has("races", 0.5) else rng.choice(["map", "parallel"])
+        collects = style != "race" and self.has("catching", 0.5)
+
+        def branch():
+            if not self.has("bare", 0.3):
+                return block(risk=max(risk, 0.3))
+            fields = self._service(0.4) | {"error": "error"} | self.maybe("plain", 0.5, plain=True)
+            # Its exception would be an ordinary failure of the job's attempt.
+            return [self._node("bare", **fields | ({} if collects else {"fails": None}))]
+
+        fields = {"style": style, "collects": collects}
+        if style != "map":
+            return fields | {"branches": [branch() for _ in range(rng.choice([2, 2, 3]))]}
+        self._room -= 2
+        size = {"times": rng.choice([0, 2, 2, 2, 3, 3]), "concurrency": rng.choice([1, 2, None])}
+        return fields | size | {"body": branch()}
+
     def _try_fields(self, block, _risk):
-        if self.has("parallel", 0.4) and not self._is_plain:
+        if self.has("parallel", 0.4) and "parallel" not in self._excluded:
             body = [self._node("parallel", **self._parallel_fields(block, 0.4))]
+        elif self.has("forks", 0.4) and "fork" not in self._excluded:
+            body = [self._node("fork", **self._fork_fields(block, 0.4))]
         else:
             body = block(risk=0.55)
         return {

@@ -19,6 +19,8 @@ FEATURES = {
     **dict.fromkeys(["queues", "locks", "limits", "unique", "delays", "around", "commits"], 0.2),
     **dict.fromkeys(["schedules", "timeouts", "expiry", "values", "backlog", "priority"], 0.12),
     **dict.fromkeys(["signal_names", "overlap", "schedule_pause", "races"], 0.4),
+    **dict.fromkeys(["forks", "using", "bare", "sharing"], 0.4),
+    "asyncio": 0.1,
     # The events
     **dict.fromkeys(["cancel", "stop", "kill", "outage", "traps", "deploy"], 0.2),
     **dict.fromkeys(["freeze", "pause", "run_now", "jump", "copy"], 0.12),
@@ -37,7 +39,9 @@ _NEEDS = {
     **dict.fromkeys(["overlap", "schedule_pause"], ("schedules",)),
     **dict.fromkeys(["groups", "locks", "limits", "priority"], ("backlog",)),
     "fan_out": ("workflows", "children"),
-    "races": ("workflows", "parallel"),
+    **dict.fromkeys(["forks", "using", "bare", "sharing"], ("workflows", "forks")),
+    "races": ("workflows", "parallel", "forks"),
+    "asyncio": ("workflows", "parallel"),
     "catching": ("workflows", "failures"),
     "signal_names": ("workflows", "waits"),
 }
@@ -49,13 +53,15 @@ def generate(seed, without=(), always=()):
     features = {name for name, share in FEATURES.items() if rng.random() < share}
     focus = {*rng.sample(list(FEATURES), 2), *always}
     focus = focus.union(*(_NEEDS.get(name, ()) for name in focus)) - set(without)
-    generator = _Generator(rng, (features | focus) - set(without), focus)
+    generator = Generator(rng, (features | focus) - set(without), focus)
     return {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
 
 
-class _Generator(Programs):
-    def scenario(self):
-        rng = self.rng
+class Generator(Programs):
+    """Draws the workers and the events, as well as the tasks."""
+
+    def __init__(self, rng, features, focus):
+        super().__init__(rng, features, focus)
         self.jobs = {}
         self.groups = {
             name: {"group": name}
@@ -63,6 +69,10 @@ class _Generator(Programs):
             | self.maybe("limits", 0.3, group_rate_limit="2/3s")
             for name in ("g1", "g2")
         }
+
+    def scenario(self):
+        """Return a scenario without its seed."""
+        rng = self.rng
         if "fan_out" in self.features:
             self.tasks["leaf"] = self._leaf()
         for number in range(rng.randint(1, 3)):
@@ -197,7 +207,7 @@ class _Generator(Programs):
         names = []
         for node, path in walk(self.tasks[self.jobs[job]]["body"]):
             if node["do"] == "wait":
-                at = "".join("-0" for outer, _ in path if outer["do"] == "loop")
+                at = "".join("-0" for outer, _ in path if "times" in outer)
                 names.append(signal_of(node, node["name"] + at))
         name = self.rng.choice([*names, *names, *names, "unknown"])
         return {"do": "signal", "job": job, "signal": name} | self._transaction()

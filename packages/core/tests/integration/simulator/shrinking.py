@@ -2,7 +2,7 @@
 
 from .model import walk
 
-_REQUIRED = {"do", "name", "job", "task", "tasks", "seed", "when", "target"}
+_REQUIRED = {"do", "name", "job", "task", "tasks", "seed", "when", "target", "style", "brief"}
 _NEEDS = {"unique_until": "unique_key", "group_concurrency": "group", "group_rate_limit": "group"}
 
 
@@ -55,6 +55,15 @@ def _blocks(node):
     return [block for block in (*blocks, *node.get("branches", [])) if block]
 
 
+def _is_whole(node, path):
+    """Return whether a fork has something in each branch, and a `bare` node is such a branch."""
+    if node["do"] == "bare":
+        fork = path[-1][0] if path else {}
+        is_branch = fork.get("do") == "fork" and [node] in fork.get("branches", [fork.get("body")])
+        return is_branch and (fork.get("collects") or not node.get("fails"))
+    return node["do"] != "fork" or all(node.get("branches") or [node.get("body")])
+
+
 def _is_valid(scenario):
     tasks = scenario["tasks"]
     options = [event.get("options", {}) for event in scenario.get("events", [])]
@@ -62,6 +71,7 @@ def _is_valid(scenario):
     periodic = tasks.get("tick", {}).get("options", {}).keys()
     return (
         bool(tasks)
+        and all(_is_whole(*each) for task in tasks.values() for each in walk(task.get("body", [])))
         and all(name in tasks for node in nodes for name in node.get("tasks", []))
         and all(_NEEDS[key] in each for each in options for key in each.keys() & _NEEDS)
         and ("tick" not in tasks or bool(periodic & {"every", "cron"}))

@@ -11,6 +11,7 @@ from pathlib import Path
 from . import source
 from .check_claims import check_claims
 from .check_finished import check_finished, check_not_kept_early
+from .check_forks import check_forks
 from .check_jobs import check_jobs
 from .check_limits import check_limits
 from .check_logs import Recorder, check_logs
@@ -63,12 +64,23 @@ async def _run(world, cleans_up):
     if history.violations:
         return
     await asyncio.gather(snapshots, *world.waiters)
-    await events.search({})
+    if not (is_brief := world.scenario.get("brief")):
+        await events.search({})
     history.finish()
-    checks = [check_workflows, check_jobs, check_limits, check_schedules, check_finished]
+    checks = [
+        check_workflows,
+        check_forks,
+        check_jobs,
+        check_limits,
+        check_schedules,
+        check_finished,
+    ]
     for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
         history.violations += check(history)
-    for check in (check_workers, check_listed_schedules, check_details, check_statistics):
+    await check_details(world)
+    if is_brief:
+        return
+    for check in (check_workers, check_listed_schedules, check_statistics):
         await check(world)
     if cleans_up and not history.violations:
         await check_leftovers(world)

@@ -7,11 +7,13 @@ import hashlib
 import importlib.util
 import sys
 
-from .model import in_version
+from .model import COORDINATED, TIMED_OUT, TIMERS, in_version
 
 _HEAD = """\
 import asyncio
+from functools import partial
 from alkstore_core.worker import TaskCancelled, TaskFailed, current_job
+from simulator import patterns
 from simulator.probe import Probe
 """
 _CAUGHT = "(TaskFailed, TaskCancelled, TimeoutError)"
@@ -50,12 +52,18 @@ def unload():
         del sys.modules[name]
 
 
+def _own(node):
+    """Return the expression for a node's name in the history, which is unique in the job."""
+    return f"{node['name']!r} + at"
+
+
 class _Writer:
     """Writes a function for each list of nodes. It returns the values of its checkpoints."""
 
     def __init__(self, task, version):
         self.definitions = []
         self._version = version
+        self._forks = 0
         self._names = task.get("names", "literal")
         self._is_plain = task.get("plain", False)
         self.define, self.wait = ("def", "") if self._is_plain else ("async def", "await ")
@@ -76,14 +84,19 @@ class _Writer:
         if self._names == "constant":
             self.definitions.append(f"NAME{len(self.definitions)} = {name}")
             name = f"NAME{len(self.definitions) - 1}"
-        return f"{name} + at" if in_loop else name
+        # Checkpoint names are local to their branch, but signal names are not.
+        return f"{name} + at" if in_loop or (node["do"] == "wait" and self._forks) else name
 
     def _run(self, nodes, in_loop):
         return f"out += {self.wait}{self.block(nodes, in_loop=in_loop)}"
 
-    def _checkpoint(self, method, name, arguments):
-        call = f"{self.wait}job.{method}{self._suffix}({name}, {arguments})"
-        return [f"with probe.checkpoint({name}):", f"    out.append(probe.got({name}, {call}))"]
+    def _checkpoint(self, node, method, name, arguments):
+        job = f"job.using(**{node['using']})" if node.get("using") else "job"
+        call, own = f"{self.wait}{job}.{method}{self._suffix}({name}, {arguments})", _own(node)
+        return [f"with probe.checkpoint({own}):", f"    out.append(probe.got({own}, {call}))"]
+
+    def _nap(self, node, _name, _in_loop):
+        return [f"await asyncio.sleep({node.get('takes', 0)})"]
 
     def _work(self, _node, name, _in_loop):
         return [f"{self.wait}probe.work{self._suffix}({name})"]
@@ -93,24 +106,27 @@ class _Writer:
 
     def _step(self, node, name, _in_loop):
         is_plain = self._is_plain or node.get("plain", False)
-        return self._checkpoint("step", name, f"probe.function({name}, plain={is_plain})")
+        arguments = f"probe.function({_own(node)}, plain={is_plain})"
+        arguments += f", probe.shared({_own(node)})" * node.get("shares", False)
+        return self._checkpoint(node, "step", name, arguments)
 
-    def _transaction(self, _node, name, _in_loop):
+    def _transaction(self, node, name, _in_loop):
         factory = "probe.app.store.transaction" if self._is_plain else "job.store.transaction"
-        return self._checkpoint("transaction", name, f"{factory}, probe.book{self._suffix}, {name}")
+        arguments = f"{factory}, probe.book{self._suffix}, {_own(node)}"
+        return self._checkpoint(node, "transaction", name, arguments)
 
     def _sleep(self, node, name, _in_loop):
-        return self._checkpoint("sleep", name, node.get("seconds", 1))
+        return self._checkpoint(node, "sleep", name, node.get("seconds", 1))
 
     def _wait(self, node, name, in_loop):
         arguments = f"int, timeout={node.get('timeout')}"
         if "signal" in node:
             arguments += f", signal={node['signal']!r}"
         if node.get("raises"):
-            return self._checkpoint("wait_for", name, arguments)
+            return self._checkpoint(node, "wait_for", name, arguments)
         return [
             "try:",
-            *(f"    {line}" for line in self._checkpoint("wait_for", name, arguments)),
+            *(f"    {line}" for line in self._checkpoint(node, "wait_for", name, arguments)),
             "except TimeoutError:",
             f"    {self._run(node.get('otherwise', []), in_loop)}",
             "else:",
@@ -119,28 +135,61 @@ class _Writer:
 
     def _children(self, node, name, _in_loop):
         if node.get("style") == "call" and node.get("tasks"):
-            return self._checkpoint("call", name, f"probe.children({name})[0]")
+            return self._checkpoint(node, "call", name, f"probe.children({_own(node)})[0]")
         collects = node.get("style") == "collect"
         return self._checkpoint(
-            "gather", name, f"probe.children({name}), return_exceptions={collects}"
+            node, "gather", name, f"probe.children({_own(node)}), return_exceptions={collects}"
         )
 
     def _loop(self, node, _name, _in_loop):
         run = self._run(node.get("body", []), in_loop=True).replace("at)", "f'{at}-{n}')")
         return [f"for n in range({node.get('times', 1)}):", f"    {run}"]
 
-    def _parallel(self, node, name, in_loop):
+    def _fork(self, node, name, _in_loop):
+        own, style = _own(node), node["style"]
+        self._forks += 1
+        if style == "map":
+            arguments = [self._branch(own, node["body"], ""), f"probe.items({own})"]
+            arguments.append(f"concurrency={node.get('concurrency')}")
+        else:
+            arguments = [
+                f"b{n}=" * (style == "race") + self._branch(own, branch, f", {n}")
+                for n, branch in enumerate(node["branches"])
+            ]
+        self._forks -= 1
+        arguments += ["return_exceptions=True"] * node.get("collects", False)
+        call = f"await job.{style}({name}, {', '.join(arguments)})"
+        return [f"with probe.checkpoint({own}):", f"    out += probe.joined({own}, {call})"]
+
+    def _branch(self, fork, nodes, index):
+        if nodes[0]["do"] == "bare":
+            return f"partial(probe.bare{'_sync' * nodes[0].get('plain', False)}, {fork}{index})"
+        part = self.block(nodes, in_loop=False).partition("(")[0]
+        return f"partial(probe.branch, {fork}, {part}{index})"
+
+    def _parallel(self, node, _name, in_loop):
         calls = [self.block(branch, in_loop=in_loop) for branch in node.get("branches", [])]
         if self._is_plain:
             return [f"out += {call}" for call in calls]
-        if node.get("style") == "race" and calls:
+        parts = ", ".join(f"lambda: {call}" for call in calls)
+        if (style := node.get("style")) in COORDINATED:
+            return [f"out += await patterns.{style}(probe, [{parts}])"]
+        if style in TIMERS and calls:
+            arguments = f"probe, {_own(node)}, {parts}, {node.get('limit', 1)}"
+            return [
+                f"out += (values := await patterns.{style}({arguments})) or []",
+                "if values is None:",
+                f"    probe.got({_own(node)}, {TIMED_OUT})",
+                f"    {self._run(node.get('otherwise', []), in_loop)}",
+            ]
+        if style == "race" and calls:
             return [
                 f"tasks = [asyncio.create_task(each) for each in [{', '.join(calls)}]]",
                 "done, rest = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)",
                 "for task in rest:",
                 "    task.cancel()",
                 "first = next(task for task in tasks if task in done)",
-                f"probe.won({name}, tasks.index(first), first)",
+                f"probe.won({_own(node)}, tasks.index(first), first)",
                 "out += first.result()",
             ]
         if node.get("style") != "group":
@@ -152,13 +201,13 @@ class _Writer:
             "out += sum((task.result() for task in tasks), [])",
         ]
 
-    def _try(self, node, name, in_loop):
+    def _try(self, node, _name, in_loop):
         clause = f"except* {_CAUGHT}" if node.get("star") else "except Exception"
         return [
             "try:",
             f"    {self._run(node.get('body', []), in_loop)}",
             f"{clause} as error:",
-            f"    out.append(probe.caught({name}, error))",
+            f"    out.append(probe.caught({_own(node)}, error))",
             f"    {self._run(node.get('handler', []), in_loop)}",
             *["    raise"] * node.get("reraise", False),
         ]

@@ -3,7 +3,7 @@
 import math
 from collections import defaultdict
 
-from .model import are_concurrent, enclosing, find
+from .model import are_concurrent, enclosing, find, forks_around, is_opaque
 
 
 def has_failure(seen):
@@ -18,6 +18,7 @@ class Workflow:
         self.history = history
         self.job = job
         self.body = history.body(job)
+        self.is_opaque = is_opaque(self.body)
         self.options = history.options(job)
         self.calls = sorted(job.calls, key=lambda call: call.began)
         pairs = defaultdict(list)
@@ -49,10 +50,27 @@ class Workflow:
         """Return the requests that sent a signal successfully."""
         return [each for each in self.job.signals if each.name == signal and each.answer]
 
+    def deadline(self, name):
+        """Return the earliest and the latest wall time at which a sleep or a wait can be due."""
+        node, history = self.node(name), self.history
+        seconds = node.get("seconds", 1) if node["do"] == "sleep" else node.get("timeout")
+        runs = [run for run in self.job.runs if name in run.entered]
+        if seconds is None or not runs:
+            return math.inf, math.inf
+        # A fault can lose the deadline before it is saved, and a redrive can reset it.
+        saved = [run for run in runs if history.is_sound(run.claim) and not run.is_disturbed]
+        is_kept = saved and not (self.job.was_redriven(0, math.inf) or history.went_back)
+        latest = saved[0].entered[name][1] + 1 + history.margin if is_kept else math.inf
+        return -math.inf if history.went_back else runs[0].entered[name][
+            1
+        ] + seconds, latest + seconds
+
     def final_at(self, name):
         """Return when a checkpoint's failure became final, because another checkpoint followed."""
         node = self.node(name)
         handlers = [each for _, each, _ in enclosing(self.body, name, "body")]
+        forks = forks_around(self.body, name)
+        handlers += [each for fork, each, _ in forks if fork.get("collects")]
         is_handled = node["do"] == "wait" and not node.get("raises")
         if is_handled or node["do"] == "try" or node.get("style") == "collect":
             handlers.append(name)

@@ -1,0 +1,196 @@
+"""The rules of `job.map`, `job.parallel` and `job.race`, and of waits beside other branches."""
+
+import itertools
+import math
+
+from .model import TIMED_OUT, TIMERS, branches_of, forks_around, retry_delays, signal_of
+from .workflow import Workflow
+
+
+def check_forks(history):
+    """Run this module's checks."""
+    for job in history.jobs.values():
+        workflow = Workflow(history, job)
+        for run in job.runs:
+            checks = [_concurrency, _joins, _losers, _arguments]
+            if history.is_sound(run.claim) and not run.is_disturbed:
+                checks += [_live_waits, _suspension]
+            for check in checks if run.entered else ():
+                for problem in check(workflow, run):
+                    yield f"branch {check.__name__[1:]}", f"{job} {problem}"
+        yield from _order(workflow)
+        yield from _winners(workflow)
+
+
+def _concurrency(workflow, run):
+    """A `map` has at most `concurrency` unfinished branches, and starts as many as it may."""
+    for name, branches in run.branches.items():
+        node = workflow.node(name)
+        limit, parts = node.get("concurrency") or math.inf, branches_of(node, name)
+        ends = {
+            each: math.inf if each.ending == "stopped" else each.ended for each in branches.values()
+        }
+        for branch in ends:
+            if sum(each.began <= branch.began < end for each, end in ends.items()) > limit:
+                yield f"ran more than {limit} branches of {name}"
+        waiting = {
+            index
+            for inner in run.parked
+            for _, fork, index in forks_around(workflow.body, inner)
+            if fork == name
+        }
+        if run.ending == "suspended" and run.claim.action == "release" and not run.is_disturbed:
+            has_more = node["style"] == "map" and len(branches) < len(parts)
+            if has_more and 0 < len(waiting) < limit:
+                yield f"was suspended although {name} had room for another item"
+
+
+def _joins(workflow, run):
+    """A fork outlasts its branches. Except in a race, all finish and the first failure counts."""
+    for name in run.branches.keys() & run.seen.keys():
+        seen, branches = run.seen[name], [each for _, each in sorted(run.branches[name].items())]
+        errors = [each.error for each in branches if each.error]
+        is_race = workflow.node(name)["style"] == "race"
+        if any(b.ended > seen.at or (b.ending == "stopped" and not is_race) for b in branches):
+            yield f"left {name} before its branches had ended"
+        if seen.failed and seen.value not in (errors if is_race else errors[:1]):
+            yield f"got {seen.value!r} from {name}, whose branches raised {errors}"
+
+
+def _losers(workflow, run):
+    """A loser gets the value of its running step, and starts nothing once a race has returned."""
+    for call in run.calls:
+        for node, name, _ in forks_around(workflow.body, call.name):
+            if node["style"] != "race" or name not in workflow.seen:
+                continue
+            has_value = call.outcome == "ok" and call.name.startswith("step")
+            if has_value and name in run.seen and call.name not in run.seen:
+                yield f"left {name} without the value of {call.name}"
+            first, _ = workflow.seen[name][0]
+            is_reset = workflow.job.was_redriven(first.at, call.began)
+            is_exempt = is_reset or run.is_disturbed or workflow.history.has_new_code(workflow.job)
+            if first.at < call.began and not is_exempt:
+                yield f"called {call.name} after {name} had ended"
+
+
+def _arguments(workflow, run):
+    """A job does not succeed with a value that a step has computed from another shared list."""
+    if run.ending != "returned" or run.is_disturbed or workflow.history.has_new_code(workflow.job):
+        return
+    for call in workflow.calls:
+        given, used = run.arguments.get(call.name), call.run.arguments.get(call.name)
+        is_saved = call.name in run.seen and run.seen[call.name].value == call.value
+        if is_saved and given != used:
+            yield f"gave {given} to {call.name}, and got the value for {used}"
+
+
+def _live_waits(workflow, run):
+    """A sleep, a signal, children or a retry delay end on time while other branches run."""
+    history = workflow.history
+    for name, (entered, _) in run.entered.items():
+        forks = forks_around(workflow.body, name)
+        for due, ended in _waits(workflow, run, name):
+            # In a race, an overdue wait gives its rivals the time that they would have had. With
+            # asyncio, it waits for a replay to repeat the timers that came before.
+            may_be_held = workflow.is_opaque or any(f["style"] == "race" for f, _, _ in forks)
+            late = min(ended, run.ended) - max(due, entered)
+            if late > 2 * history.margin and not (may_be_held and run is not workflow.job.runs[0]):
+                yield f"stayed at {name} for {late:.2f} s too long"
+
+
+def _waits(workflow, run, name):
+    """Yield when each wait at a checkpoint was due at the latest, and when it ended."""
+    history, node, left = workflow.history, workflow.node(name), run.left.get(name, math.inf)
+    if node["do"] in {"sleep", "wait"}:
+        yield workflow.deadline(name)[1] - run.wall + run.began + 1, left
+        yield from ((each.ended, left) for each in workflow.accepted(signal_of(node, name)))
+    elif node["do"] == "children":
+        claims = [job.runs[-1].claim for job in workflow.children(name) if job.runs]
+        are_done = all(each.action == "ack" and history.is_sound(each) for each in claims)
+        if claims and are_done and len(claims) == len(node["tasks"]):
+            yield max(each.settled for each in claims), left
+    calls = [call for call in workflow.calls if call.name == name]
+    for attempt, (call, later) in enumerate(itertools.pairwise([*calls, None]), 1):
+        if call.run is run and call.outcome not in {"ok", "interrupted"}:
+            _, most = retry_delays(history.options(run.job, name), call.outcome, attempt)
+            yield call.ended + most, min(left, later.began if later else left)
+
+
+def _suspension(workflow, run):
+    """A job frees its slot as soon as all its branches wait."""
+    if run.ending == "suspended" and run.branches and not workflow.is_opaque:
+        times = [at for at, *_ in (*run.entered.values(), *run.seen.values())]
+        idle = run.ended - max(times + [call.ended for call in run.calls])
+        if idle > 2 * workflow.history.margin:
+            yield f"was suspended {idle:.2f} s after its last branch had begun to wait"
+
+
+def _order(workflow):
+    """Every run gives the branches of a fork their outcomes in the same order."""
+    job = workflow.job
+    if workflow.is_opaque or workflow.history.has_new_code(job):
+        return
+    orders = [
+        (run, [n for n in run.seen if n in run.entered and forks_around(workflow.body, n)])
+        for run in job.runs
+        if run.branches and run.ending != "rejected"
+    ]
+    for (run, first), (later, second) in itertools.combinations(orders, 2):
+        differs = any(a != b for a, b in zip(first, second, strict=False))
+        if differs and not job.was_redriven(run.began, max(run.ended, later.ended)):
+            yield "branch order", f"{job} got {first}, and then {second}"
+
+
+def _winners(workflow):
+    """A branch does not beat a rival or an asyncio timer that was certain to end before it."""
+    history, job = workflow.history, workflow.job
+    is_touched = history.was_touched(job) or any(run.is_disturbed for run in job.runs)
+    if (
+        is_touched
+        or history.went_back
+        or history.has_new_code(job)
+        or job.was_redriven(0, math.inf)
+    ):
+        return
+    for name, pairs in workflow.seen.items():
+        node, (seen, run) = workflow.node(name), pairs[-1]
+        if node.get("style") in TIMERS and seen.value != TIMED_OUT and run.ending == "returned":
+            limit = node.get("limit", 1)
+        elif node["do"] == "fork" and node["style"] == "race" and not seen.failed:
+            began = min(each.entered[name][1] for each in job.runs if name in each.entered)
+            ends = (_latest_end(workflow, began, *each) for each in branches_of(node, name))
+            limit = min(ends) - began
+        else:
+            continue
+        nodes, at = branches_of(node, name)[seen.value]
+        passed = (each["name"] + at for each in nodes if each["name"] + at in run.seen)
+        if (
+            least := sum(_least_seconds(workflow, each) for each in passed)
+        ) > limit + history.margin:
+            yield "branch winner", f"{name} of {job} was won in {least:.1f} s, not {limit:.1f} s"
+
+
+def _least_seconds(workflow, name):
+    node = workflow.node(name)
+    if node["do"] == "sleep":
+        return node.get("seconds", 1)
+    if node["do"] == "wait":
+        return node.get("timeout", 0) * workflow.seen[name][-1][0].failed
+    return sum(call.ended - call.began for call in workflow.calls if call.name == name)
+
+
+def _latest_end(workflow, end, nodes, at):
+    """Return when a branch ends at the latest, if it has only a first wait and reliable steps."""
+    history = workflow.history
+    for node in nodes:
+        name = node["name"] + at
+        if any(map(node.get, ("fails", "using", "only", "then", "otherwise"))):
+            return math.inf
+        if node["do"] in {"step", "bare"}:
+            end += node.get("takes", 0) + history.margin
+        elif node["do"] in {"sleep", "wait"} and node is nodes[0]:
+            sent = [history.wall_at(s.ended) for s in workflow.accepted(signal_of(node, name))]
+            end = max(end, min([workflow.deadline(name)[1], *sent])) + history.margin
+        else:
+            return math.inf
+    return end
