@@ -32,13 +32,16 @@ READ: Final = 4000
 
 This must cover the checkpoint's name, which can take 2,400 characters when JSON-escaped.
 """
+_READ_NESTED: Final = 16 * READ
+"""The same for a record with a long name. In a branch, the name is a path, and is stored twice."""
+_LONG_NAME: Final = re.compile(r'\{"v": 2, "name": "(?!.{0,1000}?", "kind")')
 
 _KEY: Final = re.compile(r'[{,]\s*"(\w+)":\s*')
 _DECODER: Final = json.JSONDecoder()
 _KEPT: Final = frozenset(
     {
         *("name", "kind", "n", "from", "to", "worker", "state", "error", "attempt", "at"),
-        *("count", "until", "base", "tasks", "failed"),
+        *("count", "until", "base", "tasks", "failed", "branch", "raised"),
     }
 )
 _PAGE: Final = 500
@@ -77,7 +80,7 @@ def parsed(records: Iterable[StoredRecord | RecordWrite]) -> History:
     """Parse the start of those of a job's records that describe a checkpoint or an attempt."""
     parts = ((each.key.split("/", 2)[2], each.value) for each in records)
     return {
-        part: fields_of(value[:READ])
+        part: fields_of(value[: _READ_NESTED if _LONG_NAME.match(value) else READ])
         for part, value in parts
         if "." in part or part.startswith((ATTEMPT, ERROR))
     }
@@ -89,7 +92,9 @@ async def read_history(session: Session, ref: str) -> History:
     for prefix in _prefixes(ref):
         after = ""
         while page := await session.scan_previews(prefix, after, _PAGE, READ):
-            history |= parsed(each.record for each in page)
+            cut = [each.key for each, size in page if size and _LONG_NAME.match(each.value)]
+            longer = await session.get_previews(cut, _READ_NESTED) if cut else ()
+            history |= parsed(each.record for each in (*page, *longer))
             if len(page) < _PAGE:
                 break
             after = page[-1].record.key
@@ -115,6 +120,8 @@ def _prefixes(ref: str) -> tuple[str, str]:
 
 def _without_values(fields: dict[str, Any]) -> dict[str, Any]:
     kept = {key: value for key, value in fields.items() if key in _KEPT}
+    if kept.get("kind") == "race" and "raised" in kept:
+        kept["value"] = fields.get("value")  # The winner's keyword.
     if "error" in kept:
         kept["error"] = short(kept["error"])
     if isinstance(failed := kept.get("failed"), dict):

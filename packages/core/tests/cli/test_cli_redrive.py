@@ -11,7 +11,7 @@ async def test_what_dies_again_is_not_redriven_again(store):
         await handle.fail()
 
     seen = []
-    async for old, new in redriven(queue):
+    async for old, new in redriven(store, queue):
         seen.append(old)
         handle = await queue.claim_one("w")
         assert new == handle.job.id

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import shlex
 from typing import TYPE_CHECKING, Final, Literal
 
 from attrs import frozen
 
-from alkstore_core._records import Records
+from alkstore_core._records import PAGE, Records
 from alkstore_core._state import keys
+from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._state.waits import locate_waits, read_waits
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
@@ -50,6 +53,8 @@ class Attention:
     """The ref of the job in the way."""
     is_minor: bool = False
     """Whether it is probably harmless, or another finding says the same."""
+    job: str | None = None
+    """The ref of the job that it is about."""
 
 
 async def needs_attention(store: Store, seen: Overview) -> list[Attention]:
@@ -91,6 +96,30 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
             found.append(
                 Attention("queue", job.queue, "queue.blocked", "warning", text, advice, blocker=ref)
             )
+    with contextlib.suppress(NotSupported):
+        found += await _check_branches(Records(store))
+    return found
+
+
+async def _check_branches(records: Records) -> list[Attention]:
+    """Report each queue's oldest workflow that waits although one of its branches has failed."""
+    if not (page := await records.reader().scan_records(FAILED_BRANCHES, "", PAGE)):
+        return []
+    listed = {each.owner or "": each.value for each in page}
+    located = await locate_waits(records, listed)
+    waiting = await read_waits(records, located.values(), page[0].read_at)
+    queues: dict[str, list[str]] = {}
+    for ref in sorted(waiting, key=lambda ref: located[ref].job.id):
+        queues.setdefault(located[ref].job.queue, []).append(ref)
+    found = []
+    for queue, (ref, *others) in queues.items():
+        branch, error, count = json.loads(listed[ref])
+        text = f"job {located[ref].job.id} of {queue!r} is waiting, but its branch {branch!r} "
+        text += f"and {count - 1:,} more have" if count > 1 else "has"
+        text += f" failed: {error:.200}"
+        text += f" (and at least {some(len(others), 'more job')} like it)" if others else ""
+        advice = "end the waits of its other branches, or cancel it"
+        found.append(Attention("queue", queue, "branch.failed", "warning", text, advice, job=ref))
     return found
 
 

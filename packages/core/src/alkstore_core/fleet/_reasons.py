@@ -39,6 +39,10 @@ REPORTED_S: Final = 5
 """Within this time a free worker claims a ready job, and a new worker writes its first report."""
 CHILDREN: Final = 4 * PAGE
 """How many children one call of `explain` searches for those that are unfinished."""
+NAMED: Final = 3
+"""How many of a workflow's waits a reason names."""
+DEADLINES: Final = 50
+"""How many of a workflow's waits for signals are searched for the first deadline."""
 
 _UNTIL: Final = {
     "signal": "times out",
@@ -233,6 +237,10 @@ class _Facts:
         for kind, name in flow.get("for", ()):
             what = _CHECKPOINTS.get(kind, f"the next attempt of {kind}")
             parts.append(f"{what} {next(signals, name) if kind == 'wait_for' else name!r}")
+        if len(parts := list(dict.fromkeys(parts))) > NAMED:
+            # Signals come first, because an operator may have to send them.
+            parts.sort(key=lambda part: not part.startswith("signal"))
+            parts = [", ".join(parts[:NAMED]), f"{len(parts) - NAMED:,} more"]
         if wait.reason in {"signal", "children"}:
             # `run_at` may be the end of another branch's sleep, so read the signals' own deadlines.
             ends = [self._value(key).get("until") for key in _deadlines(ref_of(job), flow)]
@@ -273,5 +281,5 @@ class _Facts:
 
 def _deadlines(ref: str, flow: dict[str, Any]) -> list[str]:
     """Return the keys of the records with the deadlines of the signals that a job waits for."""
-    waits = flow.get("for", ())
-    return [layout.step(ref, name, "until") for kind, name in waits if kind == "wait_for"]
+    names = [name for kind, name in flow.get("for", ()) if kind == "wait_for"]
+    return [layout.step(ref, name, "until") for name in names[:DEADLINES]]

@@ -136,6 +136,7 @@ def _entry(kind: Any, name: str, state: str, fields: dict[str, Any]) -> Timeline
         finished_at=fields.get("to"),
         worker=fields.get("worker"),
         error=short(fields.get("error")),
+        branch=fields.get("branch"),
     )
 
 
@@ -148,14 +149,17 @@ def _checkpoints(
         yield from (_entry("step", step.name, "failed", each) for each in own)
         if own and step.state in {"failed", "unfinished"}:
             continue
+        kind: Any = "wait" if step.attempts is None else "step"
         event = TimelineEvent(
-            kind="wait" if step.attempts is None else "step",
+            kind=step.kind if step.kind in {"map", "parallel", "race", "branch"} else kind,
             name=step.name,
             state=step.state,
             started_at=step.started_at,
             finished_at=step.finished_at,
             worker=step.worker,
             error=None if own or step.state == "done" else short(step.error),
+            branch=step.branch,
+            winner=step.winner,
         )
         if is_cancelled and step.state == "unfinished":
             event = evolve(event, state="cancelled", finished_at=run.kept and run.kept.finished_at)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Literal
 
-from attrs import frozen
+from attrs import field, frozen
 
 if TYPE_CHECKING:
     from alkstore_core._state.last_runs import LastRun
@@ -119,7 +119,7 @@ class TimelineEvent:
     characters; an attempt that a middleware ended with `retry` has none.
     """
 
-    kind: Literal["attempt", "step", "wait", "child"]
+    kind: Literal["attempt", "step", "wait", "child", "map", "parallel", "race", "branch"]
     name: str
     """`attempt N`, the name of the checkpoint, or the child's task."""
     state: str
@@ -134,6 +134,10 @@ class TimelineEvent:
     error: str | None = None
     ref: str | None = None
     """The child's `TaskRef.id`, if `Fleet.task_job` still finds it."""
+    branch: str | None = None
+    """As in `WorkflowStep`."""
+    winner: str | None = None
+    """The keyword of the branch that has won a `race`."""
 
 
 @frozen(kw_only=True)
@@ -165,9 +169,15 @@ class WorkflowStep:
 
     name: str
     kind: str
-    """`step`, `transaction`, `sleep`, `wait_for`, `call` or `gather`."""
+    """`step`, `transaction`, `sleep`, `wait_for`, `call`, `gather`, `map`, `parallel` or `race`.
+
+    It is `branch` for a branch that has no checkpoint, or that has failed while others wait.
+    """
     state: str
-    """`done`, `failed`, `waiting` or `unfinished`; for a signal, also `received` or `timed out`."""
+    """`done`, `failed`, `waiting` or `unfinished`; for a signal, also `received` or `timed out`.
+
+    It is `stopped` if its branch lost a race first.
+    """
     attempts: int | None
     """The finished attempts of a `step` or `transaction`."""
     error: str | None
@@ -183,6 +193,12 @@ class WorkflowStep:
     finished_at: float | None = None
     worker: str | None = None
     """The worker that ran the step's last attempt."""
+    branch: str | None = None
+    """The branch that it is in, such as `import/0`. `name` starts with this."""
+    branch_count: int | None = None
+    """The number of branches of a `map`, `parallel` or `race`."""
+    winner: str | None = None
+    """The keyword of the branch that has won a `race`."""
 
 
 @frozen(kw_only=True)
@@ -229,11 +245,15 @@ class WorkflowDetails:
     """The number of children in each state, from a sample of 1,000 if there are more."""
     children: tuple[ChildJob, ...]
     """One page of the children."""
+    failed_branches: dict[str, str | None] = field(factory=dict)
+    """The branches that have failed while the job waits for others. The first 20 have an error."""
+    dead_end: str | None = None
+    """For a dead job, the checkpoint whose failure a redrive would only raise again."""
 
     @property
     def waiting_for(self) -> tuple[WorkflowStep, ...]:
         """The checkpoints at which the job waits now."""
-        return tuple(step for step in self.steps if step.state == "waiting")
+        return tuple(s for s in self.steps if s.state == "waiting" and not s.branch_count)
 
     @property
     def blocked(self) -> bool:

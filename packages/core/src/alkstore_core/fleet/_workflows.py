@@ -16,7 +16,9 @@ from alkstore_core._history import READ, Cut, fields_of, read_history, to_keep
 from alkstore_core._records import PAGE
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.waits import PLACEHOLDERS, is_placeholder, locate_waits, read_waits
+from alkstore_core.fleet._branches import with_branch_states
 from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
 
 if TYPE_CHECKING:
@@ -74,21 +76,25 @@ async def describe(
     found: dict[str, _Parts] = defaultdict(dict)
     for key, fields in history.items():
         digest, _, part = key.partition(".")
-        if part:
+        if part and "kind" in fields:
             found[digest][part] = fields
     stored = await records.get(layout.wait(ref))
     current = located.wait(now, stored) if located else None
     parked: set[str] = set()
+    failures: dict[str, str | None] = {}
     if stored:
         wait = json.loads(stored.value)
         # The record of what the job waits for is not deleted when the wait ends, so check that the
         # job is still waiting.
         if current and current.reason not in PLACEHOLDERS:
-            parked = {name for _, name in wait["for"]}
+            parked, failures = {name for _, name in wait["for"]}, wait.get("failures", {})
         signals = iter(wait["signals"])
         for kind, name in wait["for"]:
             signal = next(signals, name) if kind == "wait_for" else name
             found[keys.digest(name)]["wait"] = {"name": name, "kind": kind, "signal": signal}
+    for name, error in failures.items():
+        failure = {"name": name, "kind": "branch", "branch": name, "error": error}
+        found[keys.digest(f"{name}/")].setdefault("value", failure)
     for parts in found.values():
         # A job that dies deletes its steps' failures for the redrive, and keeps a copy to show.
         if "failure" in parts and job and job.died_at is not None and "tries" not in parts:
@@ -96,7 +102,8 @@ async def describe(
     ordered = sorted(found.values(), key=_position)
     due = current.until if current and not is_placeholder(current) else None
     until = int(kept.finished_at) if kept else now
-    steps = tuple(_step(parts, parked, until, due) for parts in ordered)
+    passed = {parts["turn"]["name"] for parts in ordered if "turn" in parts}
+    steps = tuple(with_branch_states([_step(each, parked, until, due) for each in ordered], passed))
     parent = layout.parent_of(job) if job else None
     group = (job.headers or {}).get(layout.GROUP_HEADER) if job else None
     if not steps and parent is None and group is None:
@@ -120,6 +127,8 @@ async def describe(
         child_count=total,
         child_states=dict(Counter(children[n].state for n in sample).most_common()),
         children=tuple(children[n] for n in page),
+        failed_branches=failures,
+        dead_end=next(iter((await read_dead_ends(records, [job])).values()), None),
     )
 
 
@@ -136,8 +145,9 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
     saved = parts.get("value") or parts.get("signal") or {}
     head, tries = saved or next(iter(parts.values())), parts.get("tries", {})
     until, error = parts.get("until", {}).get("until"), saved.get("error", tries.get("error"))
-    calls = head["kind"] in {"step", "transaction"}
-    if "error" in saved or saved.get("failed"):
+    calls = head["kind"] in {"step", "transaction", "branch"}
+    count = parts.get("items", {}).get("count")
+    if "error" in saved or saved.get("failed") or saved.get("raised"):
         state = "failed"
     elif head["kind"] == "wait_for" and saved:
         state = "received" if "value" in saved or "had_value" in saved else "timed out"
@@ -149,18 +159,22 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
     if calls and state == "waiting":
         until = due
     start, end = _times(parts, state, calls=calls)
+    has_value = count is None and "error" not in saved
     return WorkflowStep(
-        name=head["name"],
+        name=head["branch"] if head["kind"] == "branch" else head["name"],
         kind=head["kind"],
         state=state,
         attempts=tries.get("count", 0) + bool(saved) if calls else None,
         error=error[1:] + "…" if isinstance(error, Cut) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
-        preview=_preview(saved["value"]) if "value" in saved else None,
+        preview=_preview(saved["value"]) if "value" in saved and has_value else None,
         signal=None if signal == head["name"] else signal,
         started_at=start,
         finished_at=end,
         worker=saved.get("worker") if calls else None,
+        branch=head.get("branch"),
+        branch_count=count,
+        winner=saved.get("value") if head["kind"] == "race" else None,
     )
 
 
@@ -169,12 +183,14 @@ def _times(parts: _Parts, state: str, *, calls: bool) -> tuple[float | None, flo
     saved = parts.get("value", {})
     if calls:
         return saved.get("from") if saved else parts.get("tries", {}).get("to"), saved.get("to")
-    first = parts.get("waited") or parts.get("until") or parts.get("children") or {}
+    first = next((parts[p] for p in ("waited", "until", "children", "items") if p in parts), {})
     if state in {"waiting", "unfinished"}:
         return first.get("from"), None
     if first.get("kind") == "sleep":
         return first.get("from"), max(first["until"], first.get("from", 0))
-    return first.get("from"), parts.get("waited", saved).get("to")
+    return first.get("from"), parts.get("waited", saved).get(
+        "to", parts.get("signal", {}).get("at")
+    )
 
 
 def _preview(value: object) -> str:

@@ -6,7 +6,9 @@ from typing import TYPE_CHECKING
 
 import click
 
-from alkstore_core.cli._commands.jobs import show_one, show_page
+from alkstore_core._records import Records
+from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
@@ -27,7 +29,7 @@ from alkstore_core.cli._render.output import emit
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
 
-    from alkstore_core import JobSource
+    from alkstore_core import Job, JobSource, Store
     from alkstore_core._selection import Selection
 
 _PAGE = 1000
@@ -128,7 +130,7 @@ async def _redrive(
         jobs = await selected(store, name, outbox=outbox, exact=not given)
         name = name if outbox else jobs.name
         numbers = [await job_number(store, jobs, each) for each in given]
-        async for number, new in _redriven_in(jobs, numbers):
+        async for number, new in _redriven_in(store, jobs, numbers):
             if new is None:
                 # The job is not dead. With --all, another process has just redriven or deleted it,
                 # which is fine. For an id that the user typed, it is an error.
@@ -148,13 +150,22 @@ async def _redrive(
 
 
 async def _redriven_in(
-    jobs: Selection, numbers: Sequence[int]
+    store: Store, jobs: Selection, numbers: Sequence[int]
 ) -> AsyncGenerator[tuple[int, int | None]]:
     for number in numbers:
+        if job := await jobs.get_job(number):
+            await _mention_dead_ends(store, [job])
         yield number, await jobs.redrive(number)
     for source in () if numbers else (await _certain(jobs)).sources:
-        async for ids in redriven(source):
+        async for ids in redriven(store, source):
             yield ids
+
+
+async def _mention_dead_ends(store: Store, jobs: Sequence[Job]) -> None:
+    found = await read_dead_ends(Records(store), jobs)
+    for job in jobs:
+        if job.id in found:
+            suggest_rerun(job, found[job.id])
 
 
 async def _certain(jobs: Selection) -> Selection:
@@ -169,7 +180,7 @@ async def _certain(jobs: Selection) -> Selection:
     return jobs.certain()
 
 
-async def redriven(source: JobSource) -> AsyncGenerator[tuple[int, int | None]]:
+async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int, int | None]]:
     """Redrive all dead jobs, and yield their old and new ids.
 
     Stop on reaching an id that this call created. Otherwise a redriven job that dies again at once
@@ -177,6 +188,7 @@ async def redriven(source: JobSource) -> AsyncGenerator[tuple[int, int | None]]:
     """
     last, end = 0, None
     while page := await source.dead_jobs(_PAGE, last):
+        await _mention_dead_ends(store, [job for job in page if end is None or job.id < end])
         for job in page:
             if end is not None and job.id >= end:
                 return

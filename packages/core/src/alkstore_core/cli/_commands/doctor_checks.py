@@ -94,8 +94,8 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
 def _result(found: attention.Attention) -> Result:
     advice = found.advice or ("run" if found.commands and found.severity == "warning" else "")
     text = f"{found.text}; {advice}" if advice else found.text
-    if found.blocker:
-        text += f" (its ref is {ref_id(found.blocker)})"
+    if ref := found.blocker or found.job:
+        text += f" (its ref is {ref_id(ref)})"
     if found.commands:
         text += f": {'; '.join(map(suggested, found.commands))}"
     return Result(found.code, found.severity, text)

@@ -36,8 +36,9 @@ from alkstore_core.cli._render.timeline import (
 )
 from alkstore_core.cli._render.workflows import workflow_fields, workflow_json, workflow_sheets
 from alkstore_core.cli._snapshots import live
-from alkstore_core.cli._target import ref_id
+from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._branches import abridged
 from alkstore_core.fleet._reasons import due_time, explain
 from alkstore_core.support.formatting import since
 from alkstore_core.support.states import COUNTS, QUEUE_FILTERS, state_label
@@ -212,6 +213,16 @@ async def show_one(
     _show_job(details, flow, events, now, with_queue=details.queue != source.name)
     if flow and (following := after + len(flow.children)) < flow.child_count:
         say(f"for more children, use jobs --id with --after {following}")
+    if job and flow and flow.dead_end:
+        suggest_rerun(job, flow.dead_end)
+
+
+def suggest_rerun(job: Job, checkpoint: str) -> None:
+    """Warn that a redrive does not resume the failure of which a workflow has died."""
+    say(
+        f"a redrive of job {job.id} does not retry {checkpoint!r}, because the workflow has acted "
+        f"on that failure; to start over: {suggested(f'rerun {ref_id(ref_of(job))}')}"
+    )
 
 
 def _show_job(
@@ -244,7 +255,9 @@ def _show_job(
     for sheet in workflow_sheets(flow) if flow else ():
         show(sheet)
     if events:
-        show(timeline_sheet(events))
+        show(timeline_sheet(abridged(events)[0]))
+    if hidden := (flow and abridged(flow.steps)[1]) or abridged(events)[1]:
+        say(f"not shown in branches: {hidden}; use --json to see all")
     for error in status.errors:
         show(Text(f"attempt {error.attempt} failed at {iso_time(int(error.at))}", style="dim"))
         show(Text(lines(error.traceback.rstrip())))

@@ -18,9 +18,11 @@ from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._branches import signal_of
 
 if TYPE_CHECKING:
     from alkstore_core import Store
+    from alkstore_core.fleet import WorkflowDetails
 
 
 @click.command(short_help="Send a signal to a workflow.")
@@ -51,22 +53,37 @@ def signal(
 async def _send(url: str | None, queue: str | None, job: int | str, name: str, data: object) -> str:
     async with opened(url) as store:
         fleet, ref = Fleet(store), await _find(store, queue, job)
-        before = await fleet.workflow(ref, limit=0)
+        before, now = await fleet.workflow(ref, limit=0), await store.now()
         try:
             sent = await fleet.signal(ref, name, data)
         except InvalidArgument as error:
             raise click.UsageError(str(error)) from None
         if not sent:
             raise Refused(await _reason(fleet, ref, job, name))
-        steps = before.waiting_for if before else ()
-        awaited = [each.signal or each.name for each in steps if each.kind == "wait_for"]
-        # Warn if the job waits for another signal, because the name may be mistyped.
-        if awaited and name not in awaited:
-            say(f"the job keeps the signal for later; it now waits for signal {awaited[0]!r}")
         details = await fleet.task_job(ref)
         if details and details.job and details.job.died_at is not None:
             say(f"job {job} is dead, and gets the signal only after a redrive")
+        elif before:
+            _warn_if_unused(before, name, now)
     return ref
+
+
+def _warn_if_unused(flow: WorkflowDetails, name: str, now: int) -> None:
+    """Warn if no wait gets an accepted signal, because it is late or its name may be mistyped."""
+    waits = [each for each in flow.steps if each.kind == "wait_for"]
+    ended = {
+        each.name: signal_of(each)
+        for each in waits
+        if each.state in {"timed out", "stopped"} or (each.until is not None and each.until <= now)
+    }
+    awaited = {e.name: signal_of(e) for e in waits if e.state == "waiting" and e.name not in ended}
+    if name in awaited.values():
+        return
+    if name in ended.values():
+        say("the job keeps the signal for later; its wait for that signal has already ended")
+    elif awaited:
+        needed = awaited.get(name) or next(iter(awaited.values()))
+        say(f"the job keeps the signal for later; it now waits for signal {needed!r}")
 
 
 async def _find(store: Store, queue: str | None, given: int | str) -> str:
@@ -91,6 +108,8 @@ async def _reason(fleet: Fleet, ref: str, job: int | str, name: str) -> str:
     details, flow = await fleet.task_job(ref), await fleet.workflow(ref, limit=0)
     if details is None or details.job is None:
         return f"signal {name!r} is too late: job {job} has finished or does not exist"
-    if flow and any(step.name == name and step.state == "timed out" for step in flow.steps):
+    # A signal is refused from its deadline on, even if no worker has saved the timeout yet.
+    waits = [step for step in flow.steps if step.kind == "wait_for"] if flow else []
+    if any(step.name == name and step.state != "received" for step in waits):
         return f"signal {name!r} is too late: the wait of job {job} has timed out"
     return f"signal {name!r} was already sent to job {job}, which keeps the first value"

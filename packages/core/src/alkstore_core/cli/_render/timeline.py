@@ -31,7 +31,7 @@ def timeline_sheet(events: Sequence[TimelineEvent]) -> Sheet:
     rows = [
         (
             each.name if each.kind == "attempt" else f"{each.kind} {each.name}",
-            event_label(each.kind, each.state),
+            event_label(each.kind, each.state) + (f", won by {each.winner}" if each.winner else ""),
             *(_precise(each.started_at), _took(each.started_at, each.finished_at)),
             *(each.worker or "-", each.error or "-"),
         )

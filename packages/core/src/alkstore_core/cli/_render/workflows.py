@@ -9,12 +9,13 @@ import attrs
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
+from alkstore_core.fleet._branches import ROWS, abridged
 from alkstore_core.support.states import count_by_label, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from alkstore_core.fleet import WorkflowDetails
+    from alkstore_core.fleet import WorkflowDetails, WorkflowStep
 
 
 def workflow_json(flow: WorkflowDetails) -> dict[str, Any]:
@@ -32,6 +33,8 @@ def workflow_fields(flow: WorkflowDetails) -> Iterator[tuple[str, str]]:
         yield "parent", ref_id(flow.parent)
     if flow.group is not None:
         yield "group", shown(flow.group)
+    for name, error in list(flow.failed_branches.items())[:ROWS]:
+        yield "failed branch", shown(f"{name}: {error}")
     if flow.child_count:
         counted = sum(flow.child_states.values())
         sample = f"; in a sample of {counted:,}" if counted < flow.child_count else ""
@@ -46,8 +49,8 @@ def workflow_sheets(flow: WorkflowDetails) -> Iterator[Sheet]:
         columns = [Column("name", long=True, wrap=True), Column("kind"), state]
         columns += [Column("attempts", right=True), Column("value", long=True), error]
         steps = [
-            (s.name, s.kind, s.state, str(s.attempts or "-"), s.preview or "-", s.error or "-")
-            for s in flow.steps
+            (s.name, s.kind, _state(s), str(s.attempts or "-"), s.preview or "-", s.error or "-")
+            for s in abridged(flow.steps)[0]
         ]
         yield Sheet("Steps", columns, steps)
     if flow.children:
@@ -65,3 +68,9 @@ def workflow_sheets(flow: WorkflowDetails) -> Iterator[Sheet]:
             for c in flow.children
         ]
         yield Sheet("Children", columns, children)
+
+
+def _state(step: WorkflowStep) -> str:
+    if step.winner:
+        return f"{step.state}, won by {step.winner}"
+    return f"{step.state} for {step.signal}" if step.signal else step.state

@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._records import Records
+from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members
@@ -55,9 +57,12 @@ class Actions:
         after = reading.number("after", request.query_params.get("after"))
         jobs = await source.select(self._store)
         fresh: list[int] = []
-        gone = 0
+        gone = futile = 0
         for job_id in ids:
             try:
+                futile += len(
+                    await read_dead_ends(Records(self._store), [await jobs.get_job(job_id)])
+                )
                 new = await jobs.redrive(job_id)
             except AlkstoreError as error:
                 raise PartlyDone(_so_far(fresh, gone, job_id, error)) from error
@@ -66,11 +71,11 @@ class Actions:
             else:
                 fresh.append(new)
         if len(ids) == 1 and fresh:
-            done = self._access.sign(f"redriven-as:{ids[0]}:{fresh[0]}")
+            done = self._access.sign(f"redriven-as:{ids[0]}:{fresh[0]}:{futile}")
             if origin == "job":
                 return see_other(source.url("job", id=fresh[0], done=done))
         else:
-            done = self._access.sign(f"redriven:{len(fresh)}:{gone}")
+            done = self._access.sign(f"redriven:{len(fresh)}:{gone}:{futile}")
         group = request.query_params.get("group")
         return see_other(
             source.url("queue", state="dead", group=group, after=after or None, done=done)

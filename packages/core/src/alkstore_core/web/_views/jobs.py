@@ -11,6 +11,7 @@ from alkstore_core._selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._branches import abridged
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.states import state_label
 from alkstore_core.web import _filters as shown
@@ -99,7 +100,7 @@ class JobPages:
         with contextlib.suppress(NotSupported):
             flow = await fleet.workflow(details.ref or "", offset=after)
             timeline = await fleet.timeline(details.ref) if details.ref else []
-        payload = _payload_of(details)
+        payload, has_all_rows = _payload_of(details), query.get("rows") == "all"
         return self._pages.page(
             "job.html",
             visit,
@@ -108,6 +109,8 @@ class JobPages:
             details=details,
             flow=flow,
             timeline=timeline,
+            rows="all" if has_all_rows else None,
+            abridged=(lambda rows: (rows, "")) if has_all_rows else abridged,
             after=after,
             body=None if payload is None else shown.body(payload),
             result=shown.body(shown.as_json(details.result)) if details.has_result else None,

@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import json
+import logging
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
+from alkstore_core._history import short
 from alkstore_core._records import Records, record
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.notices import with_failed_branches
 from alkstore_core._state.waits import identity, workflow_reason
 from alkstore_core.spi import WaitDelay
+from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploys import listing
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
@@ -16,6 +21,11 @@ if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
+
+ERRORS: Final = 20
+"""How many failed branches are stored with their error. The others have only their name."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class Waits:
@@ -56,9 +66,27 @@ class Waits:
             "children": self._children,
             "version": version,
         }
+        before = context.workflow.saved.get(layout.wait(context.ref))
+        known = json.loads(before.value).get("failures", {}) if before else {}
+        if self.failures or known:
+            wait["failures"] = failures = self._report_failures(context, known)
+            settlement = with_failed_branches(settlement, context.ref, failures)
         records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
         records.append(listing(context.job.queue, version, context.ref))
         if self._signals or self._children:
             records.append(layout.watch(layout.JOB + context.ref))
         delay = delay and WaitDelay(delay, workflow_reason(wait))
         return settlement._replace(delay=delay, records=(*settlement.records, *records))
+
+    def _report_failures(self, context: JobContext, known: dict[str, str]) -> dict[str, str | None]:
+        """Log the failures that are not yet `known`, and return what to store of all."""
+        stored: dict[str, str | None] = {}
+        for name, error in self.failures.items():
+            stored[name] = short(error) if len(stored) < ERRORS else None
+            if name not in known:
+                _log.warning(
+                    "%s: job %d: branch %r has failed, and the job waits for the others: %s",
+                    *(context.workflow.run.route.executor.label, context.job.id, name, error),
+                    extra=job_event("branch.failed", context.job, branch=name, error=error),
+                )
+        return stored

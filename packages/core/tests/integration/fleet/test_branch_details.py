@@ -1,0 +1,299 @@
+"""What `Fleet`, the commands, the status page and traces show of a workflow's branches."""
+
+import asyncio
+import html
+import re
+
+import httpx
+import pytest
+from click.testing import CliRunner
+from opentelemetry.sdk.trace import TracerProvider
+from opentelemetry.sdk.trace.export import SimpleSpanProcessor
+from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanExporter
+from opentelemetry.trace import StatusCode
+
+from alkstore_core import ManualClock, otel
+from alkstore_core._records import Records
+from alkstore_core._state.flows.notices import FAILED_BRANCHES
+from alkstore_core.cli._root import root
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.overview import overview
+from alkstore_core.web import status_app
+from alkstore_core.worker import App, Fail, Retry, current_job
+from alkstore_mem.testing import drain
+
+TOKEN = "a-token-of-sixteen-characters"
+DAY = 86_400
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+on_sqlite = pytest.mark.parametrize("url", ["sqlite"], indirect=True)
+
+
+@pytest.fixture
+def clock():
+    """A clock in the past, so that its deadlines are over for commands, which use the real one."""
+    return ManualClock(1_700_000_000)
+
+
+@pytest.fixture
+def app(store):
+    """An App that keeps finished jobs for a week."""
+    return App(store, keep_finished=7 * DAY, grace=0)
+
+
+async def started(app, function):
+    """Run `function(job)` as a workflow until it waits or ends."""
+
+    @app.task(name="flow")
+    async def flow() -> None:
+        await function(current_job())
+
+    ref = await flow.enqueue()
+    await drain(app, collect_errors=True)
+    return ref
+
+
+async def throw(error):
+    """Raise `error`."""
+    raise error
+
+
+async def states(store, ref):
+    """Return the state of each checkpoint."""
+    return {step.name: step.state for step in (await Fleet(store).workflow(ref.id)).steps}
+
+
+async def page(store, address, **form):
+    """Return the text of a page, or of the answer to a form."""
+    async with httpx.AsyncClient(
+        transport=httpx.ASGITransport(status_app(store, token=TOKEN, actions=True)),
+        base_url="http://page.test",
+        headers={"Authorization": f"Bearer {TOKEN}"},
+        follow_redirects=True,
+    ) as client:
+        response = await (client.post(address, data=form) if form else client.get(address))
+    text = re.sub("<[^>]+>", " ", response.raise_for_status().text)
+    return " ".join(html.unescape(text).split())
+
+
+async def cli(url, line):
+    """Return the output of a command."""
+    env = {"ALKSTORE_URL": url, "COLUMNS": "200"}
+    result = await asyncio.to_thread(CliRunner().invoke, root, line, None, env, False)
+    return result.output
+
+
+@in_memory
+async def test_race_while_it_waits_and_after_it(app, store, clock):
+    """The losers stay stopped after their deadlines, and a kept job still has the winner."""
+
+    async def flow(job):
+        await job.race(
+            "r",
+            yes=lambda: job.wait_for("approval", bool),
+            no=lambda: job.parallel("p", lambda: job.wait_for("veto", bool)),
+            late=lambda: job.sleep("nap", 60),
+            poll=lambda: job.step("ask", throw, Retry("busy", 60)),
+        )
+        await job.sleep("rest", 100)
+
+    ref, fleet = await started(app, flow), Fleet(store)
+    assert set((await states(store, ref)).values()) == {"waiting"}
+    assert len((await fleet.workflow(ref.id)).waiting_for) == 4
+    await ref.signal("approval", True)
+    losers = dict.fromkeys(["r/no/p", "r/no/p/0/veto", "r/late/nap", "r/poll/ask"], "stopped")
+    for rest, seconds in (("waiting", 70), ("done", 30), ("done", 2 * DAY)):
+        await drain(app)
+        await clock.advance(seconds)
+        await Records(store).prune()
+        others = {"r": "done", "r/yes/approval": "received", "rest": rest}
+        assert await states(store, ref) == losers | others
+        assert [e.winner for e in await fleet.timeline(ref.id) if e.kind == "race"] == ["yes"]
+    assert (await page(store, f"/job?ref={ref.id}")).count("done, won by yes") == 2
+
+
+@in_memory
+async def test_race_of_a_dead_job(app, store):
+    """The outcome that was deleted for a redrive still shows."""
+    ref = await started(
+        app,
+        lambda job: job.race(
+            "r", late=lambda: job.sleep("nap", 9), bad=lambda: job.step("s", throw, Fail("no"))
+        ),
+    )
+    assert await states(store, ref) == {"r": "failed", "r/late/nap": "stopped", "r/bad/s": "failed"}
+    assert (await Fleet(store).workflow(ref.id)).dead_end is None
+
+
+@in_memory
+async def test_long_names_and_values(app, store, clock):
+    """A path can be longer than a record's usual preview."""
+    name = "😀" * 200
+    ref = await started(app, lambda job: job.race(name, a=lambda: job.map(name, str, [name * 99])))
+    for _ in range(2):
+        steps = (await Fleet(store).workflow(ref.id)).steps
+        assert [(s.kind, s.state, s.branch_count) for s in steps] == [
+            ("race", "done", 1),
+            ("map", "done", 1),
+            ("branch", "done", None),
+        ]
+        assert steps[-1].name == f"{name}/a/{name}/0"
+        await clock.advance(2 * DAY)
+
+
+@in_memory
+async def test_many_branches(app, store):
+    """The reason names each signal once and first, and the tables are abridged."""
+
+    def one(n):
+        return current_job().sleep("nap", 9) if n < 25 else current_job().wait_for("go", int)
+
+    ref = await started(app, lambda job: job.map("m", one, range(30), concurrency=None))
+    text = await page(store, f"/job?ref={ref.id}")
+    assert re.search(r"waiting for signal 'go'(, the end of sleep '\S+'){2} and 23 more", text)
+    assert text.count("Not shown in branches: 10 waiting") == 2
+    assert "m/29/go wait_for waiting for go" in await page(store, f"/job?ref={ref.id}&rows=all")
+
+
+@in_memory
+async def test_run_now(app, store):
+    """It ends the retry delay in one branch, but not the sleep in another."""
+    errors = [Retry("busy", 600)]
+
+    async def ask() -> None:
+        if errors:
+            raise errors.pop()
+
+    ref = await started(
+        app, lambda job: job.race("r", a=lambda: job.step("s", ask), b=lambda: job.sleep("z", 60))
+    )
+    assert "is ready to run" in await page(store, "/run-now?queue=flow&id=1", x="")
+    await drain(app)
+    assert await states(store, ref) == {"r": "done", "r/a/s": "done", "r/b/z": "stopped"}
+
+
+@pytest.mark.parametrize("ending", ["goes on", "succeeds", "dies", "is cancelled"])
+async def test_failure_beside_a_wait(app, store, clock, caplog, ending):
+    """It is logged once, and needs attention only while the sibling waits."""
+
+    async def flow(job):
+        async def bad():
+            await job.step("fine", int)
+            raise Fail("<b>declined")
+
+        async def slow():
+            await job.sleep("nap", 5)
+            await job.wait_for("go", int)
+
+        await job.parallel("p", bad, slow, return_exceptions=ending != "dies")
+        if ending == "goes on":
+            await job.sleep("rest", DAY)
+
+    async def reported():
+        return [each.job for each in await needs_attention(store, await overview(store)) if each.job]
+
+    ref, fleet = await started(app, flow), Fleet(store)
+    await clock.advance(5)
+    await Records(store).prune()
+    assert await reported() == []  # The job is about to run.
+    await drain(app)
+    await clock.advance(2 * DAY)
+    await Records(store).prune()
+    assert caplog.text.count("branch 'p/0' has failed") == 1
+    assert await reported() == [ref.id]
+    assert [e.name for e in await fleet.timeline(ref.id) if e.state == "failed"] == ["p/0"]
+    for address in ("/", f"/job?ref={ref.id}") if ending == "dies" else ():
+        assert re.search(r"p/0'? has failed: \S* ?<b>declined", await page(store, address))
+    await (ref.cancel() if ending == "is cancelled" else ref.signal("go", 1))
+    await drain(app, collect_errors=True)
+    assert ref.id not in await reported()
+    assert (await fleet.workflow(ref.id)).failed_branches == {}
+    await clock.advance(2)
+    assert [each async for each in Records(store).scan(FAILED_BRANCHES)] == []
+
+
+@on_sqlite
+async def test_signal_command(app, url):
+    """It names the global signal, and tells a late signal from a repeated one."""
+
+    async def flow(job):
+        await job.parallel(
+            "p", lambda: job.wait_for("go", int), lambda: job.wait_for("soon", int, timeout=5)
+        )
+
+    @app.task(name="alone")
+    async def alone() -> None:
+        await current_job().wait_for("soon", int, timeout=5)
+
+    @app.task(name="patient")
+    async def patient() -> None:
+        await current_job().map("m", lambda n: current_job().wait_for(f"go-{n}", int), [0, 1])
+
+    first, second = await alone.enqueue(), await patient.enqueue()
+    ref = await started(app, flow)
+    assert "too late" in await cli(url, f"signal {first.id} soon 1")
+    assert "waits for signal 'go-1'" in await cli(url, f"signal {second.id} m/1/go-1 1")
+    assert "has already ended" in await cli(url, f"signal {ref.id} soon 1")
+    assert "for later" not in await cli(url, f"signal {ref.id} go 1")
+    assert "already sent" in await cli(url, f"signal {ref.id} go 1")
+
+
+@on_sqlite
+async def test_redrive_after_a_clean_up(app, store, url):
+    """The page and the commands point to a rerun, which does the work again."""
+    errors = [Fail("declined")]
+
+    async def charge() -> None:
+        if errors:
+            raise errors.pop()
+
+    async def flow(job):
+        try:
+            await job.step("charge", charge)
+        finally:
+            await job.step("clean", int)
+
+    ref, fleet = await started(app, flow), Fleet(store)
+    text = await page(store, f"/job?ref={ref.id}")
+    assert "A redrive does not retry charge" in text
+    assert "Rerun job 1" in text
+    assert "expect 1 to die again" in await page(store, "/redrive?queue=flow", one=1)
+    assert (await fleet.workflow(ref.id)).dead_end is None
+    await drain(app, collect_errors=True)
+    again = await fleet.rerun(ref.id)
+    await drain(app)
+    assert (await fleet.task_job(again)).status.state == "succeeded"
+    for line in (f"dead show flow {ref.id}", "dead redrive flow --all"):
+        assert f"rerun {ref.id}" in await cli(url, line)
+
+
+@in_memory
+async def test_spans_in_branches(store):
+    """They are below the run's span, also in a thread, and waiting or losing is no error."""
+    exporter, provider = InMemorySpanExporter(), TracerProvider()
+    provider.add_span_processor(SimpleSpanProcessor(exporter))
+    span = provider.get_tracer("test").start_as_current_span
+    app = App(store, middlewares=[otel.trace_jobs(tracer_provider=provider)])
+
+    async def flow(job):
+        async def wait():
+            with span("wait"):
+                await job.wait_for("go", int)
+
+        async def hang():
+            with span("hang"):
+                await asyncio.Event().wait()
+
+        def work() -> None:
+            with span("work"):
+                pass
+
+        await job.race("r", wait=wait, hang=hang, work=lambda: job.step("s", work))
+        await job.parallel("p", wait, work)
+
+    await started(app, flow)
+    *inner, run = spans = exporter.get_finished_spans()
+    assert sorted(each.name for each in inner) == ["hang", "wait", "wait", "work", "work"]
+    assert {each.parent.span_id for each in inner} == {run.context.span_id}
+    assert {(each.status.status_code, each.events) for each in spans} == {(StatusCode.UNSET, ())}
