@@ -47,11 +47,20 @@ class Replay:
         self._latest: dict[str, tuple[float, int, str]] = {}
         self._calls: dict[tuple[str, ...], set[str]] = {}
         self._mismatched: set[str] = set()
+        self._numbered: dict[int, list[tuple[float, str]]] = {}
+        """The time and key of each record that has a turn, by the turn's number."""
         for key, stored in workflow.saved.items():
             part = key.rpartition(".")[2]
             if part in _PARTS and stored.value.startswith(FORMAT):
                 self._read(key, part, json.loads(stored.value))
-        self.last_turn = max((turn.number for turn in self.turns.values()), default=0)
+        self.last_turn = max(self._numbered, default=0)
+        for same in self._numbered.values():
+            # A step's value can arrive after its worker has lost the job, and the next worker has
+            # used the same number. No strand has got that value, so it needs a new turn.
+            for _, key in sorted(same)[:-1]:
+                token = key.removesuffix("value")
+                if token != key and f"{token}turn" not in workflow.saved:
+                    del self.turns[token]
 
     def is_behind(self, branch: str) -> bool:
         """Return whether a branch has yet to enter the last checkpoint that it has saved."""
@@ -81,6 +90,7 @@ class Replay:
         token = key if part == "items" else key.removesuffix(part)
         if "turn" in fields and (part == "turn" or token not in self.turns):
             self.turns[token] = Turn(fields["turn"], Moment(*fields["moment"]), name)
+            self._numbered.setdefault(fields["turn"], []).append((fields["to"], key))
         if fields["kind"] == "branch":
             self.whole.add(branch)
         if fields["kind"] == "branch" or "inserted" in fields:
