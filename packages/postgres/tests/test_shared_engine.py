@@ -161,11 +161,26 @@ async def test_two_stores_on_one_engine(engine):
         await engine.dispose()
 
 
-async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql):
+@pytest.mark.parametrize(
+    "options",
+    [{"isolation_level": "AUTOCOMMIT"}, {"execution_options": {"isolation_level": "AUTOCOMMIT"}}],
+)
+async def test_an_autocommit_engine_migrates_in_a_transaction(postgres_url, sql, options):
     """A migration that fails half way leaves no tables behind."""
     await sql.execute("CREATE SCHEMA alkstore; CREATE TYPE alkstore.__alkstore_records AS ENUM ()")
-    engine = create_async_engine(sqlalchemy_url(postgres_url), isolation_level="AUTOCOMMIT")
+    engine = create_async_engine(sqlalchemy_url(postgres_url), **options)
     with pytest.raises(DatabaseError, match="already exists"):
         await PostgresStore(engine).open()
     await engine.dispose()
     assert [] == await sql.fetch("SELECT tablename FROM pg_tables WHERE schemaname = 'alkstore'")
+
+
+async def test_an_engine_with_an_isolation_level_option(engine):
+    """The store's transaction is READ COMMITTED, and the application's keeps its own level."""
+    strict = engine.execution_options(isolation_level="SERIALIZABLE")
+    level = text("SHOW transaction_isolation")
+    async with PostgresStore(strict) as store, store.transaction() as tx:
+        assert "read committed" == await tx.connection.scalar(level)
+    for each, expected in ((engine, "read committed"), (strict, "serializable")):
+        async with each.begin() as connection:
+            assert expected == await connection.scalar(level)

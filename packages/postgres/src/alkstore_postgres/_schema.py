@@ -119,8 +119,6 @@ async def _migrate(
 ) -> str:
     failed = f"cannot bring schema {schema!r} up to date"
     until_locked = None if time_limit is None else time_limit + LOCK_TIMEOUT
-    # On an application's engine in autocommit mode, neither the lock nor a rollback works.
-    engine = engine.execution_options(isolation_level="READ COMMITTED")
     # Without the records table tasks do not work, so wait in full for the revision that adds it.
     for to in (_RECORDS, "head") if optional and revision == FIRST else ("head",):
         brief = optional and to == "head"
@@ -130,7 +128,9 @@ async def _migrate(
                 async with (
                     asyncio.timeout(until_locked) as limit,
                     engine.connect() as connection,
-                    connection.begin(),
+                    # In autocommit mode, neither the lock nor a rollback works. Set the level on
+                    # the connection, because an application's engine option would override ours.
+                    (await connection.execution_options(isolation_level="READ COMMITTED")).begin(),
                 ):
                     await connection.execute(_READ_COMMITTED)
                     await connection.run_sync(_lock, schema, wait)

@@ -224,6 +224,9 @@ async def _start(engine: AsyncEngine) -> tuple[TxConnection, asyncpg.Connection]
     connection = TxConnection(engine.execution_options(isolation_level="AUTOCOMMIT"))
     await connection.start()
     try:
+        if "isolation_level" in engine.get_execution_options():
+            # SQLAlchemy applies the application's engine option after ours.
+            await connection.execution_options(isolation_level="AUTOCOMMIT")
         return connection, (await connection.get_raw_connection()).driver_connection
     except BaseException:
         await connection.close()
