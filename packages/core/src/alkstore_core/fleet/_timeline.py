@@ -150,8 +150,10 @@ def _checkpoints(
         if own and step.state in {"failed", "unfinished"}:
             continue
         kind: Any = "wait" if step.attempts is None else "step"
+        if step.kind in {"map", "parallel", "race", "branch"}:
+            kind = step.kind
         event = TimelineEvent(
-            kind=step.kind if step.kind in {"map", "parallel", "race", "branch"} else kind,
+            kind=kind,
             name=step.name,
             state=step.state,
             started_at=step.started_at,

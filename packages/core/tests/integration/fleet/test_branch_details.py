@@ -191,7 +191,9 @@ async def test_failure_beside_a_wait(app, store, clock, caplog, ending):
             await job.sleep("rest", DAY)
 
     async def reported():
-        return [each.job for each in await needs_attention(store, await overview(store)) if each.job]
+        return [
+            each.job for each in await needs_attention(store, await overview(store)) if each.job
+        ]
 
     ref, fleet = await started(app, flow), Fleet(store)
     await clock.advance(5)
@@ -210,9 +212,11 @@ async def test_failure_beside_a_wait(app, store, clock, caplog, ending):
     assert ref.id not in await reported()
     assert (await fleet.workflow(ref.id)).failed_branches == {}
     await clock.advance(2)
+    await Records(store).prune()
     assert [each async for each in Records(store).scan(FAILED_BRANCHES)] == []
 
 
+@pytest.mark.slow
 @on_sqlite
 async def test_signal_command(app, url):
     """It names the global signal, and tells a late signal from a repeated one."""
@@ -239,6 +243,7 @@ async def test_signal_command(app, url):
     assert "already sent" in await cli(url, f"signal {ref.id} go 1")
 
 
+@pytest.mark.slow
 @on_sqlite
 async def test_redrive_after_a_clean_up(app, store, url):
     """The page and the commands point to a rerun, which does the work again."""

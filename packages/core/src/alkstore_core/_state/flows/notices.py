@@ -34,7 +34,7 @@ def with_failed_branches(
     if not failures:
         return settlement._replace(deletions=(*settlement.deletions, (key, ref)))
     value = json.dumps([*next(iter(failures.items())), len(failures)])
-    # With the shortest TTL, the record expires as soon as its job is gone.
+    # With the shortest TTL, the record is pruned soon after its job is gone.
     return settlement._replace(records=(*settlement.records, RecordWrite(key, value, ref, 1, ref)))
 
 

@@ -19,8 +19,8 @@ from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Settlement
-    from alkstore_core.tasks._definition.definition import Definition
-    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 ERRORS: Final = 20
 """How many failed branches are stored with their error. The others have only their name."""
@@ -52,8 +52,9 @@ class Waits:
         """Run the job again at the mark `due` at the latest."""
         self._due = min(self._due, due)
 
-    def suspend(self, context: JobContext, task: Definition, settlement: Settlement) -> Settlement:
+    def suspend(self, workflow: RunState, settlement: Settlement) -> Settlement:
         """Return `settlement` with the job's delay and a record of what it is waiting for."""
+        context, task = workflow.context, workflow.task
         left = self._due - context.store.mark()
         delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
         claimed_at, version = context.job.claimed_at or 0, version_of(task.function)
@@ -66,10 +67,10 @@ class Waits:
             "children": self._children,
             "version": version,
         }
-        before = context.workflow.saved.get(layout.wait(context.ref))
+        before = workflow.saved.get(layout.wait(context.ref))
         known = json.loads(before.value).get("failures", {}) if before else {}
         if self.failures or known:
-            wait["failures"] = failures = self._report_failures(context, known)
+            wait["failures"] = failures = self._report_failures(workflow.run, known)
             settlement = with_failed_branches(settlement, context.ref, failures)
         records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
         records.append(listing(context.job.queue, version, context.ref))
@@ -78,7 +79,7 @@ class Waits:
         delay = delay and WaitDelay(delay, workflow_reason(wait))
         return settlement._replace(delay=delay, records=(*settlement.records, *records))
 
-    def _report_failures(self, context: JobContext, known: dict[str, str]) -> dict[str, str | None]:
+    def _report_failures(self, run: Run, known: dict[str, str]) -> dict[str, str | None]:
         """Log the failures that are not yet `known`, and return what to store of all."""
         stored: dict[str, str | None] = {}
         for name, error in self.failures.items():
@@ -86,7 +87,7 @@ class Waits:
             if name not in known:
                 _log.warning(
                     "%s: job %d: branch %r has failed, and the job waits for the others: %s",
-                    *(context.workflow.run.route.executor.label, context.job.id, name, error),
-                    extra=job_event("branch.failed", context.job, branch=name, error=error),
+                    *(run.route.executor.label, run.job.id, name, error),
+                    extra=job_event("branch.failed", run.job, branch=name, error=error),
                 )
         return stored
