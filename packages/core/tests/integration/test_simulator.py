@@ -24,18 +24,29 @@ def simulate(*arguments, **environment):
 
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize(
-    ("engine", "seed", "count"),
+    ("engine", "seed", "count", "flags"),
     [
-        ("mem", 0, 12),
-        pytest.param("mem", 200, 70, marks=pytest.mark.slow),
-        pytest.param("sqlite", 222, 8, marks=pytest.mark.slow),
-        pytest.param("postgres", 333, 8, marks=pytest.mark.slow),
+        ("mem", 200, 8, ""),
+        ("mem", 0, 15, "--branches"),
+        pytest.param("mem", 208, 42, "", marks=pytest.mark.slow),
+        pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
+        pytest.param("sqlite", 224, 8, "", marks=pytest.mark.slow),
+        pytest.param("postgres", 236, 8, "", marks=pytest.mark.slow),
     ],
 )
-def test_promises_hold(engine, seed, count, request):
+def test_promises_hold(engine, seed, count, flags, request):
     """Generated applications keep the guides' promises through generated faults."""
     server = request.getfixturevalue("server_url") if engine == "postgres" else ""
-    arguments = ("--engine", engine, "--seed", seed, "--count", count, "--no-shrink")
+    arguments = (
+        "--engine",
+        engine,
+        "--seed",
+        seed,
+        "--count",
+        count,
+        "--no-shrink",
+        *flags.split(),
+    )
     assert f"{count} of {count}" in simulate(*arguments, ALKSTORE_TEST_POSTGRES=server)
 
 

@@ -27,11 +27,9 @@ def _concurrency(workflow, run):
     for name, branches in run.branches.items():
         node = workflow.node(name)
         limit, parts = node.get("concurrency") or math.inf, branches_of(node, name)
-        ends = {
-            each: math.inf if each.ending == "stopped" else each.ended for each in branches.values()
-        }
-        for branch in ends:
-            if sum(each.began <= branch.began < end for each, end in ends.items()) > limit:
+        spans = [_span(workflow, run, name, index) for index in branches]
+        for began, _ in spans:
+            if sum(start <= began < end for start, end in spans) > limit:
                 yield f"ran more than {limit} branches of {name}"
         waiting = {
             index
@@ -43,6 +41,18 @@ def _concurrency(workflow, run):
             has_more = node["style"] == "map" and len(branches) < len(parts)
             if has_more and 0 < len(waiting) < limit:
                 yield f"was suspended although {name} had room for another item"
+
+
+def _span(workflow, run, fork, index):
+    """Return from when until when a branch counts against `concurrency`."""
+    branch, job = run.branches[fork][index], workflow.job
+    began = branch.began
+    if job.was_redriven(0, run.began) or workflow.history.has_new_code(job):
+        # Later items may have to be replayed while earlier ones are unfinished again.
+        own = workflow.node(fork), fork, index
+        calls = (call for call in run.calls if own in forks_around(workflow.body, call.name))
+        began = min((call.began for call in calls), default=math.inf)
+    return began, math.inf if branch.ending == "stopped" else branch.ended
 
 
 def _joins(workflow, run):
@@ -88,6 +98,8 @@ def _live_waits(workflow, run):
     """A sleep, a signal, children or a retry delay end on time while other branches run."""
     history = workflow.history
     for name, (entered, _) in run.entered.items():
+        if any(seen.at < run.began and not seen.failed for seen, _ in workflow.seen.get(name, ())):
+            continue  # It only waits for its turn in a replay.
         forks = forks_around(workflow.body, name)
         for due, ended in _waits(workflow, run, name):
             # In a race, an overdue wait gives its rivals the time that they would have had. With

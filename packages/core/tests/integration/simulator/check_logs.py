@@ -66,12 +66,21 @@ def _is_explained(history, worker, claims, record):
         return (record.levelno == logging.ERROR) == is_death and not lacks_exception
     if record.event in _OF_TIMEOUTS and any(
         claim.row.id == getattr(record, "job_id", claim.row.id)
-        and (not history.is_sound(claim) or (claim.run and claim.run.is_disturbed))
+        and (not history.is_sound(claim) or (claim.run and _is_cut(history, claim.run, record)))
         for claim in claims
     ):
         return True
     since = record.at - (60 if record.event == "schedules.lost" else 0)
     return record.levelno == logging.WARNING and not history.is_calm(since, record.at, worker)
+
+
+def _is_cut(history, run, record):
+    """Return whether a run may have ended while its work went on."""
+    has_late_call = record.event == "thread.raised_late" and any(
+        run.ended < call.ended < record.at and call.outcome != "ok" for call in run.calls
+    )
+    may_abandon = history.may_be_cancelled(run.job, record.at) or is_opaque(history.body(run.job))
+    return run.is_disturbed or (has_late_call and may_abandon)
 
 
 def _failures(history, claim):
@@ -128,10 +137,12 @@ def _shutdown(history, worker, claims):
     ):
         yield "shutdown", f"{worker} took {worker.exited - worker.ended:.2f} s to stop"
     # After a failure, `asyncio.gather` leaves the other tasks running, as it does in any program.
+    # `as_completed` never cancels its tasks.
     has_failed = any(
         run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
     )
-    left = [name for name in worker.left_tasks if not (has_failed and name.startswith(COORDINATED))]
+    spared = COORDINATED if has_failed else "as_completed"
+    left = [name for name in worker.left_tasks if not name.startswith(spared)]
     if worker.has_left and left and all(run.claim.is_saved for run in runs):
         yield "shutdown tasks", f"{worker} left {left} running"
 

@@ -132,7 +132,7 @@ class _Moment:
         if claim and claim.has_typo:  # The job is back at its wait.
             claim = self._history.claim_at(ref, claim.began)
         run = claim and claim.row.id == row["id"] and claim.run
-        if self._wall < row["run_at"] < self._wall + SNAPSHOT_S:
+        if abs(row["run_at"] - self._wall) < SNAPSHOT_S and (run or self._wall < row["run_at"]):
             yield POLL_S
         if self._wall < row["run_at"] + POLL_S:
             if run and run.ending == "suspended":

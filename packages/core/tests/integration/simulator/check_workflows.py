@@ -84,7 +84,9 @@ def _effects(workflow):
             if each.began < call.ended and each.ended > call.run.began
         )
         is_repeated = any(later.name == call.name for later in calls[index + 1 :])
-        if call.outcome == "ok" and is_repeated and not is_overruled:
+        is_abandoned = call.ended > call.run.claim.settled and call.run.claim.action == "dead"
+        is_dropped = is_overruled or (is_abandoned and _may_be_cut(workflow, call))
+        if call.outcome == "ok" and is_repeated and not is_dropped:
             yield "effect repeats", f"{call.name} of {job} ran again without a lost claim"
 
 

@@ -126,7 +126,9 @@ class History:
         return self.task_options(job.task) | job.options | own
 
     def may_reject(self, job, error):
-        """Return whether an error names the call to use, for a workflow that the guide warns of."""
+        """Return whether an error says what to change, in a workflow that the guide warns of."""
+        if "has already lost its race" in (error or ""):
+            return self.has_new_code(job)
         if not _ADVICE.search(error or ""):
             return False
         nodes = [node for node, _ in walk(self.body(job))]

@@ -140,6 +140,9 @@ class Probe:
     @contextlib.contextmanager
     def checkpoint(self, name):
         """Record that the function enters a checkpoint, and any failure that it gets."""
+        if self._run.parked and not forks_around(self._body, self._run.parked[-1]):
+            yield  # The run is unwinding, so the checkpoint can only raise.
+            return
         self._run.entered[name] = self._history.now(), self._history.wall()
         try:
             yield
