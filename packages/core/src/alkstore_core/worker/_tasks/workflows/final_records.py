@@ -45,7 +45,9 @@ def with_records(
                 deletions += _versions(workflow, (point.key("value"), point.key("turn")))
         records += _void(workflow, [each for each in resets if each.kind == "timeout"])
     elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:
-        settlement = workflow.waits.suspend(workflow, settlement)
+        settlement = workflow.waits.suspend(
+            workflow.context, workflow.task, workflow.run, workflow.saved, settlement
+        )
         records += _attempt_start(workflow)
     merged = {write.key: write for write in (*settlement.records, *records)}
     return settlement._replace(

@@ -18,9 +18,12 @@ from alkstore_core.worker._tasks.workflows.deploys import listing
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
-    from alkstore_core.spi import Settlement
+    from collections.abc import Mapping
+
+    from alkstore_core.spi import RecordWrite, Settlement, StoredRecord
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._loop.state import Run
-    from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 ERRORS: Final = 20
 """How many failed branches are stored with their error. The others have only their name."""
@@ -52,9 +55,15 @@ class Waits:
         """Run the job again at the mark `due` at the latest."""
         self._due = min(self._due, due)
 
-    def suspend(self, workflow: RunState, settlement: Settlement) -> Settlement:
+    def suspend(
+        self,
+        context: JobContext,
+        task: Definition,
+        run: Run,
+        saved: Mapping[str, StoredRecord | RecordWrite],
+        settlement: Settlement,
+    ) -> Settlement:
         """Return `settlement` with the job's delay and a record of what it is waiting for."""
-        context, task = workflow.context, workflow.task
         left = self._due - context.store.mark()
         delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
         claimed_at, version = context.job.claimed_at or 0, version_of(task.function)
@@ -67,10 +76,10 @@ class Waits:
             "children": self._children,
             "version": version,
         }
-        before = workflow.saved.get(layout.wait(context.ref))
+        before = saved.get(layout.wait(context.ref))
         known = json.loads(before.value).get("failures", {}) if before else {}
         if self.failures or known:
-            wait["failures"] = failures = self._report_failures(workflow.run, known)
+            wait["failures"] = failures = self._report_failures(run, known)
             settlement = with_failed_branches(settlement, context.ref, failures)
         records = [record(layout.wait(context.ref), wait, task.status_ttl, context.ref)]
         records.append(listing(context.job.queue, version, context.ref))
