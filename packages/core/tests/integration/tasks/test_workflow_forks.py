@@ -427,6 +427,21 @@ class TestRejected(OnEveryEngine):
         assert "order" in await error_of(store, await start(app, flow))
         assert sorted(paid) == [1, 2]
 
+    async def test_a_decision_outside_a_step(self, app, store):
+        """A branch that sees its own effect does not silently skip its remaining steps."""
+        paid = []
+
+        async def flow(job):
+            async def one(n):
+                if not await asyncio.to_thread(paid.count, n):
+                    await job.step("pay", paid.append, n)
+                    await job.sleep("pause", 5)
+                    await job.step("notify", int)
+
+            await job.map("all", one, [1])
+
+        assert "returned before" in await error_of(store, await start(app, flow))
+
     async def test_waiting_for_a_failed_sibling(self, app, store, monkeypatch):
         """The job fails instead of hanging, and a redrive resumes it."""
         monkeypatch.setattr(scheduler, "LOCK_STALL_S", 0.01)

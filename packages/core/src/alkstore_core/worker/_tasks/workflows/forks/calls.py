@@ -16,6 +16,7 @@ from alkstore_core.worker._tasks.workflows.forks.checkpoints import take_turn
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success, save_outcome
 from alkstore_core.worker._tasks.workflows.forks.scheduler import Scheduler
 from alkstore_core.worker._tasks.workflows.forks.strands import Fork, State
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -83,7 +84,8 @@ async def _open(point: Checkpoint, given: Any) -> list[Any]:
         except (CodecError, InvalidArgument) as error:
             point.fail(f"cannot save its items; pass their ids instead: {error}")
         fields |= strand.reserve_turn(point.key("items"), strand.moment) if strand else {}
-        await point.decide(point.write("items", text, count=len(items), **fields))
+        head = {"count": len(items), "version": version_of(workflow.task.function)}
+        await point.decide(point.write("items", text, **head, **fields))
         saved = point.get("items") or {}
     if saved["kind"] != point.kind:
         point.fail(f"its value was saved by a {saved['kind']}; give it another name")

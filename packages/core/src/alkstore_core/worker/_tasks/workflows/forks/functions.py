@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core.support.exceptions import Fail, Retry, Snooze
 from alkstore_core.worker._tasks.workflows.branches import inside
 from alkstore_core.worker._tasks.workflows.forks import whole_branches
-from alkstore_core.worker._tasks.workflows.forks.outcomes import check_failure
+from alkstore_core.worker._tasks.workflows.forks.outcomes import check_failure, check_return
 from alkstore_core.worker._tasks.workflows.forks.strands import AlreadyEnded, State
 from alkstore_core.worker._tasks.workflows.run_state import unknown_order
 from alkstore_core.worker._tasks.workflows.step_calls import in_thread
@@ -102,7 +102,10 @@ class StrandFunction:
             await strand.confirm_call()
             value = self._function()
         if inspect.isawaitable(value):
-            return await self._observe(value)
+            value = await self._observe(value)
+            if self._has_worked:
+                check_return(strand)
+            return value
         # A lambda may have called a blocking client, unless it skips the item.
         self._has_worked |= value is not None
         return value

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core.support.exceptions import Snooze
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -48,6 +49,18 @@ async def check_success(fork: Fork, key: str) -> None:
     # No checkpoint has followed the error, so start over without it.
     await point.on_store(discard)
     point.stop(Snooze(0))
+
+
+def check_return(strand: Strand) -> None:
+    """Fail the job if something that a strand has awaited made it skip its saved checkpoints."""
+    point = strand.fork.point
+    if strand.is_behind() and not strand.is_stopped:
+        version = (point.get("items") or {}).get("version")
+        if version == version_of(strand.workflow.task.function):  # A deploy may remove them.
+            point.fail(
+                f"branch {strand.key!r} returned before the checkpoints that an earlier run had "
+                "reached; read what it decides on in a step"
+            )
 
 
 def check_failure(strand: Strand, error: Exception) -> None:
