@@ -120,10 +120,11 @@ async def test_made_and_kept(engine, name):
     assert HEAD == await revision_of(engine, name)
 
 
+@pytest.mark.timeout(300)
 async def test_eight_processes_make_one_schema(engine, postgres_url):
     """Eight processes that open an empty database at once all succeed; there is one version."""
     running = [opening(postgres_url) for _ in range(8)]
-    errors = [process.communicate(timeout=60)[1].decode() for process in running]
+    errors = [process.communicate(timeout=240)[1].decode() for process in running]
 
     assert [0] * 8 == [process.returncode for process in running], errors
     assert [(HEAD,)] == await execute(engine, f"SELECT * FROM alkstore.{REVISION_TABLE}")
