@@ -1,0 +1,114 @@
+"""Realistic workflows do the same, however they are run and wherever they are interrupted.
+
+Only a sample of the faults runs by default. Set `ALKSTORE_TEST_ALL_FAULTS=1` and pass `--timeout=0`
+for all of them, which takes several minutes on each engine.
+"""
+
+import os
+import random
+
+import pytest
+from flow_faults import FaultyWorld
+from flow_programs import PROGRAMS
+from flow_rig import slow
+from flow_world import World
+from sqlalchemy import create_engine
+from sqlalchemy.ext.asyncio import create_async_engine
+
+from alkstore_core import open_store
+from alkstore_core.sync import SyncStore
+from alkstore_mem.testing import eager
+from alkstore_sqlite import prepare_engine
+
+RUNS_ALL = bool(os.environ.get("ALKSTORE_TEST_ALL_FAULTS"))
+VARIED = ["ledger", "mail_without_steps", "print_book", "race_in_map", "stop_during_a_step"]
+SAMPLE = list(PROGRAMS) if RUNS_ALL else VARIED
+
+on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+on_databases = pytest.mark.parametrize("url", ["sqlite", slow("postgres")], indirect=True)
+
+
+async def check_faults(name, store, clock, count):
+    """Run a program undisturbed, and then once with each of `count` faults."""
+    await (world := FaultyWorld(PROGRAMS[name], store, clock)).run()
+    faults = sorted(world.passed)
+    assert {"crash", "shutdown", "suspend"} <= {kind for kind, *_ in faults}
+    random.Random(name).shuffle(faults)
+    # Always include the first outage, in which the most waits end together.
+    faults.sort(key=lambda fault: fault != ("outage", "after the outcome", 1))
+    for fault in faults if RUNS_ALL else faults[:count]:
+        try:
+            await FaultyWorld(PROGRAMS[name], store, clock, fault).run()
+        except Exception as error:
+            error.add_note(f"with the fault {fault}")
+            raise
+
+
+@on_memory
+@pytest.mark.parametrize("name", PROGRAMS)
+async def test_undisturbed(name, store, clock):
+    """A program has its expected result and effects under `drain`."""
+    await World(PROGRAMS[name], store, clock).run()
+
+
+@pytest.mark.slow
+@on_memory
+@pytest.mark.parametrize("name", PROGRAMS)
+async def test_faults_on_memory(name, store, clock):
+    """A fault changes nothing, except that an interrupted step may repeat."""
+    await check_faults(name, store, clock, 12)
+
+
+@pytest.mark.slow
+@on_databases
+@pytest.mark.parametrize("name", SAMPLE)
+async def test_faults_on_databases(name, store, clock):
+    """That also holds where the writes of branches overlap."""
+    await check_faults(name, store, clock, 3)
+
+
+@on_memory
+@pytest.mark.parametrize("name", SAMPLE)
+def test_blocking_drain(name, url, clock):
+    """A synchronous test gets the same result and effects."""
+    with SyncStore(open_store(url, clock=clock)) as store:
+        World(PROGRAMS[name], store, clock).run_sync()
+
+
+@on_memory
+@pytest.mark.parametrize("name", [name for name in SAMPLE if not PROGRAMS[name].retries])
+async def test_eager(name, store, clock):
+    """Eager mode gives the same result and effects."""
+    world = World(PROGRAMS[name], store, clock)
+    async with eager(world.app):
+        await world.run()
+
+
+@on_databases
+@pytest.mark.parametrize("name", SAMPLE)
+async def test_joined_async_connection(name, url, store, clock):
+    """All branches can share the async connection of a test's transaction."""
+    driver = "+aiosqlite:" if url.startswith("sqlite") else "+asyncpg:"
+    engine = create_async_engine(url.replace(":", driver, 1))
+    world = World(PROGRAMS[name], store, clock)
+    try:
+        async with engine.connect() as connection:
+            with world.app.use_store(store.join(connection)):
+                await world.run()
+    finally:
+        await engine.dispose()
+
+
+@on_databases
+@pytest.mark.parametrize("name", SAMPLE)
+def test_joined_blocking_connection(name, url, clock, request):
+    """All branches can share the blocking connection of a test's transaction."""
+    if url.startswith("sqlite"):
+        engine = prepare_engine(create_engine(url))
+    else:
+        engine = create_engine(url.replace(":", "+psycopg:", 1))
+    request.addfinalizer(engine.dispose)
+    with SyncStore(open_store(url, clock=clock)) as store, engine.connect() as connection:
+        world = World(PROGRAMS[name], store, clock)
+        with world.app.use_store(store.join(connection)):
+            world.run_sync()
