@@ -155,6 +155,17 @@ class TestTime(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "fallback"
 
+    async def test_wait_beside_an_interrupted_step(self, app, store):
+        """The job is dead, because each later run would call the step again."""
+
+        async def flow(job):
+            pause = asyncio.create_task(job.sleep("pause", 5))
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(job.step("quote", asyncio.Event().wait), 0.01)
+            await pause
+
+        assert "job.using" in await error_of(store, await start(app, flow))
+
     @pytest.mark.parametrize("has_failed", [False, True])
     async def test_timeout_that_ends_the_attempt_is_undone(self, app, store, has_failed):
         """A retry or a redrive gets the value that the step has saved since."""
@@ -247,11 +258,12 @@ class TestStalls(OnEveryEngine):
 
     async def test_application_is_left_alone(self, app):
         """Its background task outlives a suspension, and its loop is unwrapped afterwards."""
-        loop, tasks = asyncio.get_running_loop(), []
+        loop, tasks, closed = asyncio.get_running_loop(), [], asyncio.Event()
         stop, before = loop.create_future(), set(vars(loop))
 
         async def flow(job):
             tasks.append(asyncio.create_task(asyncio.wait([stop])))
+            tasks.append(asyncio.gather(closed.wait()))
             await job.sleep("pause", 5)
 
         await start(app, flow)
@@ -261,6 +273,7 @@ class TestStalls(OnEveryEngine):
             assert "create_task" in vars(loop)
         assert set(vars(loop)) == before
         stop.set_result(None)
+        closed.set()
         await asyncio.gather(*tasks)
 
     async def test_waits_in_one_loop_after_another(self, app):

@@ -63,6 +63,7 @@ class AsyncioRun:
     def watch_unwinding(self) -> None:
         """Cancel the function if `Suspended` does not reach it, as when it waits at a queue."""
         if self._watcher is None and asyncio.get_running_loop() is self._loop:
+            self.branches.note_members()
             branches = [each for each in list(self.branches.tasks.values()) if each.latest]
             self._watch({each: each.awaited() for each in (self.branches.root, *branches)}, 0)
 
@@ -88,6 +89,7 @@ class AsyncioRun:
         for task in list(self.branches.tasks):
             if task is not owner:
                 task.add_done_callback(_ignore_suspension)
+        self.branches.note_members()
         self.sequencer.release()
         run, was_interrupted = workflow.run, workflow.is_interrupted()
         try:
@@ -109,7 +111,7 @@ class AsyncioRun:
                 task.cancel()
         await self.sequencer.emptied()
         # `gather` passes `Suspended` on without cancelling its other members.
-        for task, branch in list(self.branches.tasks.items()) if self._workflow.ending else ():
+        for task, branch in list(self.branches.tasks.items()):
             if branch.is_stranded():
                 task.cancel()
 
@@ -122,6 +124,12 @@ class AsyncioRun:
     def _suspend(self, points: Sequence[Checkpoint]) -> None:
         """End the attempt, because all of the function's branches wait at these checkpoints."""
         workflow = self._workflow
+        self.branches.note_members()
+        if self.sequencer.has_cut_step:
+            points[0].fail(
+                f"it waits after an asyncio timeout around {workflow.timed_out}, which a later run "
+                "would call again; use job.using(timeout=...), or job.race with job.sleep"
+            )
         for point in points:
             if point.kind not in {"step", "transaction"}:
                 # A busy parent's timeout probably limits its own I/O, so first give that time.
