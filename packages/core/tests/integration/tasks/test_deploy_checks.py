@@ -243,3 +243,45 @@ async def test_slow_second_worker(store):
     listed = await records.get(f"step/{ref.id}/wait")
     await deploy(store, typo)
     assert await begin_checks(records, [(job, wait, listed)]) == 0
+
+
+@in_memory
+@pytest.mark.parametrize("event", ["signal", "child"])
+async def test_failure_behind_the_wait(store, event):
+    """A check that takes the awaited event and then fails does not wait for it again."""
+    other = App(store)
+    child = other.task(lambda: None, name="child")
+
+    async def good(user: str) -> None:
+        await (old(user) if event == "signal" else current_job().call(user, child.bind()))
+
+    async def bad(user: str) -> None:
+        await good(user)
+        raise NameError
+
+    ref, app = await suspended(store, good), release(store, bad)[0]
+    await Deploys(Records(store), app.runners(store)[0].tasks).resume_all()
+    await (ref.signal("reply", "yes") if event == "signal" else drain(other))
+    await deploy(store, bad)
+    assert (await ref.status()).state == "failed"
+
+
+@in_memory
+async def test_middleware_calls_again(store):
+    """The last call decides how the run ends."""
+    errors = [OSError()]
+
+    async def again(_, call_next):
+        try:
+            return await call_next()
+        except OSError:
+            return await call_next()
+
+    async def new(user: str) -> str:
+        if errors:
+            raise errors.pop()
+        return user
+
+    ref = await suspended(store)
+    await deploy(store, new, middlewares=[again])
+    assert (await ref.status()).state == "succeeded"
