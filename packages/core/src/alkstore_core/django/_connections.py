@@ -16,7 +16,6 @@ from alkstore_core.django._health_checks import check_pooled_connections, start_
 from alkstore_core.django._tenants import (
     JobConnections,
     enter_call,
-    in_own_thread,
     watch_connections,
 )
 from alkstore_core.support.native_threads import AROUND_CALL, adopt_locals
@@ -39,9 +38,9 @@ class _Worker:
     @contextlib.contextmanager
     def __call__(self) -> Generator[None]:
         """Wrap a synchronous call as Django wraps a request."""
-        if enter_call():
+        if job := enter_call():
             # Closing this connection would lose its state. It is closed when the job ends.
-            with in_own_thread():
+            with job.in_own_thread():
                 yield
             return
         reset_queries()

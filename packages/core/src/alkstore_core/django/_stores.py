@@ -16,7 +16,7 @@ from django.utils.connection import ConnectionProxy
 
 from alkstore_core._joined_store import JoinedStore, _HoppingTx, loop_is_running
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, job_aliases, setting
-from alkstore_core.django._tenants import check_tenant, has_tenant
+from alkstore_core.django._tenants import check_tenant, is_tenant_elsewhere, track_connections
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
@@ -87,6 +87,7 @@ class DjangoSource(StoreSource):
         self.worker_stores: weakref.WeakSet[Store] = weakref.WeakSet()
         self._stores: dict[tuple[int, str, Clock | None], SyncStore[Any]] = {}
         self._view: JoinedStore | None = None
+        track_connections()
 
     @property
     def alias(self) -> str:
@@ -159,8 +160,8 @@ class DjangoSource(StoreSource):
                 block._from_testcase = False  # noqa: SLF001
 
     async def with_hooks(self, build: Callable[[], T]) -> T:
-        """Call `build` in the thread whose connections the caller's ORM calls use."""
-        if not setting("ON_ENQUEUE") or has_tenant():
+        """Call `build` in the thread of the caller's ORM calls, if that may have a tenant."""
+        if not setting("ON_ENQUEUE") or not is_tenant_elsewhere():
             return build()
 
         def checked() -> T:

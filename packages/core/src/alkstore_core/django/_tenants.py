@@ -1,7 +1,7 @@
 """Keep a job's queries with the tenant that it has set on one of Django's connections.
 
 Django has a connection for each thread, and a further one for an event loop. Their state cannot be
-copied, since part of it is in the database server. So once a job has changed the connection of
+copied, since part of it is in the database server. So once a job has a tenant on the connection of
 `sync_to_async`, its synchronous functions run in that thread. Where that cannot help, a query on a
 connection that lacks the job's tenant is rejected.
 """
@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, Final
 from uuid import UUID
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext
+from django.apps import apps
 from django.db import connections
 from django.db.backends.signals import connection_created
 from django.db.models import Model
@@ -29,14 +30,24 @@ from alkstore_core.support.job_thread import JOB_THREAD
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
 
-_ORDINARY: Final = re.compile(
-    r"\W*(SELECT\b.*?\bFROM|INSERT|UPDATE|DELETE|WITH|BEGIN|SAVEPOINT|RELEASE|ROLLBACK)\b",
+_ATTRIBUTES: Final = frozenset(
+    {"tenant", "tenant_id", "current_tenant", "schema", "schema_name", "current_schema"}
+)
+_COMMENTS: Final = r"(?:\s|/\*.*?\*/|--[^\n]*)*+"
+_SETTINGS: Final = re.compile(
+    rf"(?:{_COMMENTS}(?:(?:RE)?SET|USE|SELECT\s+(?:pg_catalog\.)?set_config)\b[^;]*+;?)++"
+    rf"{_COMMENTS}",
     re.IGNORECASE | re.DOTALL,
 )
-"""The statements that leave a session's settings alone, unless they call `set_config`."""
-
-_SET_ON_CONNECT: Final = frozenset({"isolation_level", "transaction_mode", "init_commands"})
-"""The attributes that Django's own backends add to a connection later."""
+"""SQL that only changes settings, and so can be repeated."""
+_NAME: Final = r"(?:search_path|schema|role|(?:session_)?authorization|ALL|\w+\.\w+)\b"
+_SETS_TENANT: Final = re.compile(
+    rf"""\bUSE\s | SET\s+(?:SESSION\s+)?"?{_NAME}
+    | set_config\s*\((?!(?:'[^']*'|\((?:'[^']*'|[^')])*\)|[^'()])*,\s*true\s*\))
+      \s*(?:%|'{_NAME})""",
+    re.IGNORECASE | re.VERBOSE,
+)
+"""A change of the schema, the role or an application's own setting that outlasts a transaction."""
 
 _JOB: Final[ContextVar[JobConnections | None]] = ContextVar("alkstore_connections", default=None)
 _CALLS: Final[ContextVar[tuple[threading.Thread, ...]]] = ContextVar("alkstore_calls", default=())
@@ -54,9 +65,11 @@ class JobConnections:
 
     def __init__(self, context: ThreadSensitiveContext) -> None:
         self._context = context
+        self.count = 0
+        """An upper bound on the connections that the job has used."""
         self.on_loop: list[Any] = []
-        self.altered: set[Any] = set()
-        """The connections that have run a statement such as `SET`."""
+        self.statements: dict[tuple[Any, str, str], Any] = {}
+        """The parameters of each statement that has set a tenant in the job's own thread."""
         self._inherited: dict[Any, dict[str, object]] = {}
         """The tenant that earlier jobs had left on each connection of a pool thread."""
         for each in connections.all(initialized_only=True):
@@ -74,8 +87,7 @@ class JobConnections:
         threads = self.own_threads()
         if not threads or threads[0] in _CALLS.get():  # The thread would wait for itself.
             return False
-        own = _connections_of(*threads)
-        if not any(each in self.altered or _is_customized(each) for each in own):
+        if not self.statements and not any(map(_is_changed, _connections_of(*threads))):
             return False
         SyncToAsync.context_to_thread_executor[self._context].submit(call)
         return True
@@ -85,8 +97,37 @@ class JobConnections:
         _CALLS.set((*_CALLS.get(), thread))
         if thread in self.own_threads():
             return True
-        self._inherited.update({each: _tenant_of(each) for each in _connections_of(thread)})
+        for each in _connections_of(thread):
+            self._inherited[each] = _tenant_of(each)
+            self.count += 1
         return False
+
+    @contextlib.contextmanager
+    def in_own_thread(self) -> Generator[None]:
+        """Wrap a synchronous function that runs in the thread of `sync_to_async`."""
+        tenants = {each: _attributes(each) for each in connections.all(initialized_only=True)}
+        if any(each.in_atomic_block for each in tenants):
+            raise Fail(
+                "a plain function needs the job's connection, but that is inside an atomic() that "
+                "async code has opened; open it in the function, or use job.transaction"
+            )
+        statements = self.statements.copy()
+        # If the function runs async code, its `sync_to_async` calls must not wait for this thread.
+        SyncToAsync.thread_sensitive_context.set(inner := ThreadSensitiveContext())
+        try:
+            yield
+        finally:
+            if executor := SyncToAsync.context_to_thread_executor.pop(inner, None):
+                executor.submit(connections.close_all)
+                executor.shutdown(wait=False)
+            # A replay skips a step, so the tenant that it sets must not reach the code after it.
+            for connection, attributes in tenants.items():
+                _restore(connection, attributes)
+            if list(self.statements) != list(statements):
+                for (connection, sql, _), params in statements.items():
+                    with connection.cursor() as cursor:
+                        cursor.execute(sql, params)
+                self.statements = statements
 
     def check(self, connection: Any) -> None:
         """Raise `Fail` if the job has set a tenant on another connection, but not on this one."""
@@ -104,32 +145,17 @@ class JobConnections:
                 )
 
 
-def enter_call() -> bool:
-    """Note that a synchronous function starts. Return whether it is in the job's own thread."""
-    return (job := _JOB.get()) is not None and job.enter(threading.current_thread())
+def enter_call() -> JobConnections | None:
+    """Note that a synchronous function starts. Return its job if this is the job's own thread."""
+    return job if (job := _JOB.get()) and job.enter(threading.current_thread()) else None
 
 
-@contextlib.contextmanager
-def in_own_thread() -> Generator[None]:
-    """Wrap a synchronous function that runs in the thread of the job's `sync_to_async` calls."""
-    if any(each.in_atomic_block for each in connections.all(initialized_only=True)):
-        raise Fail(
-            "a plain function needs the job's connection, but that is inside an atomic() that "
-            "async code has opened; open it in the function, or use job.transaction"
-        )
-    # If the function runs async code, its `sync_to_async` calls must not wait for this thread.
-    SyncToAsync.thread_sensitive_context.set(inner := ThreadSensitiveContext())
-    try:
-        yield
-    finally:
-        if executor := SyncToAsync.context_to_thread_executor.pop(inner, None):
-            executor.submit(connections.close_all)
-            executor.shutdown(wait=False)
-
-
-def has_tenant() -> bool:
-    """Return whether a tenant is set on a connection of the calling thread or event loop."""
-    return any(map(_tenant_of, connections.all(initialized_only=True)))
+def is_tenant_elsewhere() -> bool:
+    """Return whether the caller's connections have no tenant, but another thread's may have one."""
+    threads = [thread for ref in _by_thread.keyrefs() if (thread := ref())]
+    if track_connections() and not any(map(_attributes, _connections_of(*threads))):
+        return False
+    return not any(map(_tenant_of, connections.all(initialized_only=True)))
 
 
 def check_tenant(connection: Any) -> None:
@@ -139,20 +165,29 @@ def check_tenant(connection: Any) -> None:
 
 
 @functools.cache
-def watch_connections() -> None:
-    """From now on, note which thread owns each new connection, and check the queries of jobs."""
+def track_connections() -> bool:
+    """From now on, note each connection's thread. Return whether that began during start-up."""
     create = connections.create_connection
+    connections.create_connection = lambda alias: _track(create(alias))
+    if "settings" in vars(connections):  # Otherwise there is none, and settings may be missing.
+        for each in connections.all(initialized_only=True):
+            _track(each)
+    return not apps.ready
 
-    def create_connection(alias: str) -> Any:
-        connection = create(alias)
-        if not loop_is_running():
-            thread = threading.current_thread()
-            _by_thread[thread] = list(map(weakref.ref, [*_connections_of(thread), connection]))
-        elif (job := _JOB.get()) is not None:
-            job.on_loop.append(connection)
-        return connection
 
-    connections.create_connection = create_connection
+def _track(connection: Any) -> Any:
+    if job := _JOB.get():
+        job.count += 1
+    if not loop_is_running():
+        thread = threading.current_thread()
+        _by_thread[thread] = list(map(weakref.ref, [*_connections_of(thread), connection]))
+    elif job:
+        job.on_loop.append(connection)
+    return connection
+
+
+def watch_connections() -> None:
+    """From now on, check the queries of jobs."""
     # This follows the project's own receivers, whose statements every connection gets.
     connection_created.connect(_connected)
 
@@ -162,15 +197,23 @@ def _connected(connection: Any, **_: object) -> None:
         connection.execute_wrappers.insert(0, _execute)  # An open `execute_wrapper` pops the last.
 
 
-def _execute(execute: Callable[..., Any], sql: Any, *args: Any) -> Any:
-    if (job := _JOB.get()) is not None:
-        connection, text = args[-1]["connection"], str(sql).lstrip().lower()
-        is_setting = text.startswith("set ") or "set_config" in text
-        if not is_setting:
-            job.check(connection)
-        if is_setting or not _ORDINARY.match(text):
-            job.altered.add(connection)
-    return execute(sql, *args)
+def _execute(execute: Callable[..., Any], sql: Any, params: Any, many: bool, context: Any) -> Any:
+    if (job := _JOB.get()) is None:
+        return execute(sql, params, many, context)
+    text = sql
+    if type(sql) is not str:
+        text = str(sql)
+        with contextlib.suppress(Exception):  # Only psycopg's composed statements have this method.
+            text = sql.as_string(context["connection"].connection)
+    if not _SETTINGS.fullmatch(text):
+        if job.count > 1:
+            job.check(context["connection"])
+        return execute(sql, params, many, context)
+    result = execute(sql, params, many, context)
+    if _SETS_TENANT.search(text) and threading.current_thread() in job.own_threads():
+        job.statements.pop(key := (context["connection"], text, repr(params)), None)
+        job.statements[key] = params
+    return result
 
 
 def _connections_of(*threads: threading.Thread) -> list[Any]:
@@ -183,21 +226,34 @@ def _default(connection: Any) -> dict[str, Any]:
     return _defaults[alias]
 
 
+def _attributes(connection: Any) -> dict[str, object]:
+    """Return the attributes that can name a tenant, such as django-tenants' `schema_name`."""
+    own = vars(connection)
+    return {name: own.get(name) for name in _ATTRIBUTES if name in own}
+
+
 def _tenant_of(connection: Any) -> dict[str, object]:
-    """Return the changed attributes that name a tenant, such as django-tenants' `schema_name`."""
+    """Return those attributes that differ from a new connection's."""
     return {
         name: value
-        for name, value in vars(connection).copy().items()
-        if ("tenant" in name or "schema" in name)
-        and isinstance(value, (str, int, UUID, Model))
-        and not isinstance(value, bool)
-        and value != _default(connection).get(name)
+        for name, value in _attributes(connection).items()
+        if isinstance(value, (str, int, UUID, Model)) and value != _default(connection).get(name)
     }
 
 
-def _is_customized(connection: Any) -> bool:
-    """Return whether a connection has a tenant, or any public attribute that is not Django's."""
-    added = vars(connection).copy().keys() - _default(connection).keys() - _SET_ON_CONNECT
+def _is_changed(connection: Any) -> bool:
+    """Return whether a connection has a tenant, even one that cannot be compared."""
     return bool(_tenant_of(connection)) or any(
-        not (name.startswith("_") or hasattr(type(connection), name)) for name in added
+        type(value) is not type(_default(connection).get(name))
+        for name, value in _attributes(connection).items()
     )
+
+
+def _restore(connection: Any, attributes: dict[str, object]) -> None:
+    if (current := _attributes(connection)) == attributes:
+        return
+    if attributes.get("tenant") and hasattr(connection, "set_tenant"):
+        connection.set_tenant(attributes["tenant"])  # django-tenants also clears its caches.
+    for name in current:
+        delattr(connection, name)
+    vars(connection).update(attributes)

@@ -11,6 +11,7 @@ from django.conf import settings
 from django.core.management import call_command
 from django.db import connection, connections
 from django.db.transaction import atomic
+from psycopg.sql import SQL
 
 from alkstore_core import StopToken, current_job
 
@@ -21,12 +22,13 @@ django.setup()
 from alkstore_core.django import app  # noqa: E402
 
 REFUSED = "would use the wrong tenant"
-expected, together = {}, threading.Barrier(2, timeout=60)
+expected, hook_threads, together = {}, [], threading.Barrier(2, timeout=60)
 
 
 def remember(_, headers):
     """Record the caller's tenant."""
     headers["tenant"] = getattr(connection, "schema_name", "public")
+    hook_threads.append(threading.current_thread())
 
 
 def activate(name):
@@ -103,18 +105,50 @@ async def enqueues() -> str:
     return await (await header.enqueue()).result()
 
 
-@case("None")
-async def session_state() -> None:
-    """Keep state that only the database knows."""
-    await sync_to_async(query)("CREATE TEMPORARY TABLE mine (id integer)")
-    for name in "ab":
-        await current_job().step(name, query, "SELECT id FROM mine")
+def setting() -> str:
+    """Return the tenant that a row-level security policy would see."""
+    with connection.cursor() as cursor:
+        return cursor.execute("SELECT current_setting('app.tenant', true)").fetchone()[0]
+
+
+@case("abc")
+async def session_state() -> str:
+    """Keep a tenant that only the database knows, also after a step has reset it."""
+    seen = ""
+    for sql in (
+        "/* app */ SET lock_timeout = 0; SET app.tenant = 'a';",
+        "SELECT set_config('app.tenant', 'b', false)",
+        SQL("SET app.tenant = {}").format("c"),
+    ):
+        await sync_to_async(query)(sql)
+        await current_job().step(f"reset {seen}", query, "RESET app.tenant")
+        seen += await current_job().step(f"read {seen}", setting)
+    return seen
+
+
+@case("acme", in_thread)
+async def step_of_another_tenant() -> str:
+    """Query after a step that has set its own tenant."""
+    await current_job().step("other", activate, "globex")
+    return await sync_to_async(tenant)()
+
+
+@atomic
+def ordinary_work():
+    """Use the connection as projects without tenants and their monitoring tools do."""
+    connection.query_count = connection.schema_version = 3
+    query("SELECT 1")
+    query("/* SET role */ SELECT 1 FROM django_migrations")
+    query("SET LOCAL search_path = public")
+    query("SET statement_timeout = 0")
+    query("SELECT set_config('history.context', lower('a)'), true)")
 
 
 @case("None")
 async def stays_parallel() -> None:
-    """Run two steps at once, after an ordinary query."""
-    await sync_to_async(tenant)()
+    """Run two steps at once, after ordinary queries."""
+    await sync_to_async(ordinary_work)()
+    await current_job().step("query", tenant)
     await asyncio.gather(*(current_job().step(name, together.wait) for name in "ab"))
 
 
@@ -135,6 +169,8 @@ case("acme", directly)(case(REFUSED, in_thread)(tenant))
 
 async def main():
     """Enqueue each case as an async view would, and run it."""
+    await header.enqueue()
+    assert hook_threads == [threading.current_thread()], "no tenant, so no other thread"
     await sync_to_async(activate)("acme")
     refs = await app.enqueue_many(task.bind() for task in expected)
     worker = asyncio.create_task(app.run(stop=(stop := StopToken()), signals=False))
