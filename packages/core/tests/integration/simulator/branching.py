@@ -21,6 +21,8 @@ def generate_branching(seed, without=(), always=()):
     rng = random.Random(seed)
     features = {name for name, share in _SHARES.items() if rng.random() < share}
     features |= {"parallel", "asyncio"} if rng.random() < 0.25 else {"forks"}
+    if seed % 4 == 1:  # Make waits end while a sibling runs.
+        features |= {"long_jobs", "sleeps"}
     generator = _Branching(rng, {*features, *always, "traps"} - set(without), set(always))
     # The checks of the clean-up take as long as the rest of such a scenario.
     return {"seed": seed, "brief": seed % 20 > 0, **generator.small_scenario(without)}

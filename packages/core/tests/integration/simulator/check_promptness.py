@@ -9,7 +9,7 @@ import math
 from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
 
 from .history import SNAPSHOT_S
-from .model import RATES, find, retry_delays, signal_of
+from .model import RATES, find, forks_around, retry_delays, signal_of
 
 POLL_S = 1
 """How long a worker may take to notice a due job, a free limit or the end of a pause."""
@@ -136,13 +136,25 @@ class _Moment:
             yield POLL_S
         if self._wall < row["run_at"] + POLL_S:
             if run and run.ending == "suspended":
-                slacks = [self._checkpoint(run, name) for name in run.parked]
+                slacks = [self._checkpoint(run, name) for name in self._with_room(run)]
                 if None not in slacks:
                     yield max([*slacks, self._handover(ref)])
             elif (claim and claim.run) or row["run_at"] - row["created_at"] < 80_000:
                 yield 0
             elif self._handover(ref):
                 yield RECOVERY_S
+
+    def _with_room(self, run):
+        """Yield the waits of a run, except those of redriven items that wait for `concurrency`."""
+        paths = {name: forks_around(self._history.body(run.job), name) for name in run.parked}
+        items = {(fork, index) for path in paths.values() for _, fork, index in path}
+        for name, path in paths.items():
+            if all(
+                sum((fork, n) in items for n in range(index)) < node["concurrency"]
+                for node, fork, index in path
+                if node.get("concurrency")
+            ):
+                yield name
 
     def _checkpoint(self, run, name):
         history, job = self._history, run.job
