@@ -80,6 +80,21 @@ class TestOrder(OnEveryEngine):
 
         assert "job.map" in await error_of(store, await start(app, flow))
 
+    async def test_a_saved_step_does_not_overtake_a_sleep(self, app):
+        """The sleep wins the race in the replay too, although the step then takes no time."""
+
+        async def flow(job):
+            decided = asyncio.Event()
+            work = asyncio.create_task(job.step("work", decided.wait))
+            timer = asyncio.create_task(asyncio.sleep(0.1))
+            done, _ = await asyncio.wait([work, timer], return_when=asyncio.FIRST_COMPLETED)
+            decided.set()
+            await work
+            await job.sleep("pause", 5)
+            return "late" if timer in done else "on time"
+
+        assert await (await start(app, flow)).result(0) == "late"
+
     async def test_steps_may_swap_servers(self, app):
         """A value that several steps share is not taken for an item."""
         servers = ["a", "b"]

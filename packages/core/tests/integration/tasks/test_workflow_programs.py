@@ -68,6 +68,17 @@ async def test_faults_on_databases(name, store, clock):
 
 
 @on_memory
+async def test_a_shutdown_keeps_a_saved_error(store, clock):
+    """A failed branch without steps does not run again, because the attempt has not failed."""
+    program = PROGRAMS["mail_without_steps"]
+    await (world := FaultyWorld(program, store, clock)).run()
+    shutdowns = [fault for fault in world.passed if fault[0] == "shutdown"]
+    assert shutdowns
+    for fault in shutdowns:
+        await FaultyWorld(program, store, clock, fault).run()
+
+
+@on_memory
 @pytest.mark.parametrize("name", SAMPLE)
 def test_blocking_drain(name, url, clock):
     """A synchronous test gets the same result and effects."""

@@ -116,6 +116,34 @@ class TestRace(OnEveryEngine):
         assert (await (await start(app, flow)).status()).state == "succeeded"
         assert paid == [0]
 
+    async def test_stopping_between_items(self, app):
+        """A variable that a signal sets stops the batch at the same item in every run."""
+        calls = []
+
+        async def flow(job):
+            stopped = []
+
+            async def watch():
+                stopped.append(await job.wait_for("stop"))
+                await job.wait_for("never")
+
+            async def pay(n):
+                if not stopped:
+                    await job.step("send", calls.append, f"send {n}")
+                    await job.sleep("clearing", 10 * n)
+                    await job.step("book", calls.append, f"book {n}")
+
+            await job.race(
+                "r", stop=watch, done=lambda: job.map("pay", pay, range(4), concurrency=1)
+            )
+            await job.sleep("pause", 5)
+
+        ref = await start(app, flow, advance=False)
+        await ref.signal("stop")
+        await settle(app)
+        assert (await ref.status()).state == "succeeded"
+        assert calls == ["send 0", "book 0", "send 1", "book 1"]
+
     async def test_an_error_in_a_replay_does_not_win(self, app):
         """It fails only the attempt, because an earlier run got past that code."""
         runs = []

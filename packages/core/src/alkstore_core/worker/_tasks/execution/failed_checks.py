@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Run
 
+MAX_THREADS: Final = 500
+"""With this many busy threads, a check that hangs is treated like any other job that hangs."""
 OUTAGE_S: Final = 30
 """Seconds after which to repeat a check that failed because of the store, not of the code."""
 

@@ -140,7 +140,12 @@ class _Hooks:
 
 def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
     def note(*given: Any, **options: Any) -> Any:
-        if len(given) <= 1 or getattr(given[1], "__module__", "") not in _TIMEOUTS:
+        module = getattr(given[1], "__module__", "") if len(given) > 1 else ""
+        if module == "asyncio.futures" and inside.get() is None:  # The timer of `asyncio.sleep`.
+            tracked = getattr(running_job.get(None), "branches", None)
+            if tracked is not None and given[2:] and asyncio.isfuture(given[2]):
+                tracked.add_sleep(given[2])
+        if module not in _TIMEOUTS:
             return schedule(*given, **options)
         branches = _branches()
         branch = branches.current() if branches else inside.get()

@@ -137,8 +137,6 @@ class StrandFunction:
         """Let other strands go on. The code after this point runs in an order that is not saved."""
         strand, self._has_worked = self._strand, True
         self._lose_order()
-        if strand.is_at_lock:
-            strand.order = unknown_order()
         strand.become(state)
 
     def _lose_order(self) -> None:
@@ -149,7 +147,7 @@ class StrandFunction:
         function = inspect.unwrap(call.func)
         is_isolated = inspect.isfunction(function) and not function.__closure__
         if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
-            fork.order = unknown_order()
+            fork.order = self._strand.order = unknown_order()
 
 
 def _may_block(function: Callable[[], Any]) -> bool:

@@ -56,7 +56,8 @@ def check_return(strand: Strand) -> None:
     point = strand.fork.point
     if strand.is_behind() and not strand.is_stopped:
         version = (point.get("items") or {}).get("version")
-        if version == version_of(strand.workflow.task.function):  # A deploy may remove them.
+        # A deploy may have removed some of them.
+        if strand.point is point or version == version_of(strand.workflow.task.function):
             point.fail(
                 f"branch {strand.key!r} returned before the checkpoints that an earlier run had "
                 "reached; read what it decides on in a step"

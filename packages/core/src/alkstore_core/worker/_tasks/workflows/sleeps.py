@@ -1,0 +1,49 @@
+"""Keep a saved step from overtaking an `asyncio.sleep` that ended before it in an earlier run.
+
+A sleep has no name, and a branch may sleep too often to save a turn for each. So a step saves how
+many sleeps were left when its turn came, and a replay holds it back until no more are left.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.branches import Branches
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+
+MARGIN_S: Final = 1.0
+
+
+class Sleeps:
+    """Orders the steps of one run against the sleeps of its asyncio branches."""
+
+    def __init__(self, branches: Branches) -> None:
+        self._branches = branches
+        self._began = _time()
+        self._held_since: float | None = None
+        self._noted: set[str] = set()
+
+    async def delay(self, point: Checkpoint) -> bool:
+        """Return whether to put off a checkpoint's turn, because it must wait or had to write."""
+        if point.kind not in {"step", "transaction"} or not point.has("value"):
+            return False
+        saved, left = point.get("turn"), len(self._branches.sleeps)
+        if saved and point.name not in self._noted:
+            if left <= saved["sleeps"]:
+                return False
+            # A sleep that this run has added, as in a client's background task, may never end.
+            self._held_since = self._held_since or _time()
+            return bool(_time() < self._held_since + saved["seconds"] + MARGIN_S)
+        if self._branches.slept < point.entered or (saved and left >= saved["sleeps"]):
+            return False
+        self._noted.add(point.name)
+        point.check_claim()
+        await point.put([point.write("turn", sleeps=left, seconds=_time() - self._began)])
+        point.sequencer.unblock(point)
+        return True
+
+
+def _time() -> float:
+    return asyncio.get_running_loop().time()
