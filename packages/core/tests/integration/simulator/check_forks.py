@@ -98,7 +98,8 @@ def _live_waits(workflow, run):
     """A sleep, a signal, children or a retry delay end on time while other branches run."""
     history = workflow.history
     for name, (entered, _) in run.entered.items():
-        if any(seen.at < run.began and not seen.failed for seen, _ in workflow.seen.get(name, ())):
+        earlier = (seen for seen, _ in workflow.seen.get(name, ()) if seen.at < run.began)
+        if any(not (s.failed and run.job.was_redriven(s.at, run.began)) for s in earlier):
             continue  # It only waits for its turn in a replay.
         forks = forks_around(workflow.body, name)
         for due, ended in _waits(workflow, run, name):
