@@ -127,6 +127,8 @@ class JobConnections:
                 for (connection, sql, _), params in statements.items():
                     with connection.cursor() as cursor:
                         cursor.execute(sql, params)
+                    if hasattr(connection, "search_path_set_schemas"):
+                        connection.search_path_set_schemas = None  # django-tenants' cache.
                 self.statements = statements
 
     def check(self, connection: Any) -> None:
