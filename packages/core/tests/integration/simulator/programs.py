@@ -193,7 +193,10 @@ class Programs:
 
         def branch():
             if not self.has("bare", 0.3):
-                return block(risk=max(risk, 0.3))
+                nodes = block(risk=max(risk, 0.3))
+                # A branch that has ended without a checkpoint ignores those that a deploy adds.
+                kept = [node for node in nodes if "only" not in node]
+                return kept if all(node["do"] == "nap" for node in kept) else nodes
             fields = self._service(0.4) | {"error": "error"} | self.maybe("plain", 0.5, plain=True)
             # Its exception would be an ordinary failure of the job's attempt.
             return [self._node("bare", **fields | ({} if collects else {"fails": None}))]

@@ -186,14 +186,19 @@ class TestChangedReplay(OnEveryEngine):
         assert (await (await start(app, flow)).status()).state == "succeeded"
         assert (paid, sorted(audited)) == ([(2, 1)], [0, 1, 2])
 
-    async def test_a_step_that_hides_that_of_a_loser(self, app, store):
+    @pytest.mark.parametrize("is_nested", [False, True])
+    async def test_a_step_that_hides_that_of_a_loser(self, app, store, is_nested):
         """The job fails, because it would no longer know what to undo."""
         deployed = []
 
         async def flow(job):
-            async def work():
+            async def check():
+                await job.step("check", int)
                 if deployed:
                     await job.step("audit", int)
+
+            async def work():
+                await (job.parallel("checks", check) if is_nested else check())
                 await job.step("charge", int)
                 await job.wait_for("never")
 
@@ -433,7 +438,7 @@ class TestRejected(OnEveryEngine):
 
         async def flow(job):
             async def one(n):
-                if not await asyncio.to_thread(paid.count, n):
+                if n not in paid:
                     await job.step("pay", paid.append, n)
                     await job.sleep("pause", 5)
                     await job.step("notify", int)

@@ -116,6 +116,23 @@ class TestRace(OnEveryEngine):
         assert (await (await start(app, flow)).status()).state == "succeeded"
         assert paid == [0]
 
+    async def test_a_loser_replays_its_own_race(self, app):
+        """The loser of that inner race does not hide the step that follows it."""
+
+        async def flow(job):
+            charged, never = [], partial(job.wait_for, "never")
+
+            async def work():
+                await job.race("inner", never=never, soon=partial(job.sleep, "pause", 1))
+                charged.append(await job.step("charge", int, 7))
+                await never()
+
+            await job.race("outer", work=work, late=partial(job.sleep, "deadline", 10))
+            await job.sleep("pause", 5)
+            return charged
+
+        assert await (await start(app, flow)).result(timeout=0) == [7]
+
     async def test_stopping_between_items(self, app):
         """A variable that a signal sets stops the batch at the same item in every run."""
         calls = []

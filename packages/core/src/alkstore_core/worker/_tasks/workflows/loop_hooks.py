@@ -144,7 +144,11 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
         if module == "asyncio.futures" and inside.get() is None:  # The timer of `asyncio.sleep`.
             tracked = getattr(running_job.get(None), "branches", None)
             if tracked is not None and given[2:] and asyncio.isfuture(given[2]):
-                tracked.add_sleep(given[2])
+                handle = schedule(*given, **options)
+                # uvloop returns a plain handle for a delay of less than a millisecond.
+                due = handle.when() if hasattr(handle, "when") else 0
+                tracked.add_sleep(given[2], due, functools.partial(*given[1:]))
+                return handle
         if module not in _TIMEOUTS:
             return schedule(*given, **options)
         branches = _branches()

@@ -23,6 +23,7 @@ class Sleeps:
         self._branches = branches
         self._began = _time()
         self._held_since: float | None = None
+        self._held: set[str] = set()
         self._noted: set[str] = set()
 
     async def delay(self, point: Checkpoint) -> bool:
@@ -31,11 +32,7 @@ class Sleeps:
             return False
         saved, left = point.get("turn"), len(self._branches.sleeps)
         if saved and point.name not in self._noted:
-            if left <= saved["sleeps"]:
-                return False
-            # A sleep that this run has added, as in a client's background task, may never end.
-            self._held_since = self._held_since or _time()
-            return bool(_time() < self._held_since + saved["seconds"] + MARGIN_S)
+            return left > saved["sleeps"] and self._hold(point, saved["seconds"] + MARGIN_S)
         if self._branches.slept < point.entered or (saved and left >= saved["sleeps"]):
             return False
         self._noted.add(point.name)
@@ -43,6 +40,18 @@ class Sleeps:
         await point.put([point.write("turn", sleeps=left, seconds=_time() - self._began)])
         point.sequencer.unblock(point)
         return True
+
+    def _hold(self, point: Checkpoint, seconds: float) -> bool:
+        """Wait for sleeps, but no longer than the earlier run took: a new one may never end."""
+        if point.name not in self._held:
+            self._held.add(point.name)
+            (due, end), *others = self._branches.sleeps.values()
+            if not others and due < _time() + seconds:
+                end()  # There is no doubt which sleep had ended, so do not wait for it again.
+            else:
+                point.workflow.run.ends_at += seconds
+        self._held_since = self._held_since or _time()
+        return _time() < self._held_since + seconds
 
 
 def _time() -> float:

@@ -48,7 +48,8 @@ async def parallel(
             "list that can change, use job.map"
         )
     # Calls of one function differ only in their arguments, so those identify them.
-    is_batch = len({signature for signature, _ in saved + given}) == 1
+    codes = {getattr(functools.partial(each).func, "__code__", None) for each in functions}
+    is_batch = len(codes) == len({signature for signature, _ in saved + given}) == 1
     if saved != given and (is_batch or sorted(saved) == sorted(given)):
         point.fail(
             "its functions have another order or other arguments than in an earlier run; for a "

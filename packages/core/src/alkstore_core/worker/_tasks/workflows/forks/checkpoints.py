@@ -89,7 +89,10 @@ async def _enter(strand: Strand, point: Checkpoint) -> None:
     # A loser repeats what it had permission for, and nothing else.
     is_permitted = point.prefix in replay.turns or point.has("begun") or point.has("items")
     if not is_permitted and strand.lost_races():
-        if step := replay.unreached_step(strand.name):
+        lost = strand.lost_races()[-1]
+        inner = list(strand.path.items())[list(strand.path).index(lost) :]
+        steps = (replay.unreached_step(each.strands[key].name) for each, key in inner)
+        if step := next(filter(None, steps), None):
             point.fail(
                 f"it is new in a branch that has already lost its race, and hides the saved "
                 f"{step!r}; move it behind that checkpoint, or out of the race"
@@ -103,8 +106,8 @@ def _is_inserted(strand: Strand, point: Checkpoint) -> bool:
         return False
     if saved := point.get("value") or point.get("tries"):
         return "inserted" in saved
-    in_race = strand.races() or strand.lost_races()
-    return strand.is_behind() and strand.board.turns.is_replaying() and not in_race
+    board, in_race = strand.board, strand.races() or strand.lost_races()
+    return board.replay.has_turn_ahead(strand.name) and board.turns.is_replaying() and not in_race
 
 
 async def _begin(strand: Strand, point: Checkpoint) -> None:

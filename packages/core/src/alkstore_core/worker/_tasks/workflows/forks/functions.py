@@ -103,8 +103,7 @@ class StrandFunction:
             value = self._function()
         if inspect.isawaitable(value):
             value = await self._observe(value)
-            if self._has_worked:
-                check_return(strand)
+            check_return(strand, has_awaited=self._has_worked)
             return value
         # A lambda may have called a blocking client, unless it skips the item.
         self._has_worked |= value is not None

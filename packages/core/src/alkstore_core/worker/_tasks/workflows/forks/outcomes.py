@@ -51,13 +51,14 @@ async def check_success(fork: Fork, key: str) -> None:
     point.stop(Snooze(0))
 
 
-def check_return(strand: Strand) -> None:
-    """Fail the job if something that a strand has awaited made it skip its saved checkpoints."""
+def check_return(strand: Strand, *, has_awaited: bool) -> None:
+    """Fail the job if something that a strand has read made it skip its saved checkpoints."""
     point = strand.fork.point
     if strand.is_behind() and not strand.is_stopped:
         version = (point.get("items") or {}).get("version")
-        # A deploy may have removed some of them.
-        if strand.point is point or version == version_of(strand.workflow.task.function):
+        is_same_code = version == version_of(strand.workflow.task.function)
+        # A deploy may remove checkpoints, but hardly all of them while it keeps another `await`.
+        if is_same_code or (has_awaited and strand.point is point):
             point.fail(
                 f"branch {strand.key!r} returned before the checkpoints that an earlier run had "
                 "reached; read what it decides on in a step"

@@ -43,6 +43,7 @@ class Replay:
         """The strands that have entered a checkpoint."""
         self.whole: set[str] = set()
         """The strands that have ended without one."""
+        self._ordered: dict[str, list[str]] = {}
         self._steps: dict[str, list[str]] = {}
         self._latest: dict[str, tuple[float, int, str]] = {}
         self._calls: dict[tuple[str, ...], set[str]] = {}
@@ -71,6 +72,11 @@ class Replay:
         steps = self._steps.get(branch, ()) if self.is_behind(branch) else ()
         return next((each for each in steps if each not in self._entered), None)
 
+    def has_turn_ahead(self, branch: str) -> bool:
+        """Return whether a branch has yet to get to an outcome that is in the saved order."""
+        names = self._ordered.get(branch, ()) if self.is_behind(branch) else ()
+        return any(each not in self._entered for each in names)
+
     def note_mismatch(self, point: Checkpoint) -> None:
         """Note that a saved checkpoint has got other arguments, which must not be a sibling's."""
         self._mismatched.add(point.name)
@@ -90,6 +96,7 @@ class Replay:
         token = key if part == "items" else key.removesuffix(part)
         if "turn" in fields and (part == "turn" or token not in self.turns):
             self.turns[token] = Turn(fields["turn"], Moment(*fields["moment"]), name)
+            self._ordered.setdefault(branch, []).append(name)
             self._numbered.setdefault(fields["turn"], []).append((fields["to"], key))
         if fields["kind"] == "branch":
             self.whole.add(branch)
