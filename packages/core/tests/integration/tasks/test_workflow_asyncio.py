@@ -95,6 +95,20 @@ class TestOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "late"
 
+    async def test_a_cancelled_sleep_stays_cancelled(self, app, monkeypatch):
+        """It has lost before any other turn, and does not win once its time has passed."""
+        monkeypatch.setattr(branches, "GRACE_S", 30)
+
+        async def flow(job):
+            deadline = asyncio.create_task(job.sleep("deadline", 1))
+            work = asyncio.create_task(asyncio.sleep(0.1))
+            done, _ = await asyncio.wait([deadline, work], return_when=asyncio.FIRST_COMPLETED)
+            deadline.cancel()
+            await job.sleep("pause", 5)
+            return work in done
+
+        assert await (await start(app, flow)).result(0) is True
+
     async def test_steps_may_swap_servers(self, app):
         """A value that several steps share is not taken for an item."""
         servers = ["a", "b"]
