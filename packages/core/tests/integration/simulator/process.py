@@ -134,7 +134,7 @@ class Process:
             world.history.violate("worker stops", f"{self} did not stop")
         await asyncio.sleep(0.001)
         tasks = (each for each in asyncio.all_tasks() if each.process is self)
-        self.left_tasks = [each.get_coro().__qualname__ for each in tasks]
+        self.left_tasks = [each.get_coro().__qualname__ for each in tasks if not _naps(each)]
         self._halt()
 
     def kill(self):
@@ -175,3 +175,12 @@ class Process:
 
 def _names_queue(scenario):
     return any(name in repr(scenario) for name in ("'mail'", "'bulk'"))
+
+
+def _naps(task):
+    """Return whether a task is in a generated program's `asyncio.sleep`, which ends by itself."""
+    names, call = ["", ""], task.get_coro()
+    while hasattr(call, "cr_await"):
+        names.append(call.__name__)
+        call = call.cr_await
+    return names[-1] == "sleep" and names[-2].startswith("part")
