@@ -1,6 +1,8 @@
 """A process that freezes inside a transaction does not block its successor."""
 
 import asyncio
+import contextlib
+import os
 import secrets
 import signal
 import time
@@ -26,7 +28,9 @@ async def resume(child):
 
     def ended():
         if child.returncode is None:
-            child.send_signal(signal.SIGCONT)
+            # `send_signal` would reap a child that has just ended, and lose its exit status.
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(child.pid, signal.SIGCONT)
         return child.returncode is not None
 
     await until(ended)
