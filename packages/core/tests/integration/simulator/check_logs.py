@@ -77,7 +77,7 @@ def _is_explained(history, worker, claims, record):
 def _is_cut(history, run, record):
     """Return whether a run may have ended while its work went on."""
     has_late_call = record.event == "thread.raised_late" and any(
-        run.ended < call.ended < record.at and call.outcome != "ok" for call in run.calls
+        call.ended < record.at and call.outcome != "ok" for call in run.calls
     )
     may_abandon = history.may_be_cancelled(run.job, record.at) or is_opaque(history.body(run.job))
     return run.is_disturbed or (has_late_call and may_abandon)
@@ -96,7 +96,11 @@ def _failures(history, claim):
     if found != [(outcome, outcome == "dead", run.attempt)] * bool(outcome):
         yield "failure log", f"{run.job} ended with {saved.action}, but logged {found}"
     steps = sorted(each.step for each in records if each.event == "step.failed")
-    names = [call.name for call in run.calls if call.has_failed and call.name in run.entered]
+    # The thread of a step that a timeout has abandoned logs its failure in another way.
+    late = [each.at for each in claim.worker.records if each.event == "thread.raised_late"]
+    failures = (call for call in run.calls if call.has_failed)
+    calls = [call for call in failures if not any(0 <= at - call.ended < 0.01 for at in late)]
+    names = [call.name for call in calls if call.name in run.entered]
     failed = sorted(stored_name(history.body(run.job), name) for name in names)
     if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"

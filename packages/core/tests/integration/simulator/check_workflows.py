@@ -4,7 +4,7 @@ import itertools
 import math
 
 from .check_outcomes import outcomes
-from .model import TIMERS, Model, ancestors, enclosing, forks_around, walk
+from .model import TIMERS, Model, ancestors, enclosing, forks_around, stored_name, walk
 from .workflow import Workflow, has_failure
 
 _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
@@ -172,7 +172,8 @@ def _redrives(workflow):
         tries = [node for node, _, _ in enclosing(workflow.body, name, "body")]
         is_caught = any(node.get("handler") or not node.get("reraise") for node in tries)
         is_caught |= any(
-            fork.get("collects") or (fork["style"] == "race" and name not in redrive.answer)
+            fork.get("collects")
+            or (fork["style"] == "race" and not _is_named(workflow, name, redrive))
             for fork, _, _ in forks_around(workflow.body, name)
         )
         if is_caught or kind not in {"step", "transaction", "children"}:
@@ -180,6 +181,10 @@ def _redrives(workflow):
         later = [seen for seen, run in pairs if run.began > redrive.began and not run.is_disturbed]
         if any(seen.failed for seen in later) and not _may_fail_anew(workflow, name, redrive.began):
             yield f"redrive of {kind}", f"{name} of {job} failed again without running"
+
+
+def _is_named(workflow, name, redrive):
+    return f"{stored_name(workflow.body, name)}'" in redrive.answer
 
 
 def _may_fail_anew(workflow, name, since):
