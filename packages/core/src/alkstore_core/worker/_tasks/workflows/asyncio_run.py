@@ -125,10 +125,10 @@ class AsyncioRun:
         """End the attempt, because all of the function's branches wait at these checkpoints."""
         workflow = self._workflow
         self.branches.note_members()
-        if self.sequencer.has_cut_step:
+        if workflow.timed_out:
             points[0].fail(
                 f"it waits after an asyncio timeout around {workflow.timed_out}, which a later run "
-                "would call again; use job.using(timeout=...), or job.race with job.sleep"
+                "would not repeat; use job.using(timeout=...), or job.race with job.sleep"
             )
         for point in points:
             if point.kind not in {"step", "transaction"}:

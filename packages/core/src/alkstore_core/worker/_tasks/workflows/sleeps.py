@@ -46,7 +46,8 @@ class Sleeps:
         if point.name not in self._held:
             self._held.add(point.name)
             (due, end), *others = self._branches.sleeps.values()
-            if not others and due < _time() + seconds:
+            is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
+            if not (others or is_timed) and due < _time() + seconds:
                 end()  # There is no doubt which sleep had ended, so do not wait for it again.
             else:
                 point.workflow.run.ends_at += seconds

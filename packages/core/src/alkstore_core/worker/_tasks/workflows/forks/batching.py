@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._records import PAGE
@@ -23,18 +24,24 @@ class Batcher:
         self._lock = asyncio.Lock()
         self._pending: dict[str, RecordWrite] = {}
 
+    def queue(self, write: RecordWrite) -> None:
+        """Put a record into the next batch. The caller must still `add` it."""
+        self._pending[write.key] = write
+
     async def add(self, point: Checkpoint, write: RecordWrite) -> bool:
         """Create a record. Return false if it may not have been stored, or another has its key."""
+        if point.workflow.saved.get(write.key) is write:
+            return True
         if len(write.value) > MAX_LENGTH:
             return False
-        self._pending[write.key] = write
+        self.queue(write)
         async with self._lock:
-            if write.key in self._pending:
+            while write.key in self._pending:
                 batch = [self._pending.pop(key) for key in list(self._pending)[:PAGE]]
-
-                async def add(records: Records) -> int:
-                    return await (await records.writer()).add_records(batch)
-
-                if await point.on_store(add) == len(batch):
+                if await point.on_store(functools.partial(_add, batch)) == len(batch):
                     point.workflow.remember(batch)
         return point.workflow.saved.get(write.key) is write
+
+
+async def _add(batch: list[RecordWrite], records: Records) -> int:
+    return await (await records.writer()).add_records(batch)

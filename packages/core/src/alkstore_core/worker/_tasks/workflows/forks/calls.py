@@ -84,7 +84,6 @@ async def _open(point: Checkpoint, given: Any) -> list[Any]:
             check_size(text)
         except (CodecError, InvalidArgument) as error:
             point.fail(f"cannot save its items; pass their ids instead: {error}")
-        fields |= strand.reserve_turn(point.key("items"), strand.moment) if strand else {}
         head = {"count": len(items), "version": version_of(workflow.task.function)}
         await point.decide(point.write("items", text, **head, **fields))
         saved = point.get("items") or {}
@@ -92,7 +91,9 @@ async def _open(point: Checkpoint, given: Any) -> list[Any]:
         point.fail(f"its value was saved by a {saved['kind']}; give it another name")
     point.started_at = saved["from"]
     if strand is not None:
-        await take_turn(strand, point.key("items"))
+        if (token := point.key("items")) not in strand.board.replay.turns:
+            await strand.save_turn(token, point.write("items"), strand.moment)
+        await take_turn(strand, token)
     try:
         return list(values.decode_typed(saved, workflow.task))
     except CodecError as error:

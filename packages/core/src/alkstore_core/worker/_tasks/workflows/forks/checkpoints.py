@@ -147,6 +147,6 @@ async def _leave(strand: Strand, point: Checkpoint) -> None:
             await strand.block(State.LEAVING)
             strand.workflow.has_advanced = True
         point.check_claim()
-        turn = strand.reserve_turn(point.prefix, strand.moment)
-        await point.decide(point.write("turn", None, **turn))
+        outcome = point.write("value" if point.kind in CALLS and point.has("value") else "turn")
+        await strand.save_turn(point.prefix, outcome, strand.moment)
     await take_turn(strand, point.prefix)

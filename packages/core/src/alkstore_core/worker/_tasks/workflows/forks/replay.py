@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
 
+from alkstore_core._state.flows import layout
 from alkstore_core.worker._tasks.workflows.checkpoint import FORMAT
 
 if TYPE_CHECKING:
@@ -37,6 +38,7 @@ class Replay:
 
     def __init__(self, workflow: RunState) -> None:
         self._entered = workflow.entered
+        self.turn_prefix = f"{layout.steps(workflow.context.ref)}turn-"
         self.turns: dict[str, Turn] = {}
         """Keyed by a checkpoint's prefix, or by the key of `items` for the start of a fork."""
         self.branches: set[str] = set()
@@ -48,20 +50,20 @@ class Replay:
         self._latest: dict[str, tuple[float, int, str]] = {}
         self._calls: dict[tuple[str, ...], set[str]] = {}
         self._mismatched: set[str] = set()
-        self._numbered: dict[int, list[tuple[float, str]]] = {}
-        """The time and key of each record that has a turn, by the turn's number."""
+        numbered = {}
         for key, stored in workflow.saved.items():
             part = key.rpartition(".")[2]
             if part in _PARTS and stored.value.startswith(FORMAT):
-                self._read(key, part, json.loads(stored.value))
-        self.last_turn = max(self._numbered, default=0)
-        for same in self._numbered.values():
-            # A step's value can arrive after its worker has lost the job, and the next worker has
-            # used the same number. No strand has got that value, so it needs a new turn.
-            for _, key in sorted(same)[:-1]:
-                token = key.removesuffix("value")
-                if token != key and f"{token}turn" not in workflow.saved:
-                    del self.turns[token]
+                self._read(part, json.loads(stored.value))
+            elif key.startswith(self.turn_prefix):
+                numbered[int(key.removeprefix(self.turn_prefix))] = json.loads(stored.value)
+        self.last_turn = max(numbered, default=0)
+        versions = {each.version for each in workflow.saved.values()}
+        for number, (version, token, branch, name, moment) in sorted(numbered.items()):
+            # A redrive may have deleted the outcome, or another delivery has saved its own.
+            if version in versions:
+                self.turns.setdefault(token, Turn(number, Moment(*moment), name))
+                self._ordered.setdefault(branch, []).append(name)
 
     def is_behind(self, branch: str) -> bool:
         """Return whether a branch has yet to enter the last checkpoint that it has saved."""
@@ -91,13 +93,8 @@ class Replay:
     def _same_calls(self, point: Checkpoint) -> list[str]:
         return sorted(self._calls.get(_call_of(point.name, point.fields), set()) - {point.name})
 
-    def _read(self, key: str, part: str, fields: dict[str, Any]) -> None:
+    def _read(self, part: str, fields: dict[str, Any]) -> None:
         name, branch = fields["name"], fields.get("branch", "")
-        token = key if part == "items" else key.removesuffix(part)
-        if "turn" in fields and (part == "turn" or token not in self.turns):
-            self.turns[token] = Turn(fields["turn"], Moment(*fields["moment"]), name)
-            self._ordered.setdefault(branch, []).append(name)
-            self._numbered.setdefault(fields["turn"], []).append((fields["to"], key))
         if fields["kind"] == "branch":
             self.whole.add(branch)
         if fields["kind"] == "branch" or "inserted" in fields:

@@ -20,6 +20,7 @@ from alkstore_core.worker._tasks.workflows.live_waits import LiveWaits
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
+    from alkstore_core.spi import RecordWrite
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 FORKS: Final = frozenset({"map", "parallel", "race"})
@@ -183,11 +184,15 @@ class Strand(Branch):
         real = self.moment.time + time.monotonic() - self._resumed_in_real_time
         return moment.time - max(self.now().time, real)
 
-    def reserve_turn(self, token: str, moment: Moment | None = None) -> dict[str, Any]:
-        """Append a turn for its checkpoint, and return the fields to save for that."""
-        if self in self.board.inserted:
-            return {"moment": self.moment}
-        return self.board.turns.reserve(token, moment or self.now(), self.point.name)
+    async def save_turn(self, token: str, outcome: RecordWrite, moment: Moment) -> None:
+        """Store a new turn, in one batch with the record of its outcome unless that exists."""
+        point, board = self.point, self.board
+        saved = self.workflow.saved.get(outcome.key)
+        turn = board.turns.reserve(point, token, (saved or outcome).version, moment)
+        board.batcher.queue(turn)
+        if saved is None:
+            await point.decide(outcome)
+        await point.decide(turn)
 
     def races(self) -> list[tuple[Fork, str]]:
         """Return the undecided races that it is in, each with its side."""

@@ -1,18 +1,21 @@
 """Give strands their outcomes one at a time, and in the same order in every run.
 
 Strands can share variables, such as a list or a budget, so that order is part of the workflow's
-state. Each outcome has a numbered *turn*, which is saved before its strand gets it. A step's turn
-is saved with its value, so it costs no further write.
+state. Each outcome has a numbered *turn*, which is saved before its strand gets it. Each number is
+the key of a record, so two overlapping deliveries of a job cannot both act on their own order.
 """
 
 from __future__ import annotations
 
 import heapq
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
+from alkstore_core._records import record
 from alkstore_core.worker._tasks.workflows.forks.replay import Turn
 
 if TYPE_CHECKING:
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
 
 S = TypeVar("S")
@@ -33,13 +36,14 @@ class Turns(Generic[S]):
         """Return whether a turn that an earlier run saved is still to come."""
         return bool(self._heap) and self._heap[0][0] <= self._last_saved
 
-    def reserve(self, token: str, moment: Moment, name: str) -> dict[str, Any]:
-        """Append a turn, and return the fields to save for it. Later turns wait for this one."""
+    def reserve(self, point: Checkpoint, token: str, version: str, moment: Moment) -> RecordWrite:
+        """Append a turn for the outcome whose record has `version`. Later turns wait for it."""
         replay = self._replay
-        replay.last_turn += 1
-        replay.turns[token] = Turn(replay.last_turn, moment, name)
-        heapq.heappush(self._heap, (replay.last_turn, token))
-        return {"turn": replay.last_turn, "moment": moment}
+        replay.last_turn = number = replay.last_turn + 1
+        replay.turns[token] = Turn(number, moment, point.name)
+        heapq.heappush(self._heap, (number, token))
+        key, ttl = f"{replay.turn_prefix}{number}", point.workflow.task.status_ttl
+        return record(key, [version, token, point.strand.name, point.name, moment], ttl, point.ref)
 
     def offer(self, token: str, strand: S) -> None:
         """Note that a strand waits for its turn, which has been saved."""
