@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import contextvars
 import logging
 import queue
 import threading
+from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.support.job_thread import JOB_THREAD
@@ -16,7 +18,6 @@ from alkstore_core.support.native_threads import (
     HANDLER_THREAD,
     SPAWN,
     adopt_locals,
-    native,
 )
 
 if TYPE_CHECKING:
@@ -43,15 +44,17 @@ class Threads:
         self._name = name
         self._calls: queue.SimpleQueue[_Call | None] = queue.SimpleQueue()
         self._started = 0
-        self._busy = 0
-        self._answers: dict[asyncio.AbstractEventLoop, list[_Answer]] = {}
-        """The finished calls of each loop that has been woken and has not taken them yet."""
-        self._lock = native("allocate_lock")()
+        self._busy: set[asyncio.Future[Any]] = set()
+        """The futures of the running calls. Unlike a counter, a set needs no lock."""
+        self._loop: asyncio.AbstractEventLoop | None = None
+        """The first loop to make a call, which is the worker's. It gets its answers in batches."""
+        self._answers: deque[_Answer] = deque()
+        self._loop_woken = False
 
     @property
     def busy(self) -> int:
         """The number of calls that have not returned, including abandoned ones."""
-        return self._busy
+        return len(self._busy)
 
     async def run(self, function: Callable[..., T], *args: Any, **kwargs: Any) -> T:
         """Call a function in a thread, with the caller's context variables.
@@ -59,6 +62,7 @@ class Threads:
         Cancellation abandons the call, which keeps running in its thread.
         """
         loop = asyncio.get_running_loop()
+        self._loop = self._loop or loop
         context = contextvars.copy_context()
         future: asyncio.Future[T] = loop.create_future()
 
@@ -85,35 +89,30 @@ class Threads:
             self._calls.put(None)
 
     def _submit(self, call: _Call) -> None:
-        # Pass the call in a list that `execute` empties. If `execute` held the call itself, an
-        # error's traceback would refer to the call's future, which holds the error: a cycle that
-        # keeps them all in memory.
-        calls = [call]
-
-        def execute() -> None:
-            self._execute(calls.pop())
-
-        with self._lock:
-            self._busy += 1
+        self._busy.add(call[0])
+        in_job_thread, spawn = JOB_THREAD.get(), SPAWN.get()
         try:
-            if (in_job_thread := JOB_THREAD.get()) is not None and in_job_thread(execute):
+            if in_job_thread is not None and in_job_thread(self._deferred([call])):
                 return
-            if (spawn := SPAWN.get()) is not None:
-                spawn(execute)
+            if spawn is not None:
+                spawn(self._deferred([call]))
                 return
-            if self._busy > self._started:
+            if len(self._busy) > self._started:
                 self._start()
             self._calls.put(call)
         except RuntimeError:  # No thread could be started.
-            with self._lock:
-                self._busy -= 1
+            self._busy.discard(call[0])
             raise
+
+    def _deferred(self, calls: list[_Call]) -> Callable[[], None]:
+        # If the lambda held the call itself, an error's traceback would refer to the call's future,
+        # which holds the error: a cycle that keeps them all in memory.
+        return lambda: self._execute(calls.pop())
 
     def _start(self) -> None:
         name = f"{self._name}-{self._started + 1}"
         threading.Thread(target=self._serve, name=name, daemon=True).start()
-        with self._lock:
-            self._started += 1
+        self._started += 1
 
     def _serve(self) -> None:
         while (call := self._calls.get()) is not None:
@@ -133,25 +132,25 @@ class Threads:
             error.__cause__ = caught
         except BaseException as caught:  # noqa: BLE001 - raised in the awaiting task.
             error = caught
-        loop = future.get_loop()
-        with self._lock:
-            self._busy -= 1
-            is_woken = loop in self._answers
-            self._answers.setdefault(loop, []).append((future, value, error))
+        self._busy.discard(future)
+        if (loop := future.get_loop()) is self._loop:
+            self._answers.append((future, value, error))
+        else:
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._answer, future, value, error)
         del call, future, work, value, error
         # Waking the event loop is costly because it releases the GIL. Skip it if a wake-up is
         # already pending, since `_deliver` handles every finished call.
-        if not is_woken:
-            try:
-                loop.call_soon_threadsafe(self._deliver, loop)
-            except RuntimeError:  # The loop has closed, so no task is waiting for the result.
-                del self._answers[loop]
+        if loop is self._loop and not self._loop_woken:
+            self._loop_woken = True
+            # If the loop has closed, no task is waiting for the result.
+            with contextlib.suppress(RuntimeError):
+                loop.call_soon_threadsafe(self._deliver)
 
-    def _deliver(self, loop: asyncio.AbstractEventLoop) -> None:
-        with self._lock:
-            answers = self._answers.pop(loop)
-        for answer in answers:
-            self._answer(*answer)
+    def _deliver(self) -> None:
+        self._loop_woken = False
+        while self._answers:
+            self._answer(*self._answers.popleft())
 
     def _answer(self, future: asyncio.Future[Any], value: Any, error: BaseException | None) -> None:
         if future.done():
