@@ -51,6 +51,11 @@ def check_logs(history):
     yield from _deaths(history)
 
 
+def is_rejected_check(history, job, record):
+    """Return whether a record says that a job keeps its wait, after a deploy that is rejected."""
+    return record.event == "deploy.check_failed" and history.may_reject(job, record.error)
+
+
 def _is_explained(history, worker, claims, record):
     if record.exc_info and isinstance(record.exc_info[1], _BUGS):
         return False
@@ -59,7 +64,11 @@ def _is_explained(history, worker, claims, record):
         is_own = "coro=<part" in record.msg or "coro=<as_completed" in record.msg
         return is_own and isinstance(record.exc_info[1], Exception)
     if explains := _OF_CLAIMS.get(record.event):
-        return any(c.row.id == record.job_id and explains(history, c) for c in claims)
+        return any(
+            explains(history, c) or (c.run and is_rejected_check(history, c.run.job, record))
+            for c in claims
+            if c.row.id == record.job_id
+        )
     if record.event in _OF_FAILURES:
         is_death = record.event == "job.dead"
         lacks_exception = is_death and "scripted" in record.error and not record.exc_info

@@ -7,6 +7,7 @@ from alkstore_core._state.keys import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
 from .check_finished import check_not_kept_early
+from .check_logs import is_rejected_check
 from .check_reports import check_statistics, check_workers
 from .model import LONG_S, find, signal_of
 from .probe import LEDGER
@@ -78,6 +79,9 @@ class _Operator:
                 await self._end_waits(jobs)
         for ref, row in live.items() if not history.violations else ():
             job = history.jobs.get(ref)
+            logged = (each for worker in history.workers for each in worker.records)
+            if job and any(is_rejected_check(history, job, each) for each in logged):
+                continue
             waits = f"at {job.runs[-1].waits}" if job and job.runs else "before its first run"
             history.violate("stranded", f"{job or row['queue']} is {row['state']} {waits}")
 

@@ -95,7 +95,7 @@ async def _enter(strand: Strand, point: Checkpoint) -> None:
         if step := next(filter(None, steps), None):
             point.fail(
                 f"it is new in a branch that has already lost its race, and hides the saved "
-                f"{step!r}; move it behind that checkpoint, or out of the race"
+                f"{step!r}; keep that checkpoint, and put new ones behind it"
             )
         await strand.block(State.BEGINNING)
 
