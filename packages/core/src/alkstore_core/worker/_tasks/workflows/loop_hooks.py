@@ -147,7 +147,7 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
                 handle = schedule(*given, **options)
                 # uvloop returns a plain handle for a delay of less than a millisecond.
                 due = handle.when() if hasattr(handle, "when") else 0
-                tracked.add_sleep(given[2], due, functools.partial(*given[1:]))
+                tracked.add_sleep(given[2], due, functools.partial(given[1], *given[2:]))
                 return handle
         if module not in _TIMEOUTS:
             return schedule(*given, **options)
