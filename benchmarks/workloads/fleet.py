@@ -7,8 +7,8 @@ from statistics import median
 from unittest import mock
 
 from alkstore_core import NotSupported, open_store
-from alkstore_core._records import Records
 from alkstore_core._state.statistics import history
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._loop.reporting import reporter
 from alkstore_core.worker._loop.reporting.activity import Activity

@@ -13,7 +13,7 @@ from typing import Any
 from unittest import mock
 
 from alkstore_core import ManualClock, StopToken, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, DeadJob, Fail, current_job
 from benchmarks.databases import databases
 from benchmarks.harness import BATCH, Bench, Sample, workload

@@ -23,9 +23,9 @@ from patches import (
 from sabotage import SabotagedHarness, Saboteur, read_tables
 from sqlalchemy import true
 
-from alkstore_core import _requests as requests
 from alkstore_core import queues
 from alkstore_core._policy import backoff
+from alkstore_core._store import requests
 from alkstore_core.spi import Fired
 from alkstore_core.support import names
 

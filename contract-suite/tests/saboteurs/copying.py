@@ -52,7 +52,7 @@ SABOTEURS = {
     # The mark does not say how far the copy is.
     "copy.resumed": Saboteur(
         core(
-            "_copy_marker:Marked.advance",
+            "_store.copy_marker:TargetWriter.advance",
             lambda real, self, work, last, count: real(self, work, {}, count),
         )
     ),

@@ -110,7 +110,7 @@ SABOTEURS = {
         op("joining.owners:SqlAlchemyOwner.check", lambda real, self, target: None)
     ),
     "joins.others": joins(op("store:SqlStore.join", _takes_anything)),
-    "joins.refused": joins(core("_tx_methods:TxOps.publish_tx", _refusal_rolls_back)),
+    "joins.refused": joins(core("_store.tx_methods:TxOps.publish_tx", _refusal_rolls_back)),
     "joins.rollback": joins(
         harness("caller", _rollback_commits),
         also={

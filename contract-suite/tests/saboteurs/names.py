@@ -61,7 +61,7 @@ SABOTEURS = {
     "names.empty": Saboteur(lenient("lock", lambda value: value == "\t\n")),
     "names.empty_tx": Saboteur(
         core(
-            "_tx_methods:TxOps.notify_tx",
+            "_store.tx_methods:TxOps.notify_tx",
             lambda real, self, channel, payload=None: real(
                 self, "x" if channel == " " else channel, payload
             ),
@@ -77,7 +77,7 @@ SABOTEURS = {
     ),
     "names.reserved_tx": Saboteur(
         core(
-            "_tx_methods:TxOps.get_offset_tx",
+            "_store.tx_methods:TxOps.get_offset_tx",
             lambda real, self, stream, consumer: real(
                 self, "x" if stream == "__alkstore_" else stream, consumer
             ),
@@ -100,7 +100,7 @@ SABOTEURS = {
         )
     ),
     "names.at_once": Saboteur(core("store:Store.stream", _unchecked_unless_open)),
-    "names.target": Saboteur(core("_requests:schedule", _schedule)),
+    "names.target": Saboteur(core("_store.requests:schedule", _schedule)),
     "names.derived": Saboteur(
         core(
             "store:Store.queue",
@@ -109,7 +109,7 @@ SABOTEURS = {
             ),
         )
     ),
-    "names.usable_tx": Saboteur(core("_tx_methods:TxOps.publish_tx", _spoiled)),
+    "names.usable_tx": Saboteur(core("_store.tx_methods:TxOps.publish_tx", _spoiled)),
     "names.untrimmed": Saboteur(name("schedule", lambda value: value.removesuffix("\n"))),
     "names.case": Saboteur(
         name("schedule", lambda value: value if value.isascii() else value.lower())

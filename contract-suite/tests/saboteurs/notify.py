@@ -93,7 +93,7 @@ def limited(most):
             raise PayloadTooLarge(most, len(payload))
         return topics
 
-    return core("_requests:notify", notify)
+    return core("_store.requests:notify", notify)
 
 
 async def _too_early(real, topics):
@@ -151,7 +151,7 @@ SABOTEURS = {
     "notify.none_missed": Saboteur(core("hub:Hub.fire", _fortieth_lost)),
     "notify.other_channel": Saboteur(channels(lambda name: {name, name.strip()})),
     "notify.payload.codec": Saboteur(
-        core("_requests:notify", _any_payload),
+        core("_store.requests:notify", _any_payload),
         also={
             "payloads.refused": "its payload is no JSON",
             "payloads.refused_tx": "its payload is no JSON",

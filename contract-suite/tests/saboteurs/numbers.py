@@ -37,7 +37,7 @@ SABOTEURS = {
     "numbers.bools": Saboteur(lenient((bool,), int)),
     "numbers.floats": Saboteur(lenient((float,), lambda value: 0)),
     "numbers.texts": Saboteur(lenient((str, bytes), int)),
-    "numbers.usable_tx": Saboteur(core("_tx_methods:TxOps.get_job_tx", _refusal_spoils)),
+    "numbers.usable_tx": Saboteur(core("_store.tx_methods:TxOps.get_job_tx", _refusal_spoils)),
     "numbers.extents": Saboteur(
         core(
             "queues:JobSource.dead_jobs",

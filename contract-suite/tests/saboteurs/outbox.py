@@ -146,9 +146,11 @@ async def _shared(real, queue, worker, limit):
 
 SABOTEURS = {
     "outbox.stamps": Saboteur(constant("_policy.options:OUTBOX", RETAINING)),
-    "outbox.options": Saboteur(core("_requests:outbox_enqueue", _own_attempts), stateful=True),
+    "outbox.options": Saboteur(
+        core("_store.requests:outbox_enqueue", _own_attempts), stateful=True
+    ),
     "outbox.tx.commit": Saboteur(
-        core("_tx_methods:TxOps.outbox_enqueue_tx", _late_letters),
+        core("_store.tx_methods:TxOps.outbox_enqueue_tx", _late_letters),
         also={
             "outbox.stamps": "it looks at the ready time as well",
             "durability.outbox": "it delivers at once what was committed",
@@ -159,7 +161,7 @@ SABOTEURS = {
     ),
     "outbox.tx.names": Saboteur(
         core(
-            "_tx_methods:TxOps.outbox_enqueue_tx",
+            "_store.tx_methods:TxOps.outbox_enqueue_tx",
             lambda real, self, name, *args: real(self, "ab" if name == "a\0b" else name, *args),
         ),
         also={"names.nul": "it refuses the same names in every call"},
@@ -170,7 +172,7 @@ SABOTEURS = {
     ),
     "outbox.unreachable": Saboteur(
         core(
-            "_tx_methods:TxOps.get_job_tx",
+            "_store.tx_methods:TxOps.get_job_tx",
             lambda real, self, queue, job_id: real(
                 self, "x" if str(queue).startswith(OUTBOX) else queue, job_id
             ),

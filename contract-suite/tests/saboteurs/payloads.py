@@ -79,7 +79,7 @@ def _drops_subclass_fields(real, value, *args):
 
 SABOTEURS = {
     "payloads.lossless": Saboteur(core("_codec.structuring:unstructure", _drops_subclass_fields)),
-    "payloads.bytes": Saboteur(core("_requests:outbox_enqueue", _outbox)),
+    "payloads.bytes": Saboteur(core("_store.requests:outbox_enqueue", _outbox)),
     "payloads.claimed": Saboteur(
         result(
             "read_from",
@@ -109,7 +109,7 @@ SABOTEURS = {
     ),
     "payloads.depth": Saboteur(constant("_codec.structuring:MAX_DEPTH", 499)),
     "payloads.refused": Saboteur(encoded(lambda value: value == (), list)),
-    "payloads.refused_tx": Saboteur(core("_tx_methods:TxOps.publish_many_tx", _spoiled)),
+    "payloads.refused_tx": Saboteur(core("_store.tx_methods:TxOps.publish_many_tx", _spoiled)),
     "payloads.discretion": Saboteur(core("payload:encode_payload", _quoting)),
     "payloads.attrs": Saboteur(
         core(

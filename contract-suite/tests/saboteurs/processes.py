@@ -119,7 +119,7 @@ SABOTEURS = {
         arguments("acquire", lambda name, owner, ttl: (name, owner, 5 if ttl == 1 else ttl)),
         also={"time.at_least": "a lock for a second is not free after two"},
     ),
-    "processes.scheduler": Saboteur(core("_scheduler:_Runner._standby", _standby_fires)),
+    "processes.scheduler": Saboteur(core("_store.scheduler:_Runner._standby", _standby_fires)),
     "processes.killed.leader": Saboteur(
         core("_policy.run_times:due_boundaries", _forgets_a_long_rest),
         also={"scheduler.catch_up.each": "a schedule of one second rests for longer there"},

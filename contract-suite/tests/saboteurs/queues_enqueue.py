@@ -182,7 +182,7 @@ SABOTEURS = {
     ),
     "queues.enqueue_many.empty": Saboteur(
         core(
-            "_tx_methods:TxOps.enqueue_many_tx",
+            "_store.tx_methods:TxOps.enqueue_many_tx",
             lambda real, self, queue, data, opts=None: real(self, queue, data or [None], opts),
         ),
         also={

@@ -6,7 +6,7 @@ from sabotage import Saboteur, core, primitive, result
 from alkstore_core import DatabaseError, InvalidSpec
 from alkstore_core._policy.interval import parse_every
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._requests import SCHEDULES
+from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.support.names import SCHEDULER_LOCK
 
 START = 1_700_000_000
@@ -79,7 +79,7 @@ async def _a_second_early(real, self, names, now):
 def fired(**changes):
     """A schedule that fires is taken for one with other fields."""
     return core(
-        "_scheduler:_Runner._fire_one",
+        "_store.scheduler:_Runner._fire_one",
         lambda real, self, session, plan, *rest: real(
             self,
             session,
@@ -188,7 +188,7 @@ def released(when):
         if when(self):
             await real(self, token)
 
-    return core("_scheduler:_Runner._release", release)
+    return core("_store.scheduler:_Runner._release", release)
 
 
 def waking(when):
@@ -217,14 +217,14 @@ SABOTEURS = {
     "scheduler.same_spec": Saboteur(primitive("put_schedule", _attempts_stay), stateful=True),
     "scheduler.changed_spec": Saboteur(primitive("put_schedule", _never_later), stateful=True),
     "scheduler.unschedule": Saboteur(primitive("delete_schedule", _delete_any_case)),
-    "scheduler.target": Saboteur(core("_requests:schedule", _reserved_target)),
+    "scheduler.target": Saboteur(core("_store.requests:schedule", _reserved_target)),
     "scheduler.no_runner": Saboteur(primitive("claim", _claim_fires), stateful=True),
     # The payload as another encoder writes it.
     "scheduler.fire.boundary": Saboteur(
         fired(payload=lambda plan: plan.payload.replace(b":", b": ")), stateful=True
     ),
     "scheduler.fire.not_before": Saboteur(
-        core("_scheduler:_Runner._fire", _a_second_early),
+        core("_store.scheduler:_Runner._fire", _a_second_early),
         also={"scheduler.catch_up.cap": "there a second is left to the next boundary"},
         stateful=True,
     ),
@@ -258,10 +258,10 @@ SABOTEURS = {
     "scheduler.once.consumed": Saboteur(
         primitive("release_lock", _undone_by_release), stateful=True
     ),
-    "scheduler.isolation": Saboteur(core("_scheduler:_Runner._fire_one", _picky)),
+    "scheduler.isolation": Saboteur(core("_store.scheduler:_Runner._fire_one", _picky)),
     "scheduler.many": Saboteur(result("list_schedules", lambda plans: plans[:64])),
     "scheduler.two_runners": Saboteur(
-        core("_scheduler:_Runner._standby", _standby_fires),
+        core("_store.scheduler:_Runner._standby", _standby_fires),
         also={"scheduler.standby": "there a runner stands by as well"},
         stateful=True,
     ),
@@ -270,27 +270,27 @@ SABOTEURS = {
         stateful=True,
     ),
     "scheduler.takeover": Saboteur(
-        core("_scheduler:_Runner._standby", _twice_as_long), stateful=True
+        core("_store.scheduler:_Runner._standby", _twice_as_long), stateful=True
     ),
     "scheduler.lost": Saboteur(
-        core("_scheduler:_Runner._lose", lambda real, self: setattr(self, "_token", None)),
+        core("_store.scheduler:_Runner._lose", lambda real, self: setattr(self, "_token", None)),
         also={"scheduler.takeover": "the former leader does not end"},
         stateful=True,
     ),
     "scheduler.lease": Saboteur(
-        core("_scheduler:_Runner._take", _a_new_lease_each_time),
+        core("_store.scheduler:_Runner._take", _a_new_lease_each_time),
         also={"scheduler.lease.idle": "it looks between two leases, where there is none"},
         stateful=True,
     ),
     "scheduler.lease.idle": Saboteur(
-        core("_scheduler:_Runner._tick", _sleeps_to_the_boundary), stateful=True
+        core("_store.scheduler:_Runner._tick", _sleeps_to_the_boundary), stateful=True
     ),
     "scheduler.stop": Saboteur(
-        core("_scheduler:_Runner._release", _stop_lets_it_lapse), stateful=True
+        core("_store.scheduler:_Runner._release", _stop_lets_it_lapse), stateful=True
     ),
-    "scheduler.stop.before": Saboteur(core("_scheduler:_Runner.run", _once_before_stopping)),
+    "scheduler.stop.before": Saboteur(core("_store.scheduler:_Runner.run", _once_before_stopping)),
     "scheduler.stop.standby": Saboteur(
-        core("_scheduler:_Runner.run", _stop_ends_all), stateful=True
+        core("_store.scheduler:_Runner.run", _stop_ends_all), stateful=True
     ),
     "scheduler.cancelled": Saboteur(
         released(lambda runner: runner._stop.stopped or not runner._runtime.is_open)

@@ -110,7 +110,7 @@ SABOTEURS = {
     ),
     "streams.consumer.names": Saboteur(
         core(
-            "_requests:get_offset",
+            "_store.requests:get_offset",
             lambda real, stream, consumer: real(stream, consumer or "all"),
         ),
         also={

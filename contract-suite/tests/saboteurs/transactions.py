@@ -50,7 +50,7 @@ def _one_at_a_time(real, self):
 SABOTEURS = {
     "transactions.arguments": Saboteur(
         core(
-            "_requests:publish_with_key",
+            "_store.requests:publish_with_key",
             lambda real, stream, key, *rest: real(stream, "None" if key is None else key, *rest),
         )
     ),

@@ -6,9 +6,9 @@ import weakref
 from sabotage import Saboteur, core, primitive
 
 from alkstore_core import AlkstoreError, CodecError, DatabaseError, InvalidName
-from alkstore_core import _requests as requests
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import ended_error
+from alkstore_core._store import requests
 
 PREFIX = "__alkstore_"
 
@@ -135,7 +135,7 @@ def goes_on_after(how):
         name, payloads, spec, wake = requests.enqueue(queue, payload, opts, tx.runtime)
         return (await tx.runtime.engine.auto.insert_jobs(name, payloads, spec, wake=wake))[0]
 
-    return core("_tx_methods:TxOps.enqueue_tx", enqueue_tx)
+    return core("_store.tx_methods:TxOps.enqueue_tx", enqueue_tx)
 
 
 async def _refusal_spoils(real, self, channel, payload=None):
@@ -262,7 +262,7 @@ SABOTEURS = {
         },
     ),
     "transactions.refused": Saboteur(
-        core("_tx_methods:TxOps.notify_tx", _refusal_spoils),
+        core("_store.tx_methods:TxOps.notify_tx", _refusal_spoils),
         also={
             "payloads.refused_tx": "it is refused in a transaction as well",
             "notify.payload.codec": "it is refused in a transaction as well",

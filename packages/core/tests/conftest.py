@@ -10,7 +10,7 @@ import pytest
 from dict_engine import DictEngine
 
 from alkstore_core import ManualClock, StopToken, Store
-from alkstore_core.support import os_signals
+from alkstore_core._process import os_signals
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Worker
 

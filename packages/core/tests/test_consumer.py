@@ -18,7 +18,7 @@ from alkstore_core import (
     StreamEvent,
     TxHandle,
 )
-from alkstore_core.support.timers import Backoff
+from alkstore_core._process.timers import Backoff
 from alkstore_core.worker import Consumer, Fail, Outcome, PoisonedEvent, Retry, ending
 
 

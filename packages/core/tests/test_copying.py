@@ -25,7 +25,7 @@ from alkstore_core import (
     Store,
     copy_store,
 )
-from alkstore_core._copy_marker import MARK
+from alkstore_core._store.copy_marker import MARK
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from dict_engine import until
 from outcomes import ENDINGS, Scenes
 
 from alkstore_core import CodecError, DatabaseError
-from alkstore_core.support.outcomes import ends_the_loop
+from alkstore_core._attempts.outcomes import ends_the_loop
 from alkstore_core.worker import Consumer, Ending, Fail, Outcome, Retry, ending
 
 

@@ -4,14 +4,14 @@ import asyncio
 import logging
 
 from alkstore_core import DatabaseError
+from alkstore_core._process.timers import Retrier
 from alkstore_core.support import logs
-from alkstore_core.support.timers import Retrier
 
 
 async def test_an_outage_is_logged_at_its_start_and_end(caplog, monkeypatch):
     """Repeats are DEBUG until a reminder is due, and the next outage is a warning again."""
     caplog.set_level(logging.DEBUG, "outage")
-    report = logs.warner(logging.getLogger("outage"), {}, "cannot %s: %s", "poll")
+    report = logs.OutageLog(logging.getLogger("outage"), {}, "cannot %s: %s", "poll")
     retrier = Retrier(report, sleep=lambda _: asyncio.sleep(0))
     for step in ("fail", "fail", "pass", "pass", "fail", "wait", "fail"):
         if step == "wait":

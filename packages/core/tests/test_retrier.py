@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from alkstore_core import Closed, DatabaseError, NotSupported
-from alkstore_core.support.timers import Retrier
+from alkstore_core._process.timers import Retrier
 
 
 async def test_backoff_grows_and_resets():

@@ -18,7 +18,7 @@ from alkstore_core import (
     StopToken,
     Store,
 )
-from alkstore_core import _scheduler as scheduler_module
+from alkstore_core._store import scheduler as scheduler_module
 
 
 class Running:

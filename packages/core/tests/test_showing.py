@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from alkstore_core import CodecError
+from alkstore_core._display.formatting import BODY_LIMIT, laid_out
 from alkstore_core.payload import encode_payload
-from alkstore_core.support.formatting import BODY_LIMIT, laid_out
 
 VALUES = st.recursive(
     st.none()

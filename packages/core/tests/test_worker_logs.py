@@ -13,7 +13,7 @@ import alkstore_core
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry
 
 PACKAGE = Path(inspect.getfile(alkstore_core)).parent
-LAYERS = ("_app", "worker", "tasks", "_state", "support")
+LAYERS = ("_app", "worker", "tasks", "_state", "_attempts", "_process", "support")
 
 
 def told(caplog, name):

@@ -6,8 +6,8 @@ import asyncpg
 import pytest
 from waiting import until
 
-from alkstore_core._records import Records, new_id, record
 from alkstore_core._state.limits import Limiter, Limits, Rate
+from alkstore_core._store.records import Records, new_id, record
 from alkstore_core.spi import RecordWrite
 from alkstore_postgres import PostgresOpts, PostgresStore
 

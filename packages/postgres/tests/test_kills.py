@@ -12,7 +12,7 @@ import time
 
 import pytest
 
-from alkstore_core._requests import SCHEDULES as SCHEDULES_TOPIC
+from alkstore_core._store.requests import SCHEDULES as SCHEDULES_TOPIC
 from alkstore_postgres._notify.channels import channel_of
 
 pytestmark = pytest.mark.slow

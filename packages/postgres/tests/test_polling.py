@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from alkstore_core import DatabaseError, StopToken
-from alkstore_core._records import Records, channel
-from alkstore_core._requests import SCHEDULES
+from alkstore_core._store.records import Records, channel
+from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.sql.op import Result
 from alkstore_core.support.names import RECONNECTED

@@ -8,7 +8,7 @@ import pytest
 from waiting import until
 
 from alkstore_core import EnqueueOpts, StopToken
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, Worker
 from alkstore_core.worker._loop.jobs import intake, rotation, standby
 from alkstore_postgres import PostgresStore

@@ -11,8 +11,8 @@ from urllib.parse import quote, unquote
 
 from attrs import frozen
 
-from alkstore_core._records import PAGE, Records, record, segment
 from alkstore_core._state.deaths import PLAIN_TTL, Horizons, marker
+from alkstore_core._store.records import PAGE, Records, record, segment
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.integers import check_duration
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Iterable
     from datetime import timedelta
 
-    from alkstore_core._tx_methods import TxOps
+    from alkstore_core._store.tx_methods import TxOps
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.values import Job
 

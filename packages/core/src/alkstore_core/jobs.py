@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, final
 
 from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
+from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core._runtime.transaction import atomically
 from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import Settlement, Topic
-from alkstore_core.support.claims import claim_of
 from alkstore_core.support.durations import (
     whole_seconds,
 )

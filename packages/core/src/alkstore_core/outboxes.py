@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
-from alkstore_core import _requests as requests
+from alkstore_core._store import requests
 from alkstore_core.errors import DatabaseError
 from alkstore_core.queues import JobSource
 from alkstore_core.support.names import backing_queue

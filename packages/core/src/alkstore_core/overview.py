@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Literal
 
 from attrs import evolve, frozen
 
-from alkstore_core._records import Records
-from alkstore_core._selection import pauses_of, total
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import outbox_behind
 

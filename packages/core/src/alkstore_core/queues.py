@@ -5,12 +5,12 @@ from __future__ import annotations
 from operator import attrgetter
 from typing import TYPE_CHECKING, Any, Final, Protocol, cast, final
 
-from alkstore_core._ids import ref_of
-from alkstore_core._keeping import Cancellation
+from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.ids import ref_of
+from alkstore_core._job_records.schedule_runs import cancel_run, is_open, redrive_run
+from alkstore_core._job_records.watches import delete, group_of, redrive
 from alkstore_core._runtime.claim import claim
 from alkstore_core._runtime.transaction import atomically
-from alkstore_core._schedule_runs import cancel_run, is_open, redrive_run
-from alkstore_core._watches import delete, group_of, redrive
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64

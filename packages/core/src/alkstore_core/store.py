@@ -5,12 +5,11 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
-from alkstore_core import _requests as requests
-from alkstore_core import _scheduler as scheduler
-from alkstore_core._copy_marker import MARK
+from alkstore_core._job_records.schedule_runs import LAST, queue_schedule
 from alkstore_core._policy.options import PLAIN, OptionResolver
 from alkstore_core._runtime.lifecycle import Runtime
-from alkstore_core._schedule_runs import LAST, queue_schedule
+from alkstore_core._store import requests, scheduler
+from alkstore_core._store.copy_marker import MARK
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration

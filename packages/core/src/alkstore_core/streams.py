@@ -7,9 +7,9 @@ import logging
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final, final
 
-from alkstore_core import _requests as requests
 from alkstore_core._runtime.checkpoint import Checkpoint
 from alkstore_core._runtime.receiver import Receiver
+from alkstore_core._store import requests
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64

@@ -1,11 +1,12 @@
 """The internals that the test helpers of `alkstore_mem` are built on."""
 
+from alkstore_core._attempts.decision import RetryPolicy
 from alkstore_core._codec.structuring import has_fields, unstructure
-from alkstore_core._joined_store import JoinedStore, is_joined, loop_is_running
-from alkstore_core._records import Records, ref_of
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
+from alkstore_core._store.joined import JoinedStore, is_joined, loop_is_running
+from alkstore_core._store.records import Records, ref_of
 from alkstore_core.support.shards import in_shard
 from alkstore_core.tasks._definition.run_mode import RunMode
 from alkstore_core.tasks._refs.waiters import fail_waiters
@@ -26,6 +27,7 @@ __all__ = [
     "JoinedStore",
     "OpenTx",
     "Records",
+    "RetryPolicy",
     "Route",
     "Run",
     "RunMode",

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import OpenTx, begin
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.errors import DatabaseError
 
 if TYPE_CHECKING:

@@ -18,8 +18,8 @@ from starlette.responses import Response
 from starlette.routing import Mount
 
 from alkstore_core import EnqueueOpts, StopToken
-from alkstore_core._records import Records
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import drain

@@ -19,10 +19,10 @@ from alkstore_core import (
     InvalidSpec,
     __version__,
 )
+from alkstore_core._process.os_signals import DUPLICATE_S
 from alkstore_core.cli._errors import Refused, status_of
 from alkstore_core.cli._open_store import name_of
 from alkstore_core.cli._root import PARTS, root
-from alkstore_core.support.os_signals import DUPLICATE_S
 from alkstore_core.worker import PoisonedEvent
 
 HOST = "postgresql://me:hunter2@host/db"

@@ -10,11 +10,11 @@ from alkstore_core.cli._params import (
     I64,
     LIMIT,
     OFFSET,
+    Cutoff,
     Header,
     Integer,
     Moment,
     Number,
-    Past,
     PastMoment,
     Seconds,
     typed_payload,
@@ -65,7 +65,7 @@ def test_moments(text):
 
 def test_a_duration_as_a_moment_is_so_long_ago():
     """`7d` is seven days before the time of the store; what is no duration stands by itself."""
-    assert Past(604_800, ago=True) == PastMoment().convert("7d", None, None)
+    assert Cutoff(604_800, ago=True) == PastMoment().convert("7d", None, None)
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)
     assert 7 == PastMoment().convert("7", None, None).at(2_000_000)
     with pytest.raises(click.BadParameter, match=r"Unix seconds.*, or 7d for seven days ago"):

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from waiting import until
 
 from alkstore_core import Fail, Retry, Snooze, StopToken
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Claim
 

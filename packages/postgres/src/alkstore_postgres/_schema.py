@@ -121,8 +121,8 @@ async def _migrate(
     until_locked = None if time_limit is None else time_limit + LOCK_TIMEOUT
     # Without the records table tasks do not work, so wait in full for the revision that adds it.
     for to in (_RECORDS, "head") if optional and revision == FIRST else ("head",):
-        brief = optional and to == "head"
-        wait = min(OPTIONAL_TIMEOUT, LOCK_TIMEOUT) if brief else LOCK_TIMEOUT
+        may_postpone = optional and to == "head"
+        wait = min(OPTIONAL_TIMEOUT, LOCK_TIMEOUT) if may_postpone else LOCK_TIMEOUT
         with database_errors(failed):
             try:
                 async with (
@@ -142,7 +142,7 @@ async def _migrate(
                     _log.warning("%s: %s; run `%s` as its owner", failed, reason(error), command)
                 elif state != _LOCK_NOT_AVAILABLE:
                     raise
-                elif brief:
+                elif may_postpone:
                     _log.warning("%s: other transactions are using it; run `%s`", failed, command)
                 else:
                     holds = await _who_holds(engine, schema, time_limit)

@@ -11,18 +11,18 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 from alkstore_core._app.app_store import AsyncAppStore
 from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
 from alkstore_core._app.selection import choose, name_list
-from alkstore_core.errors import InvalidArgument
-from alkstore_core.registry import open_store
-from alkstore_core.support.durations import optional_seconds, to_seconds
-from alkstore_core.support.logs import event
-from alkstore_core.support.shards import check_caller_keeps_context, in_shard
-from alkstore_core.support.shutdown import Shutdown, cancelled_at
-from alkstore_core.support.validation import (
+from alkstore_core._attempts.validation import (
     check_flag,
     check_options,
     checked_middlewares,
     checked_queues,
 )
+from alkstore_core._process.shutdown import Shutdown, cancelled_at
+from alkstore_core.errors import InvalidArgument
+from alkstore_core.registry import open_store
+from alkstore_core.support.durations import optional_seconds, to_seconds
+from alkstore_core.support.logs import event
+from alkstore_core.support.shards import check_caller_keeps_context, in_shard
 from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
@@ -41,10 +41,10 @@ if TYPE_CHECKING:
     from contextlib import AbstractAsyncContextManager, AbstractContextManager
     from datetime import timedelta
 
+    from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core.jobs import JobHandle
     from alkstore_core.stop import StopToken
     from alkstore_core.store import Store
-    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.sync._store import SyncStore
     from alkstore_core.tasks._definition.hooks import OnDead, OnEnqueue
     from alkstore_core.tasks._running.around import Around

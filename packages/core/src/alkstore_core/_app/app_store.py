@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from datetime import timedelta
     from types import TracebackType
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.locks import Lock
     from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource

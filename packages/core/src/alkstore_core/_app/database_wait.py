@@ -12,9 +12,9 @@ import time
 from datetime import timedelta
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from alkstore_core._process.timers import Retrier
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable

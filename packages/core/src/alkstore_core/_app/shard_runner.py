@@ -9,13 +9,13 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core._app.database_wait import close_soon, is_unavailable
 from alkstore_core._app.selection import name_list
+from alkstore_core._process.shutdown import cancelled_at
+from alkstore_core._process.timers import Retrier
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import MAIN, in_shard
-from alkstore_core.support.shutdown import cancelled_at
-from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._stores.stores import is_local
 from alkstore_core.worker._loop.jobs.loop import Loop
 from alkstore_core.worker._loop.jobs.pool import Pool

@@ -7,8 +7,8 @@ import logging
 from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core.spi import CLAIM_BYTES, Claimed, Topic
-from alkstore_core.support.claims import claim_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Sequence

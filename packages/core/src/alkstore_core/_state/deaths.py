@@ -15,13 +15,13 @@ import json
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record
 from alkstore_core._state import keys
+from alkstore_core._store.records import PAGE, record
 
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
 
 MARKERS: Final = "death/"

@@ -15,7 +15,6 @@ import asyncio
 import json
 from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
-from alkstore_core._records import PAGE, new_id, record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.unique import busy_keys
 from alkstore_core._state.waits import (
@@ -26,13 +25,14 @@ from alkstore_core._state.waits import (
     locate_waits,
     waiter_key,
 )
+from alkstore_core._store.records import PAGE, new_id, record, ref_of
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Collection, Iterable, Mapping, Sequence
 
-    from alkstore_core._records import Records
     from alkstore_core._state.waits import Reason
+    from alkstore_core._store.records import Records
     from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import Settlement, StoredRecord, Wait
     from alkstore_core.values import Job

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._ids import digest as digest  # noqa: PLC0414 - used through this module
-from alkstore_core._records import channel, segment
-from alkstore_core._schedule_runs import SCHEDULED_HEADER as SCHEDULED_HEADER  # noqa: PLC0414
+from alkstore_core._job_records.ids import digest as digest  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.schedule_runs import SCHEDULED_HEADER as SCHEDULED_HEADER  # noqa: PLC0414
+from alkstore_core._store.records import channel, segment
 
 if TYPE_CHECKING:
     from alkstore_core.spi import Topic

@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 import attrs
 
-from alkstore_core._records import PAGE, ref_of
-from alkstore_core._schedule_runs import LAST, job_keys
+from alkstore_core._job_records.schedule_runs import LAST, job_keys
+from alkstore_core._store.records import PAGE, ref_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.values import Job
 
 _State = Literal[

@@ -21,15 +21,15 @@ import re
 import sys
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._records import new_id, record, ref_of, segment
-from alkstore_core.support.logs import event, warner
+from alkstore_core._process.timers import Alarm, Retrier
+from alkstore_core._store.records import new_id, record, ref_of, segment
+from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.timers import Alarm, Retrier
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
 
 RECHECK_S: Final = 0.5
@@ -197,7 +197,7 @@ class Limiter:
     async def run(self) -> None:
         """Until cancelled, save how many jobs really started, and poll while a limit is reached."""
         name, text = self._limits.name, "task %r: cannot update its limits now: %s"
-        report = warner(_log, event("tasks.refused", queue=name), text, name)
+        report = OutageLog(_log, event("tasks.refused", queue=name), text, name)
         retrier = Retrier(report, sleep=lambda _: asyncio.sleep(RECHECK_S))
         while True:
             await self._changed.wait()

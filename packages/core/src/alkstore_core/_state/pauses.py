@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Final
 
-from alkstore_core._records import Records, channel, record, segment
+from alkstore_core._store.records import Records, channel, record, segment
 
 PAUSES: Final = "pause/"
 PAUSE_CHANNEL: Final = channel("pause")

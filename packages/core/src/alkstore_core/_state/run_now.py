@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import Topic
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.values import Job
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._records import PAGE, new_id, record
+from alkstore_core._store.records import PAGE, new_id, record
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 _PREFIX: Final = "chore/schedules/"

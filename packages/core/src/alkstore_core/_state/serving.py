@@ -15,7 +15,7 @@ from alkstore_core.support.names import split_task_queue
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
 
 SILENT_S: Final = 25
 """A worker that has not reported for this long is dead or frozen. It reports every 15 seconds."""

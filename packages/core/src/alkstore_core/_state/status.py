@@ -8,11 +8,11 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal
 
-from alkstore_core._keeping import Cancellation
-from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
+from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
 from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
-from alkstore_core._watches import announce_deleted
+from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
@@ -20,8 +20,8 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Collection, Sequence
 
-    from alkstore_core._keeping import Keep
-    from alkstore_core._records import Records
+    from alkstore_core._job_records.cancellation import Retention
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob
     from alkstore_core.values import Job
 
@@ -221,7 +221,7 @@ async def cancelled_refs(records: Records) -> frozenset[str]:
 
 
 async def cancel(
-    records: Records, job: Job, ttl: int = keys.STATUS_TTL, keep: Keep | None = None
+    records: Records, job: Job, ttl: int = keys.STATUS_TTL, keep: Retention | None = None
 ) -> bool:
     """Cancel a job, and return false if it had already finished.
 
@@ -235,7 +235,7 @@ async def cancel(
     return deleted is not None
 
 
-async def _cancel(records: Records, job: Job, ttl: int, keep: Keep | None) -> bool | None:
+async def _cancel(records: Records, job: Job, ttl: int, keep: Retention | None) -> bool | None:
     """Cancel one job. Return true if it was deleted, or false if it was asked to stop.
 
     Return `None` if it had already finished.

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._records import PAGE, Records, channel, record, ref_of, segment
+from alkstore_core._store.records import PAGE, Records, channel, record, ref_of, segment
 from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import outbox_behind, split_task_queue, task_queue
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from alkstore_core._records import ref_of
 from alkstore_core._state import keys
+from alkstore_core._store.records import ref_of
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 

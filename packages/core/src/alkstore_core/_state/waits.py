@@ -13,16 +13,16 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
-from alkstore_core._records import PAGE, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.spi import Settlement, Topic, Wait, WaitDelay, WaitEnd
 from alkstore_core.support.names import split_task_queue
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.jobs import JobHandle
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.values import Job

@@ -7,8 +7,8 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._app.shard_runner import flattened
-from alkstore_core._records import Records
 from alkstore_core._state.exclusion import promote_waiters
+from alkstore_core._store.records import Records
 from alkstore_core._supervisor.recovery import reported_queue
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.logs import event

@@ -17,7 +17,7 @@ from alkstore_core.tasks._stores.stores import call
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core._supervisor.process import Report, WorkerProcess
     from alkstore_core.store import Store
 

@@ -15,6 +15,8 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import Factory, asdict, define
 
 from alkstore_core._metrics_page import PLAIN
+from alkstore_core._process.os_signals import ENDS, StopRequests, on_signals
+from alkstore_core._process.timers import until_stopped_or
 from alkstore_core._supervisor.blocked import kill_if_blocked
 from alkstore_core._supervisor.health import serve_probes
 from alkstore_core._supervisor.metrics import Metrics, Source
@@ -24,9 +26,7 @@ from alkstore_core._supervisor.reloading import watch_sources
 from alkstore_core.errors import DatabaseError
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
-from alkstore_core.support.os_signals import ENDS, StopRequests, on_signals
 from alkstore_core.support.shards import in_shard
-from alkstore_core.support.timers import until_stopped_or
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.jobs.suspects import CRASHED
 

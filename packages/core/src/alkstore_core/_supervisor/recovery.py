@@ -6,18 +6,18 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._history import CRASHED
+from alkstore_core._attempts.decision import Decision, Failure, decide
+from alkstore_core._attempts.exceptions import Retry
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._job_records.history import CRASHED
 from alkstore_core._policy.backoff import backoff_delay
-from alkstore_core._records import Records
+from alkstore_core._process.timers import Retrier
 from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
+from alkstore_core._store.records import Records
 from alkstore_core.jobs import JobHandle
 from alkstore_core.queues import JobSource
-from alkstore_core.support.decision import Decision, Failure, decide
-from alkstore_core.support.exceptions import Retry
-from alkstore_core.support.logs import event, source, warner
-from alkstore_core.support.outcomes import Outcome
+from alkstore_core.support.logs import OutageLog, event, source
 from alkstore_core.support.shards import active_shard
-from alkstore_core.support.timers import Retrier
 from alkstore_core.values import JobState
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.reporting.crashes import report_crash
@@ -82,7 +82,7 @@ async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool
         await report_crash(store, report.pid, failed)
 
     text = "cannot return a dead process's jobs, retrying: %s"
-    await Retrier(warner(_log, event("recovery.failed"), text)).call(requeue_all)
+    await Retrier(OutageLog(_log, event("recovery.failed"), text)).call(requeue_all)
 
 
 class _DeadProcess(Executor):

@@ -7,19 +7,19 @@ import contextlib
 import logging
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core._process.shutdown import cancelled_at
 from alkstore_core._supervisor.activity import Activity
 from alkstore_core._supervisor.application import lifespan
-from alkstore_core.support.shutdown import cancelled_at
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.service import run_together
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine, Sequence
 
+    from alkstore_core._process.shutdown import Shutdown
     from alkstore_core._supervisor.child import Child
     from alkstore_core._supervisor.settings import Settings
     from alkstore_core.store import Store
-    from alkstore_core.support.shutdown import Shutdown
     from alkstore_core.worker import App
     from alkstore_core.worker._loop.runner import Runner
 

@@ -6,17 +6,17 @@ from typing import TYPE_CHECKING
 
 import click
 
+from alkstore_core._display.states import state_label
 from alkstore_core.cli._errors import Refused
 from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reading import is_selected
 from alkstore_core.headers import is_ref
 from alkstore_core.support.shards import split_id
-from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from alkstore_core import Store
-    from alkstore_core._selection import Selection
+    from alkstore_core._state.selection import Selection
     from alkstore_core.fleet import JobDetails
 
 

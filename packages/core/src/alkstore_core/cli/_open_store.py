@@ -13,7 +13,7 @@ from urllib.parse import unquote
 import click
 
 from alkstore_core import JobSource, Store, open_store
-from alkstore_core._selection import Selection, select
+from alkstore_core._state.selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._task_names import full_name, mention_full_name

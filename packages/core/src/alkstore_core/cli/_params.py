@@ -22,10 +22,10 @@ if TYPE_CHECKING:
     FloatParam = click.ParamType[float]
     IntParam = click.ParamType[int]
     PairParam = click.ParamType[tuple[str, str]]
-    PastParam = click.ParamType["Past"]
+    CutoffParam = click.ParamType["Cutoff"]
 else:
     # `ParamType` is not generic before click 8.4.
-    FloatParam = IntParam = PairParam = PastParam = click.ParamType
+    FloatParam = IntParam = PairParam = CutoffParam = click.ParamType
 
 F = TypeVar("F", bound="Callable[..., Any]")
 
@@ -163,7 +163,7 @@ class Moment(IntParam):
 
 
 @frozen
-class Past:
+class Cutoff:
     """A Unix time or, if `ago` is set, a number of seconds before now."""
 
     seconds: int
@@ -174,20 +174,22 @@ class Past:
         return now - self.seconds if self.ago else self.seconds
 
 
-class PastMoment(PastParam):
+class PastMoment(CutoffParam):
     """A `Moment`, or a duration such as `7d` that means "this long ago"."""
 
     name = "time"
 
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Past:
+    def convert(
+        self, value: Any, param: click.Parameter | None, ctx: click.Context | None
+    ) -> Cutoff:
         """Parse the value. A duration is resolved later, against the store's clock."""
-        if isinstance(value, Past):
+        if isinstance(value, Cutoff):
             return value
         text = str(value)
         if re.fullmatch(r"\d{1,18}[smhd]", text, re.ASCII):
-            return Past(Seconds().convert(text, param, ctx), ago=True)
+            return Cutoff(Seconds().convert(text, param, ctx), ago=True)
         try:
-            return Past(Moment().convert(text, param, ctx), ago=False)
+            return Cutoff(Moment().convert(text, param, ctx), ago=False)
         except click.BadParameter as error:
             self.fail(f"{error.message}, or 7d for seven days ago", param, ctx)
 

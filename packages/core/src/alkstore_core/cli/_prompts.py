@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from alkstore_core._selection import select
+from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.fleet import Fleet, SearchTimeout

@@ -7,8 +7,8 @@ import contextlib
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import StopToken
+from alkstore_core._process.os_signals import StopRequests, on_signals
 from alkstore_core.cli._open_store import run
-from alkstore_core.support.os_signals import StopRequests, on_signals
 
 if TYPE_CHECKING:
     import signal

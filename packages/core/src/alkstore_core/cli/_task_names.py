@@ -6,10 +6,10 @@ import contextlib
 from typing import TYPE_CHECKING
 
 from alkstore_core import NotSupported
-from alkstore_core._records import Records
-from alkstore_core._selection import select
 from alkstore_core._state.deaths import horizon_key
+from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.fleet import Fleet
 from alkstore_core.support.names import split_task_queue, task_queue

@@ -7,8 +7,8 @@ import uuid
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._copy_marker import MARK, read_mark
 from alkstore_core._runtime.transaction import begin
+from alkstore_core._store.copy_marker import MARK, read_marker
 from alkstore_core.copying._finished_jobs import has_finished
 from alkstore_core.copying._keyed_records import has_records
 from alkstore_core.errors import CopyRefused, DatabaseError
@@ -90,7 +90,7 @@ async def check_idle(source: Runtime) -> None:
                 f"a transaction that publishes to the source's stream {stream!r} is still open: "
                 "stop its publishers"
             )
-    if await read_mark(session) is not None:
+    if await read_marker(session) is not None:
         raise CopyRefused(
             "the source is itself the target of an unfinished copy; finish that copy first"
         )

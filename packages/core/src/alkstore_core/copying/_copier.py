@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final, NoReturn
 
-from alkstore_core._copy_marker import MARK, Mark, Marked, read_mark
+from alkstore_core._store.copy_marker import MARK, CopyMarker, TargetWriter, read_marker
 from alkstore_core.copying._checks import check_distinct, check_idle, check_no_scheduler, is_empty
 from alkstore_core.copying._deaths import copy_reports
 from alkstore_core.copying._finished_jobs import FinishedCopier
@@ -88,7 +88,7 @@ class _Copier:
         await self._records.check_supported()
         await self._finished.check_supported()
         census = await take_census(self._source, self._batch, self._on_progress)
-        mark = await read_mark(self._target.session())
+        mark = await read_marker(self._target.session())
         if mark is None and not await is_empty(self._target.session()):
             return _report(census, *await self._verify_finished_copy(census), resumed=True)
         if mark is not None and mark.source != census.digest_of_all:
@@ -96,7 +96,9 @@ class _Copier:
                 "the target holds an unfinished copy of something else, or the source has "
                 "changed since that copy began: start with an empty target"
             )
-        marked = Marked(self._target, mark or Mark(source=census.digest_of_all, last={}, counts={}))
+        marked = TargetWriter(
+            self._target, mark or CopyMarker(source=census.digest_of_all, last={}, counts={})
+        )
         if mark is None:
             await marked.begin(_check_empty)
         for kind in NUMBERED:
@@ -115,7 +117,7 @@ class _Copier:
         await marked.end()
         return _report(census, *counts, resumed=mark is not None)
 
-    async def _copy(self, kind: Numbered, census: Census, marked: Marked) -> None:
+    async def _copy(self, kind: Numbered, census: Census, marked: TargetWriter) -> None:
         done = marked.mark.counts.get(kind, 0)
         last = marked.mark.last.get(kind)
         rows = Rows(self._source, kind, self._batch, None if last is None else (last,))
@@ -135,7 +137,7 @@ class _Copier:
                 total = census.counts[kind]
                 self._on_progress(CopyProgress(step="copying", kind=kind, done=done, total=total))
 
-    async def _put(self, marked: Marked, kind: RecordKind, rows: Named) -> None:
+    async def _put(self, marked: TargetWriter, kind: RecordKind, rows: Named) -> None:
         """Write consumers or schedules to the target.
 
         These rows are keyed by name, so a resumed copy can safely write them again.

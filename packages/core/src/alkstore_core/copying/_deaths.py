@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._records import PAGE
 from alkstore_core._state.deaths import HORIZON_TTL, horizon_key, marker
+from alkstore_core._store.records import PAGE
 from alkstore_core.copying._reader import number_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.headers import REF_HEADER, decode_headers, is_ref

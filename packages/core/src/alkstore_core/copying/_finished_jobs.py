@@ -17,8 +17,8 @@ from alkstore_core.errors import CopyRefused
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
-    from alkstore_core._copy_marker import Marked
     from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.copy_marker import TargetWriter
     from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import FinishedJob, Session
 
@@ -47,7 +47,7 @@ class FinishedCopier:
                 "engine, or delete them from the source"
             )
 
-    async def copy(self, marked: Marked) -> None:
+    async def copy(self, marked: TargetWriter) -> None:
         """Write the jobs that the target lacks, one batch per transaction."""
         done = 0
         async for page in self._pages(self._source):

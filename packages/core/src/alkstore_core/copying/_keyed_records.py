@@ -11,8 +11,8 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PREVIEW_LENGTH, load_previews
 from alkstore_core._state.flows.layout import for_copy
+from alkstore_core._store.records import PREVIEW_LENGTH, load_previews
 from alkstore_core.copying._report import CopyProgress
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused, NotSupported
@@ -22,8 +22,8 @@ from alkstore_core.support.sizes import RECORD_BATCH_BYTES
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable
 
-    from alkstore_core._copy_marker import Marked
     from alkstore_core._runtime.lifecycle import Runtime
+    from alkstore_core._store.copy_marker import TargetWriter
     from alkstore_core.copying._report import OnProgress
     from alkstore_core.spi import RecordPreview, Session, StoredRecord
 
@@ -99,7 +99,7 @@ class RecordCopier:
                     f"cron positions and pause flags: {error}"
                 ) from error
 
-    async def copy(self, marked: Marked) -> None:
+    async def copy(self, marked: TargetWriter) -> None:
         """Write the records that the target lacks, one batch per transaction."""
         scan, done = _as_copied(self._source.session), 0
         while True:

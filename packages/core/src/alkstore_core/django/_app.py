@@ -13,6 +13,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.core.signals import setting_changed
 from django.utils.module_loading import autodiscover_modules
 
+from alkstore_core._attempts.validation import checked_middlewares
 from alkstore_core.django._admin_mail import mailing_in_thread
 from alkstore_core.django._aliases import backend_of, own_aliases
 from alkstore_core.django._connections import (
@@ -33,7 +34,6 @@ from alkstore_core.django._settings import (
 from alkstore_core.django._shards import DjangoShards, in_chosen_shard
 from alkstore_core.django._stores import DjangoSource
 from alkstore_core.django._testing import alias_being_created, empty_on_rollback
-from alkstore_core.support.validation import checked_middlewares
 from alkstore_core.worker import App
 
 if TYPE_CHECKING:

@@ -6,15 +6,15 @@ import contextlib
 import time
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._joined_store import JoinedStore
+from alkstore_core._attempts.decision import describe, ending_of
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.django._backend_hooks import call_around, logging_death_once
 from alkstore_core.django._connections import in_worker
 from alkstore_core.django._results import State, as_json, new_state, to_result, update_state
 from alkstore_core.django._tasks_api import InvalidTask, TaskContext, task_finished, task_started
 from alkstore_core.errors import CodecError, DatabaseError
-from alkstore_core.support.decision import describe, ending_of
 from alkstore_core.tasks._running.undecodable import undecodable
 from alkstore_core.tasks._stores.stores import call_sync
 from alkstore_core.worker import Fail, Outcome, Retry, Snooze, current_job

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Final
 from django.apps import apps
 from django.conf import settings
 
-from alkstore_core._records import record
 from alkstore_core._state import keys
+from alkstore_core._store.records import record
 from alkstore_core.django._tasks_api import (
     InvalidTask,
     Task,
@@ -27,7 +27,7 @@ from alkstore_core.django._tasks_api import (
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
 
 State = dict[str, Any]
 """A result's state: the job's `call`, plus the `TaskResult` fields that attempts have set.

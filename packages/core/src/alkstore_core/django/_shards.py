@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from asgiref.sync import sync_to_async
 from django.db import connections
 
-from alkstore_core._joined_store import is_joined
+from alkstore_core._store.joined import is_joined
 from alkstore_core.django._settings import is_testing, job_aliases, setting
 from alkstore_core.django._stores import alias_of
 from alkstore_core.django._testing import alias_being_created, is_forbidden

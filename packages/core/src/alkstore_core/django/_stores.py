@@ -14,7 +14,7 @@ from django.core.exceptions import ImproperlyConfigured
 from django.db import connections
 from django.utils.connection import ConnectionProxy
 
-from alkstore_core._joined_store import JoinedStore, _HoppingTx, loop_is_running
+from alkstore_core._store.joined import JoinedStore, _HoppingTx, loop_is_running
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, job_aliases, setting
 from alkstore_core.django._tenants import check_tenant, is_tenant_elsewhere, track_connections
 from alkstore_core.errors import InvalidArgument

@@ -23,9 +23,9 @@ from django.db import connections
 from django.db.backends.signals import connection_created
 from django.db.models import Model
 
-from alkstore_core._joined_store import loop_is_running
-from alkstore_core.support.exceptions import Fail
-from alkstore_core.support.job_thread import JOB_THREAD
+from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._attempts.job_thread import JOB_THREAD
+from alkstore_core._store.joined import loop_is_running
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator

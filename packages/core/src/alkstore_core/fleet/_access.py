@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import Records
-from alkstore_core._selection import Selection, select
+from alkstore_core._state.selection import Selection, select
+from alkstore_core._store.records import Records
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.queues import JobSource
 from alkstore_core.store import Store

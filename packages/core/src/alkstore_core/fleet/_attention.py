@@ -9,17 +9,17 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from attrs import frozen
 
-from alkstore_core._records import PAGE, Records
+from alkstore_core._display.formatting import age, some
 from alkstore_core._state import keys
 from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.records import PAGE, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.support.formatting import age, some
 from alkstore_core.support.names import backing_queue
 
 if TYPE_CHECKING:

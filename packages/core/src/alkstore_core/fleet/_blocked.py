@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Literal
 
-from alkstore_core._records import Records
 from alkstore_core._state.exclusion import first_waits
 from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import PLACEHOLDERS
+from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 
 if TYPE_CHECKING:

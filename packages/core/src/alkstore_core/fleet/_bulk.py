@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
 
 from attrs import evolve, frozen
 
-from alkstore_core._finished import as_job
-from alkstore_core._history import ATTEMPT, ERROR
-from alkstore_core._records import PAGE, ref_of
+from alkstore_core._job_records.finished import as_job
+from alkstore_core._job_records.history import ATTEMPT, ERROR
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.status import read_status
+from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._rerun import Reruns
@@ -26,7 +26,7 @@ from alkstore_core.values import Job
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.fleet._access import FleetAccess
     from alkstore_core.fleet._filter import JobFilter
     from alkstore_core.fleet._search import Found

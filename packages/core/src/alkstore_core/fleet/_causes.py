@@ -8,20 +8,20 @@ from typing import TYPE_CHECKING, Final, Literal, NamedTuple
 
 from attrs import frozen
 
-from alkstore_core._records import ref_of
-from alkstore_core._selection import pauses_of
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.limits import Rate, next_start, task_key
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.selection import pauses_of
 from alkstore_core._state.serving import read_servers
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import ref_of
 from alkstore_core.support.names import outbox_behind, split_task_queue
 
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from alkstore_core._records import Records
     from alkstore_core._state.serving import Server
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
 
 NEARLY: Final = 0.8

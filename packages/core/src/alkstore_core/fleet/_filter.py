@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Any, Final, Self, TypeAlias, TypedDict
 
 from attrs import evolve, field, frozen
 
+from alkstore_core._display.states import STATES as WORDS
+from alkstore_core._display.states import SYNONYMS, state_label
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import decode_payload, encode_stored, to_json
@@ -18,8 +20,6 @@ from alkstore_core.support.durations import to_seconds, unix_time
 from alkstore_core.support.names import check_label
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import split_id
-from alkstore_core.support.states import STATES as WORDS
-from alkstore_core.support.states import SYNONYMS, state_label
 from alkstore_core.tasks._api.task import Task
 
 if TYPE_CHECKING:

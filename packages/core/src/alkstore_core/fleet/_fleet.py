@@ -5,9 +5,8 @@ from __future__ import annotations
 import contextlib
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._records import ref_of
-from alkstore_core._schedule_runs import queue_schedule, save_runs
 from alkstore_core._state import keys, status
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.pauses import read_paused, set_paused
@@ -15,6 +14,7 @@ from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
+from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref

@@ -6,7 +6,7 @@ import contextlib
 import json
 from typing import TYPE_CHECKING
 
-from alkstore_core._finished import as_job
+from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
@@ -26,9 +26,9 @@ from alkstore_core.fleet._values import (
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
-    from alkstore_core._selection import Selection
     from alkstore_core._state.last_runs import LastRun
+    from alkstore_core._state.selection import Selection
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob, StoredRecord
     from alkstore_core.tasks._schedules.stored import Schedule
     from alkstore_core.values import Job

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal
 
 from attrs import evolve, frozen
 
-from alkstore_core._records import PAGE, Records, ref_of
+from alkstore_core._display.states import COUNTS, state_label
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import LOCKS, lock_of
 from alkstore_core._state.flows import layout
@@ -23,10 +23,10 @@ from alkstore_core._state.waits import (
     locate_waits,
     read_waits,
 )
+from alkstore_core._store.records import PAGE, Records, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet._causes import CauseKind, Causes
 from alkstore_core.support.names import is_own_worker_id
-from alkstore_core.support.states import COUNTS, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence

@@ -6,11 +6,11 @@ import contextlib
 import re
 from typing import TYPE_CHECKING, Any, Final, cast
 
-from alkstore_core._finished import KEEP_HEADER, NEVER, as_job
-from alkstore_core._records import ref_of
+from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, as_job
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload, encode_stored
 from alkstore_core.support.names import split_task_queue
@@ -21,7 +21,7 @@ from alkstore_core.tasks._enqueuing.sending import RemoteTask
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.tasks._enqueuing.producer import CallOptions
     from alkstore_core.values import Job
 

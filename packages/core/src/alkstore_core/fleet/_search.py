@@ -15,10 +15,10 @@ import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import unquote
 
-from alkstore_core._records import ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import ref_of
 from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._filter import STATES, JobFilter
@@ -37,7 +37,7 @@ from alkstore_core.support.quoting import quoted
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob
     from alkstore_core.values import Job
 

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any, Final, Unpack
 
 from attrs import evolve, fields_dict
 
-from alkstore_core._finished import as_job
-from alkstore_core._records import ref_of
+from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.statistics.failures import attempt_key
+from alkstore_core._store.records import ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._bulk import Action, BulkResult, Plan

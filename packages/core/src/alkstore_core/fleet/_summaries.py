@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import frozen
 
 from alkstore_core._codec import accelerated
-from alkstore_core._keeping import django_call
-from alkstore_core._records import ref_of
+from alkstore_core._job_records.cancellation import django_call
 from alkstore_core._state import keys
 from alkstore_core._state.status import TASK_STATES
+from alkstore_core._store.records import ref_of
 from alkstore_core.errors import CodecError
 from alkstore_core.fleet._filter import readings
 from alkstore_core.payload import decode_payload

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._selection import pauses_of, total
 from alkstore_core._state.pauses import read_paused
+from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.serving import read_servers
 from alkstore_core._state.statistics.history import Totals, read_outcomes
 from alkstore_core._state.statistics.minutes import HOUR, MINUTE
@@ -21,7 +21,7 @@ from alkstore_core.fleet._causes import takers_of
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.values import QueueStats
 
 PERIODS: Final = {"hour": HOUR, "day": DAY}

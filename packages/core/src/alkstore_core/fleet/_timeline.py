@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 
-from alkstore_core._history import ATTEMPT, CRASHED, ERROR, short
+from alkstore_core._job_records.history import ATTEMPT, CRASHED, ERROR, short_error
 from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core.fleet._values import TimelineEvent
@@ -19,8 +19,8 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from alkstore_core._history import History
-    from alkstore_core._records import Records
+    from alkstore_core._job_records.history import History
+    from alkstore_core._store.records import Records
     from alkstore_core.fleet._values import WorkflowDetails
     from alkstore_core.fleet._workflows import JobRun
 
@@ -62,7 +62,7 @@ def _saved_attempts(history: History) -> list[_Attempt]:
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
     # Release 0.3 stores only an attempt's error and end.
     for each in (each for part, each in history.items() if part.startswith(ERROR)):
-        error = short(each["error"]) or ""
+        error = short_error(each["error"]) or ""
         if (each["attempt"], error[:100]) not in known and not _OF_STEP.match(error):
             state = "crashed" if error.startswith(CRASHED) else "failed"
             found.append({**each, "state": state, "to": each["at"], "error": error})
@@ -93,7 +93,12 @@ def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iter
         yield {**claim, "state": "running"}
     elif job.worker_id and (job.state is JobState.PROCESSING or not is_saved):
         if job.state is JobState.DEAD and job.last_error not in {EXHAUSTED, "expired"}:
-            yield {**claim, "state": "failed", "to": job.died_at, "error": short(job.last_error)}
+            yield {
+                **claim,
+                "state": "failed",
+                "to": job.died_at,
+                "error": short_error(job.last_error),
+            }
         else:
             yield {**claim, "state": "crashed", "error": _LOST}
     following = {"attempt": job.attempts + 1, "state": "waiting", "is_next": True}
@@ -135,7 +140,7 @@ def _entry(kind: Any, name: str, state: str, fields: dict[str, Any]) -> Timeline
         started_at=fields.get("from"),
         finished_at=fields.get("to"),
         worker=fields.get("worker"),
-        error=short(fields.get("error")),
+        error=short_error(fields.get("error")),
         branch=fields.get("branch"),
     )
 
@@ -159,7 +164,7 @@ def _checkpoints(
             started_at=step.started_at,
             finished_at=step.finished_at,
             worker=step.worker,
-            error=None if own or step.state == "done" else short(step.error),
+            error=None if own or step.state == "done" else short_error(step.error),
             branch=step.branch,
             winner=step.winner,
         )
@@ -174,6 +179,6 @@ def _checkpoints(
                 started_at=child.started_at,
                 finished_at=child.finished_at,
                 worker=child.worker,
-                error=short(child.error),
+                error=short_error(child.error),
                 ref=child.ref if child.stored else None,
             )

@@ -11,22 +11,28 @@ import json
 from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core._finished import as_job
-from alkstore_core._history import READ, Cut, fields_of, read_history, to_keep
-from alkstore_core._records import PAGE
+from alkstore_core._job_records.finished import as_job
+from alkstore_core._job_records.history import (
+    READ,
+    TruncatedJson,
+    fields_of,
+    history_to_keep,
+    read_history,
+)
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.waits import PLACEHOLDERS, is_placeholder, locate_waits, read_waits
+from alkstore_core._store.records import PAGE
 from alkstore_core.fleet._branches import with_branch_states
 from alkstore_core.fleet._values import ChildJob, WorkflowDetails, WorkflowStep
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
-    from alkstore_core._history import History
-    from alkstore_core._records import Records
+    from alkstore_core._job_records.history import History
     from alkstore_core._state.waits import Located
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob
 
 COUNTED: Final = 1000
@@ -61,7 +67,7 @@ async def read_run(records: Records, ref: str) -> JobRun:
     if kept is not None:
         key = keys.job(ref, "outcome")
         if "result" not in (await read_starts(records, [key], 2000)).get(key, {}):
-            history = to_keep(history)
+            history = history_to_keep(history)
         saved = json.loads(kept.details or "{}").get("timeline", {})
         history |= {part: {**history.get(part, {}), **each} for part, each in saved.items()}
     return JobRun(located, kept, history, now)
@@ -165,7 +171,7 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         kind=head["kind"],
         state=state,
         attempts=tries.get("count", 0) + bool(saved) if calls else None,
-        error=error[1:] + "…" if isinstance(error, Cut) else error,
+        error=error[1:] + "…" if isinstance(error, TruncatedJson) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
         preview=_preview(saved["value"]) if "value" in saved and has_value else None,
         signal=None if signal == head["name"] else signal,
@@ -194,8 +200,8 @@ def _times(parts: _Parts, state: str, *, calls: bool) -> tuple[float | None, flo
 
 
 def _preview(value: object) -> str:
-    text = value if isinstance(value, Cut) else json.dumps(value, ensure_ascii=False)
-    return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, Cut) else text
+    text = value if isinstance(value, TruncatedJson) else json.dumps(value, ensure_ascii=False)
+    return text[:SHOWN] + "…" if len(text) > SHOWN or isinstance(value, TruncatedJson) else text
 
 
 async def _read_children(

@@ -10,6 +10,8 @@ from opentelemetry import context as contexts
 from opentelemetry import trace
 from opentelemetry.trace import Link, SpanKind, Status, StatusCode
 
+from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._attempts.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.otel._attributes import (
     ATTEMPT,
     BUCKETS,
@@ -28,8 +30,6 @@ from alkstore_core.otel._attributes import (
 from alkstore_core.otel._error_guard import Guard, error_text
 from alkstore_core.otel._propagation import creation_context, extracted
 from alkstore_core.otel._workflows import link_runs
-from alkstore_core.support.exceptions import Snooze
-from alkstore_core.support.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
@@ -37,8 +37,8 @@ if TYPE_CHECKING:
     from opentelemetry.metrics import MeterProvider
     from opentelemetry.trace import Span, TracerProvider
 
+    from alkstore_core._attempts.handler_types import CallNext, Middleware
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.support.handler_types import CallNext, Middleware
     from alkstore_core.values import StreamEvent
 
 _FAILED = frozenset({Outcome.RETRIED, Outcome.DEAD})

@@ -5,8 +5,8 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.exceptions import Fail, Retry
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.exceptions import Fail, Retry
 
 if TYPE_CHECKING:
     from types import TracebackType

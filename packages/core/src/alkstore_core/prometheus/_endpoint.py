@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeAlias
 
 from prometheus_client import REGISTRY, CollectorRegistry, generate_latest
 
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.prometheus._reading import read_families
 from alkstore_core.prometheus._scrape import LIMIT, Scraper, render, up, with_shard
 

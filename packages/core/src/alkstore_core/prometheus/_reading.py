@@ -20,7 +20,7 @@ from alkstore_core.tasks._schedules.stored import schedule_in
 if TYPE_CHECKING:
     from prometheus_client.metrics_core import Metric
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.overview import Overview
 
 RECENT_S: Final = 900

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 from prometheus_client import REGISTRY, Counter, Histogram
 
+from alkstore_core._attempts.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.support.names import outbox_behind
-from alkstore_core.support.outcomes import Outcome, attempt_under_way, ending
 from alkstore_core.support.shards import active_shard
 
 if TYPE_CHECKING:
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from prometheus_client import CollectorRegistry
     from prometheus_client.metrics_core import Metric
 
+    from alkstore_core._attempts.handler_types import CallNext
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.support.handler_types import CallNext
     from alkstore_core.values import StreamEvent
 
 BUCKETS: Final = (0.005, 0.025, 0.1, 0.5, 1.0, 5.0, 15.0, 60.0, 300.0, 900.0)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.queues import unwrapped
 from alkstore_core.sql.joining.calls import JoinedCall
 from alkstore_core.sql.joining.owners import Owner, owner_of

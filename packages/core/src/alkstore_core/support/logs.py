@@ -63,7 +63,7 @@ def source(queue: str) -> dict[str, str]:
     return {"queue": queue} if outbox is None else {"outbox": outbox}
 
 
-class Warner:
+class OutageLog:
     """Logs the first failure of a retried call, a reminder every `REMINDER_S`, and its recovery."""
 
     def __init__(
@@ -87,8 +87,3 @@ class Warner:
             self._failures, what = 0, (self._text % (*self._args, "")).rstrip(": ")
             extra = {**self._extra, **event("retry.succeeded", count=count)}
             self._log.info('recovered from "%s" after %d failures', what, count, extra=extra)
-
-
-def warner(log: logging.Logger, extra: dict[str, Any], text: str, *args: object) -> Warner:
-    """Return the `report` function for a `Retrier`, which also tells it about each success."""
-    return Warner(log, extra, text, *args)

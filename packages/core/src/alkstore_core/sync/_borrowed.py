@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._blocking.bridge import Bridge
-from alkstore_core._joined_store import JoinedStore
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.sync._store import SyncStore
 from alkstore_core.tasks._stores.stores import block_on_store
 

@@ -6,9 +6,9 @@ import asyncio
 import contextlib
 from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
+from alkstore_core._process.shutdown import Shutdown, cancelled_at
 from alkstore_core.stop import StopToken
 from alkstore_core.support.native_threads import SPAWN, spawner
-from alkstore_core.support.shutdown import Shutdown, cancelled_at
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

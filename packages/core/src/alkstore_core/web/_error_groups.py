@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator

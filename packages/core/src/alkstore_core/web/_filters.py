@@ -12,8 +12,8 @@ from urllib.parse import quote, urlencode
 
 from attrs import frozen
 
+from alkstore_core._display.formatting import BODY_LIMIT, laid_out
 from alkstore_core.errors import CodecError
-from alkstore_core.support.formatting import BODY_LIMIT, laid_out
 from alkstore_core.support.names import outbox_behind
 
 EXCERPT: Final = 160

@@ -10,9 +10,9 @@ from attrs import frozen
 from starlette.exceptions import HTTPException
 from starlette.requests import ClientDisconnect
 
-from alkstore_core._selection import Selection, select
+from alkstore_core._display.states import QUEUE_FILTERS
+from alkstore_core._state.selection import Selection, select
 from alkstore_core.integers import I64_MAX
-from alkstore_core.support.states import QUEUE_FILTERS
 from alkstore_core.web._filters import kind_and_name, url
 
 if TYPE_CHECKING:

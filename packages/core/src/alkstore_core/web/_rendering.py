@@ -12,10 +12,10 @@ from jinja2 import Environment, PackageLoader, StrictUndefined
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from alkstore_core import __version__
-from alkstore_core._ids import new_id
+from alkstore_core._display.formatting import percent, run_time, since
+from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
+from alkstore_core._job_records.ids import new_id
 from alkstore_core.fleet._reasons import due_time
-from alkstore_core.support.formatting import percent, run_time, since
-from alkstore_core.support.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import Records, record
+from alkstore_core._store.records import Records, record
 
 if TYPE_CHECKING:
     from alkstore_core.store import Store

@@ -5,8 +5,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._app.app import App
 from alkstore_core._app.app_store import AppLock, AsyncAppStore
-from alkstore_core._state.status import AttemptError, TaskStatus
-from alkstore_core.support.exceptions import (
+from alkstore_core._attempts.exceptions import (
     ClaimLost,
     Fail,
     JobInterrupted,
@@ -17,8 +16,9 @@ from alkstore_core.support.exceptions import (
     TaskCancelled,
     TaskFailed,
 )
-from alkstore_core.support.handler_types import CallNext, Handler, Middleware
-from alkstore_core.support.outcomes import Ending, Outcome, ending
+from alkstore_core._attempts.handler_types import CallNext, Handler, Middleware
+from alkstore_core._attempts.outcomes import Ending, Outcome, ending
+from alkstore_core._state.status import AttemptError, TaskStatus
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.task import Task
 from alkstore_core.tasks._definition.definition import TaskOptions

@@ -13,8 +13,8 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 from opentelemetry.trace import StatusCode
 
 from alkstore_core import ManualClock, otel
-from alkstore_core._records import Records
 from alkstore_core._state.flows.notices import FAILED_BRANCHES
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention

@@ -20,9 +20,9 @@ from alkstore_core import (
     StopToken,
     open_store,
 )
-from alkstore_core._records import Records
 from alkstore_core._state.statistics import history
 from alkstore_core._state.statistics.history import Totals
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, OutboxWorker, Snooze, TaskCancelled, Worker, current_job
 from alkstore_core.worker._loop.reporting import reporter

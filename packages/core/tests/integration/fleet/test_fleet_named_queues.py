@@ -13,9 +13,9 @@ from task_rig import SHARED_ENGINES, counts, running
 from waiting import until
 
 from alkstore_core import ManualClock
-from alkstore_core._records import Records
 from alkstore_core._state.statistics import history
 from alkstore_core._state.task_names import DAY, declare_tasks
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview

@@ -10,12 +10,12 @@ import pytest
 from waiting import until
 
 from alkstore_core import InvalidArgument, ManualClock, StopToken, open_store
-from alkstore_core._records import Records, record
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.overview import overview
 from alkstore_core.web import status_app

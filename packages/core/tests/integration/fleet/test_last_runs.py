@@ -9,7 +9,7 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import ManualClock, StopToken
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, Worker, current_job
 from alkstore_mem.testing import drain

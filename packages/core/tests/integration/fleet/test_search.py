@@ -10,8 +10,8 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import EnqueueOpts, InvalidArgument, open_store
-from alkstore_core._finished import finished_job
-from alkstore_core._records import Records
+from alkstore_core._job_records.finished import finished_job
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout, _search
 from alkstore_core.spi import SearchSession
 from alkstore_core.sql.ops import search as search_sql

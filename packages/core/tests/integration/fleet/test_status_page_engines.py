@@ -13,7 +13,7 @@ import pytest
 from old_schemas import old_postgres
 
 from alkstore_core import EnqueueOpts, StopToken, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Session
 from alkstore_core.web import status_app

@@ -9,7 +9,7 @@ from task_rig import counts, reaches, running
 from waiting import until
 
 from alkstore_core import ManualClock, open_store
-from alkstore_core._records import Records, record
+from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, Retry, TaskFailed, current_job

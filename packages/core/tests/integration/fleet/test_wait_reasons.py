@@ -7,8 +7,8 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core._records import Records, record
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._blocked import blocked_ages

@@ -7,8 +7,8 @@ import time
 from click.testing import CliRunner
 
 from alkstore_core import ManualClock, open_store
-from alkstore_core._records import Records
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.sync import SyncFleet, SyncStore
 from alkstore_core.worker import App

@@ -4,8 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 from alkstore_core import open_store
-from alkstore_core._records import Records
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.extensions import Deaths
 from alkstore_core.sync import SyncFleet, SyncStore

@@ -6,7 +6,7 @@ import math
 from types import SimpleNamespace
 
 from alkstore_core import DatabaseError
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ResultUnavailable, TaskCancelled, TaskFailed
 

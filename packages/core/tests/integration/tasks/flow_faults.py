@@ -15,8 +15,8 @@ from collections import Counter
 import pytest
 from flow_world import HOUR, World
 
-from alkstore_core.support.decision import Cause
-from alkstore_core.support.exceptions import ClaimLost, Parked, Suspended
+from alkstore_core._attempts.decision import Cause
+from alkstore_core._attempts.exceptions import ClaimLost, Parked, Suspended
 from alkstore_core.worker import Outcome
 from alkstore_core.worker._tasks.drain import Drain
 from alkstore_core.worker._tasks.workflows import steps

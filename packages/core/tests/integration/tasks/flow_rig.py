@@ -2,7 +2,7 @@
 
 import pytest
 
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import current_job
 from alkstore_mem.testing import drain
 

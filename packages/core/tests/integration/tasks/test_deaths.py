@@ -13,7 +13,7 @@ from task_rig import OnEveryEngine, counts, running
 from waiting import until
 
 from alkstore_core import App, EnqueueOpts, Fail, Retry, current_job
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core.errors import DatabaseError

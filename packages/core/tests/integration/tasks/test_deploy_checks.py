@@ -11,8 +11,8 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core._records import Records, record
 from alkstore_core._state.waits import locate_waits
+from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.deploys import Deploys

@@ -13,7 +13,7 @@ from task_rig import counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, current_job
-from alkstore_core._records import Records, record
+from alkstore_core._store.records import Records, record
 from alkstore_core.worker._tasks.workflows import deploys, versions
 from alkstore_mem.testing import drain
 

@@ -13,8 +13,8 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, CopyRefused, Fail, NotSupported, copy_store, current_job, open_store
-from alkstore_core._finished import as_job, finished_job
-from alkstore_core._records import Records
+from alkstore_core._job_records.finished import as_job, finished_job
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import DeadJob, ResultUnavailable, TaskCancelled
 from alkstore_core.worker._tasks.coordinator import CLEAN_S

@@ -18,7 +18,7 @@ from task_rig import SHARED_ENGINES, url_for
 from waiting import until
 
 from alkstore_core import DatabaseError, ManualClock, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App
 
 FULL = bool(os.environ.get("ALKSTORE_TEST_FULL"))

@@ -13,8 +13,8 @@ from task_rig import running
 from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
-from alkstore_core._records import Records
 from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, ClaimLost, current_job
 from alkstore_postgres._session import JoinedSession
 

@@ -8,7 +8,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, current_job, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._loop.jobs.fairness import divide
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route

@@ -4,8 +4,8 @@ import pytest
 from task_rig import url_for
 
 from alkstore_core import App, InvalidArgument, InvalidName, ManualClock
-from alkstore_core._records import Records, record
 from alkstore_core._state.timetable import Timetable
+from alkstore_core._store.records import Records, record
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.tasks._definition import signature
 from alkstore_core.tasks._schedules.stored import key_of, read_schedules

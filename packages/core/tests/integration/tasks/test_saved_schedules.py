@@ -11,7 +11,7 @@ from task_rig import SHARED_ENGINES, OnEveryEngine, counts, running
 from waiting import until
 
 from alkstore_core import InvalidArgument, InvalidName, ManualClock, copy_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job
 from alkstore_core.worker._tasks.scheduling import firing
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner

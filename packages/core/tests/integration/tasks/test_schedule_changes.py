@@ -8,7 +8,7 @@ import json
 import pytest
 
 from alkstore_core import ManualClock
-from alkstore_core._records import Records, record
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.tasks._definition.definition import Definition
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner

@@ -16,8 +16,8 @@ from alkstore_core import (
     current_job,
     open_store,
 )
-from alkstore_core._records import Records
 from alkstore_core._state import timetable
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker._tasks.scheduling import firing
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner

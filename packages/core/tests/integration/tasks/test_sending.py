@@ -10,8 +10,8 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument, InvalidName
-from alkstore_core._records import Records
 from alkstore_core._state.status import cancel, cancelled_refs
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, ResultUnavailable, TaskCancelled, TaskFailed, current_job
 from alkstore_mem.testing import drain
 

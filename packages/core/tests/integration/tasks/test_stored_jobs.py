@@ -5,7 +5,7 @@ from flow_rig import redrive, stored_job
 from task_rig import OnEveryEngine
 
 from alkstore_core import App, Fail, ManualClock, copy_store, current_job, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import DeadJob
 from alkstore_mem.testing import drain
 

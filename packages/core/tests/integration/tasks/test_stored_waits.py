@@ -13,10 +13,10 @@ from old_schemas import old_postgres, old_sqlite
 from task_rig import OnEveryEngine, counts, running
 
 from alkstore_core import App, Retry, Snooze, current_job, open_store
-from alkstore_core._records import Records, record
 from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._state.flows import audit
 from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import status_app

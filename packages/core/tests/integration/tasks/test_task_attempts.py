@@ -11,7 +11,7 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import App, Retry, current_job
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core._supervisor.process import Report
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core.worker import JobInterrupted, Outcome

@@ -9,7 +9,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import DatabaseError, EnqueueOpts, open_store
-from alkstore_core._records import Records, record
+from alkstore_core._store.records import Records, record
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, Retry, Snooze, TaskFailed, current_job
 
@@ -370,7 +370,7 @@ class TestOutages(OnEveryEngine):
             await asyncio.sleep(0)
             raise DatabaseError("injected")
 
-        monkeypatch.setattr("alkstore_core.support.timers.Backoff.FIRST", 3600)
+        monkeypatch.setattr("alkstore_core._process.timers.Backoff.FIRST", 3600)
         monkeypatch.setattr("alkstore_core.worker._loop.jobs.intake.claim_many", failing)
         await probe.enqueue()
         async with running(app):

@@ -8,8 +8,8 @@ import sys
 import pytest
 from task_rig import OnEveryEngine, reaches, running
 
-from alkstore_core._records import Records
 from alkstore_core._state.task_names import declare_tasks
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App
 
 JOBS = """

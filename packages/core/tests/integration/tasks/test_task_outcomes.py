@@ -9,8 +9,8 @@ from task_rig import OnEveryEngine, counts, running
 from waiting import until
 
 from alkstore_core import Closed, DatabaseError
-from alkstore_core._records import Records, ref_of
-from alkstore_core.support.timers import Backoff
+from alkstore_core._process.timers import Backoff
+from alkstore_core._store.records import Records, ref_of
 from alkstore_core.tasks._refs import waiters
 
 

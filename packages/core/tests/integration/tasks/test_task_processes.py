@@ -14,7 +14,7 @@ from task_rig import SHARED_ENGINES, counts, url_for
 from waiting import until
 
 from alkstore_core import open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.clock import ManualClock
 from alkstore_core.worker import App
 

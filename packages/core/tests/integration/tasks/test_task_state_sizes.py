@@ -9,9 +9,9 @@ import tracemalloc
 import pytest
 
 from alkstore_core import EnqueueOpts, copy_store
-from alkstore_core._records import PREVIEW_LENGTH, Records, new_id, record
 from alkstore_core._state import keys
 from alkstore_core._state.status import cancel, read_outcomes, read_status
+from alkstore_core._store.records import PREVIEW_LENGTH, Records, new_id, record
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.ops import record_pruning

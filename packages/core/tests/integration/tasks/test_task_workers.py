@@ -9,7 +9,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import NotSupported
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.spi import Session
 from alkstore_core.worker import App, current_job
 

@@ -12,7 +12,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import DatabaseError
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker import (
     App,
     ClaimLost,

@@ -11,7 +11,6 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, DatabaseError, Snooze, StopToken, current_job, open_store
-from alkstore_core._records import Records, record
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
     WAITERS_PER_READ,
@@ -20,6 +19,7 @@ from alkstore_core._state.exclusion import (
     parked,
     promote_waiters,
 )
+from alkstore_core._store.records import Records, record
 from alkstore_core._supervisor.activity import Activity
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import run
@@ -344,7 +344,7 @@ async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
             failures.append(1)
             raise DatabaseError("the disk is full")
 
-        monkeypatch.setattr("alkstore_core.support.timers.Backoff.FIRST", 60)
+        monkeypatch.setattr("alkstore_core._process.timers.Backoff.FIRST", 60)
         monkeypatch.setattr(Records(store).reader(), "claim_many", fail)
         async with running(app):
             await until(lambda: failures)

@@ -8,8 +8,8 @@ from flow_rig import engine_independent, leftovers, redrive, settle, slow, store
 from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
-from alkstore_core._records import Records
 from alkstore_core._state.flows import cancelling
+from alkstore_core._store.records import Records
 from alkstore_core.worker import Fail, TaskFailed, current_job
 from alkstore_mem.testing import drain
 

@@ -13,10 +13,10 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import CodecError, DatabaseError
-from alkstore_core._records import Records, record
+from alkstore_core._process.timers import Backoff
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
-from alkstore_core.support.timers import Backoff
 from alkstore_core.worker import Fail, Retry, TaskFailed, current_job
 from alkstore_mem.testing import drain
 

@@ -13,8 +13,8 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import CodecError, InvalidArgument
-from alkstore_core._records import Records
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, Fail, Retry, Snooze, TaskFailed, current_job
 from alkstore_core.worker._tasks.workflows import watcher
 from alkstore_mem import MemStore

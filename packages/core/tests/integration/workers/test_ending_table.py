@@ -12,7 +12,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, QueueOpts, Retry, Snooze, current_job, open_store
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.worker._loop.jobs.completer import commit
 from alkstore_core.worker._loop.jobs.settlements import in_batches, settlement_of
 from alkstore_core.worker._loop.state import Run

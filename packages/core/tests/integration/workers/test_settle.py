@@ -14,14 +14,14 @@ from opentelemetry.sdk.trace.export.in_memory_span_exporter import InMemorySpanE
 from psycopg.types.json import JsonDumper
 
 from alkstore_core import EnqueueOpts, JobState, NotSupported, copy_store, open_store, otel
-from alkstore_core._records import Records, channel, new_id
+from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core._store.records import Records, channel, new_id
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.jobs import JobHandle
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Claim, FollowUp, RecordWrite, Session, Settlement, Topic
 from alkstore_core.sql import JoinedSyncTx
 from alkstore_core.sql.session import SqlSession
-from alkstore_core.support.claims import claim_of
 from alkstore_mem import MemStore
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_sqlite import SqliteOpts, SqliteStore

@@ -20,7 +20,7 @@ from task_rig import running
 
 from alkstore_core import DatabaseError, StopToken, open_store
 from alkstore_core._app.database_wait import VARIABLE, is_unavailable
-from alkstore_core.support import os_signals
+from alkstore_core._process import os_signals
 from alkstore_core.worker import App
 
 COMMAND = [str(Path(sys.executable).with_name("alkstore")), "worker", "jobs:app"]

@@ -21,8 +21,8 @@ import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
 from alkstore_core import QueueOpts, open_store
+from alkstore_core._process.os_signals import DUPLICATE_S
 from alkstore_core.fleet import Fleet
-from alkstore_core.support.os_signals import DUPLICATE_S
 from alkstore_core.worker import App
 
 KILLED = "worker process died: killed by SIGKILL"

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import Factory, define
 
 from alkstore_core import CodecError, DatabaseError, JobHandle
-from alkstore_core.support.decision import RetryPolicy
 from alkstore_core.testing_support import (
     Drain,
     JoinedStore,
+    RetryPolicy,
     error_of,
     loop_is_running,
     parent_of,

@@ -17,8 +17,8 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import APART
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import reason
-from alkstore_core.support.brief import BRIEF
 from alkstore_core.support.current_lease import CURRENT_LEASE
+from alkstore_core.support.short_transaction import SHORT_TRANSACTION
 from alkstore_postgres._connection.closing_pool import ClosingPool, open_for_pool
 from alkstore_postgres._connection.dedicated import (
     DEAD_CLIENT_SETTINGS,
@@ -252,7 +252,11 @@ class Connections:
         """
         if self.own:
             apart = APART.get()
-            (await self._take_own(is_long=not (apart or BRIEF.get()), is_urgent=apart)).put_back()
+            (
+                await self._take_own(
+                    is_long=not (apart or SHORT_TRANSACTION.get()), is_urgent=apart
+                )
+            ).put_back()
             return await self._connect(connect, self.engine)
         engine, pool = self._callers_engine(), self.engine.sync_engine.pool
         deadline = time.monotonic() + self._opts.pool_timeout

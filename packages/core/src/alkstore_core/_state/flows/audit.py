@@ -9,12 +9,12 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.rechecks import CHECK_S
+from alkstore_core._store.records import PAGE, record
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
 
 AUDIT_S: Final = 60
 """Seconds between checks, except during a quick pass."""

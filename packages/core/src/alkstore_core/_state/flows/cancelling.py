@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._keeping import Cancellation
-from alkstore_core._records import PAGE, record, ref_of
+from alkstore_core._job_records.cancellation import Cancellation
+from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._watches import announce_deleted
+from alkstore_core._store.records import PAGE, record, ref_of
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.values import Job
 

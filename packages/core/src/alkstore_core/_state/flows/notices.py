@@ -11,15 +11,15 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Settlement
     from alkstore_core.values import Job
 

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import Factory, define
 
-from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import PAGE, record, ref_of
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
     from alkstore_core.values import Job
 

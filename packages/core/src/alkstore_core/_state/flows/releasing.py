@@ -15,18 +15,18 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import Factory, define
 
-from alkstore_core._records import PAGE, record, ref_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.limits import RECHECK_S, Limiter, Limits
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.waits import end_waits, locate_waits
+from alkstore_core._store.records import PAGE, record, ref_of
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
 
-    from alkstore_core._records import Records
     from alkstore_core._state.flows.rechecks import Progress
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord, Wait
     from alkstore_core.values import Job
 

@@ -5,20 +5,20 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE
+from alkstore_core._job_records.watches import SIGNALLED_AT
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.cancelling import cancel_children
 from alkstore_core._state.flows.releasing import locate
 from alkstore_core._state.limits import RECHECK_S
 from alkstore_core._state.waits import end_waits, locate_waits
-from alkstore_core._watches import SIGNALLED_AT
+from alkstore_core._store.records import PAGE
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
 
-    from alkstore_core._records import Records
     from alkstore_core._state.flows.rechecks import Progress
+    from alkstore_core._store.records import Records
     from alkstore_core.values import Job
 
 FIRST_PROBE: Final = 4

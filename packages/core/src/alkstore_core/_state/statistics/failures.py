@@ -5,14 +5,14 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._history import ATTEMPT, short
-from alkstore_core._records import record, ref_of
+from alkstore_core._job_records.history import ATTEMPT, short_error
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import record, ref_of
 
 if TYPE_CHECKING:
+    from alkstore_core._attempts.decision import Failure
     from alkstore_core.spi import RecordWrite
-    from alkstore_core.support.decision import Failure
     from alkstore_core.values import Job
 
 KEPT_ERRORS: Final = 25
@@ -55,4 +55,4 @@ def attempt_record(
     ref, end = ref_of(job), "-start" if state == "waiting" else ""
     key = attempt_key(job) + end
     value = {"attempt": job.attempts, "state": state, "from": span[0], "to": span[1]}
-    return record(key, {**value, "worker": job.worker_id, "error": short(error)}, ttl, ref)
+    return record(key, {**value, "worker": job.worker_id, "error": short_error(error)}, ttl, ref)

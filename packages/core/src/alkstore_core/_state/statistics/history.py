@@ -14,13 +14,13 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
-from alkstore_core._records import PAGE, record, segment
 from alkstore_core._state.statistics.minutes import HOUR, KEEP_S, Minutes, minute_of
+from alkstore_core._store.records import PAGE, record, segment
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import record
+from alkstore_core._store.records import record
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 MINUTE: Final = 60

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define, setters
 
-from alkstore_core._records import record
 from alkstore_core._state.statistics.minutes import (
     HOUR,
     KEEP_S,
@@ -23,11 +22,12 @@ from alkstore_core._state.statistics.minutes import (
     Minutes,
     minute_of,
 )
+from alkstore_core._store.records import record
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 _BOUNDS: Final = tuple(0.0001 * 1.1**bucket for bucket in range(240))

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 import click
 
-from alkstore_core._records import Records
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
@@ -15,7 +15,7 @@ from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import (
     LIMIT,
     OFFSET,
-    Past,
+    Cutoff,
     PastMoment,
     json_option,
     outbox_option,
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
 
     from alkstore_core import Job, JobSource, Store
-    from alkstore_core._selection import Selection
+    from alkstore_core._state.selection import Selection
 
 _PAGE = 1000
 
@@ -115,7 +115,7 @@ def redrive(
 @json_option
 @url_option
 def purge(
-    queue: str, url: str | None, before: Past | None, *, outbox: bool, yes: bool, as_json: bool
+    queue: str, url: str | None, before: Cutoff | None, *, outbox: bool, yes: bool, as_json: bool
 ) -> None:
     """Delete dead jobs permanently."""
     run(_purge(url, queue, before, outbox=outbox, yes=yes, as_json=as_json))
@@ -199,7 +199,7 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
 
 
 async def _purge(
-    url: str | None, name: str, cutoff: Past | None, *, outbox: bool, yes: bool, as_json: bool
+    url: str | None, name: str, cutoff: Cutoff | None, *, outbox: bool, yes: bool, as_json: bool
 ) -> None:
     async with opened(url) as store:
         now = await store.now()

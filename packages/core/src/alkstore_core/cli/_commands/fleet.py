@@ -8,7 +8,8 @@ import attrs
 import click
 from rich.text import Text
 
-from alkstore_core._selection import select
+from alkstore_core._display.states import state_label
+from alkstore_core._state.selection import select
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
@@ -21,7 +22,6 @@ from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import outbox_behind
-from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -11,7 +11,9 @@ from rich.table import Table
 from rich.text import Text
 
 from alkstore_core import JobState
-from alkstore_core._records import ref_of
+from alkstore_core._display.formatting import since
+from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
+from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, task_job
 from alkstore_core.cli._open_store import opened, run, selected, source_of
@@ -40,14 +42,12 @@ from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import abridged
 from alkstore_core.fleet._reasons import due_time, explain
-from alkstore_core.support.formatting import since
-from alkstore_core.support.states import COUNTS, QUEUE_FILTERS, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core import Job, JobSource
-    from alkstore_core._selection import Selection
+    from alkstore_core._state.selection import Selection
     from alkstore_core.fleet import JobDetails, WorkflowDetails
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.fleet._values import TimelineEvent

@@ -10,6 +10,7 @@ import attrs
 import click
 
 from alkstore_core import NotSupported, ScheduleOpts
+from alkstore_core._display.states import state_label
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._commands.enqueue import destination
 from alkstore_core.cli._errors import Refused, say
@@ -30,7 +31,6 @@ from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
-from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

@@ -11,8 +11,9 @@ import attrs
 import click
 
 from alkstore_core import InvalidArgument
-from alkstore_core._records import Records
+from alkstore_core._display.states import state_label
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id
 from alkstore_core.cli._open_store import opened, run
@@ -25,7 +26,6 @@ from alkstore_core.cli._target import mention_shards, ref_id
 from alkstore_core.cli._task_names import full_name
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Plan
-from alkstore_core.support.states import state_label
 
 if TYPE_CHECKING:
     from collections.abc import Sequence

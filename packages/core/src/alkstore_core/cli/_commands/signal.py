@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core import InvalidArgument
-from alkstore_core._records import ref_of
+from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._input import stdin_payload
 from alkstore_core.cli._job_ids import job_id, job_number

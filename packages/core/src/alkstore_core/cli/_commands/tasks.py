@@ -8,6 +8,7 @@ import attrs
 import click
 from rich.text import Text
 
+from alkstore_core._display.formatting import percent, run_time
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import json_option, url_option
@@ -17,7 +18,6 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, arrange
-from alkstore_core.support.formatting import percent, run_time
 
 if TYPE_CHECKING:
     from alkstore_core.fleet import TaskSummary

@@ -19,6 +19,8 @@ from click.core import ParameterSource
 from alkstore_core import AlkstoreError, open_store
 from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
 from alkstore_core._app.shard_runner import ShardRunner, app_runners
+from alkstore_core._process.os_signals import ENDS
+from alkstore_core._process.shutdown import Shutdown, cancelled_at
 from alkstore_core._supervisor.application import describe, load, log_start
 from alkstore_core._supervisor.serving import run_loop, serve
 from alkstore_core._supervisor.settings import Settings
@@ -28,8 +30,6 @@ from alkstore_core.cli._params import Integer, typed_options, worker_url_option
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._task_names import choose_task
 from alkstore_core.cli._worker_logging import configure_logging
-from alkstore_core.support.os_signals import ENDS
-from alkstore_core.support.shutdown import Shutdown, cancelled_at
 from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, Final
 
 from rich.text import Text
 
+from alkstore_core._display.states import COUNTS
 from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import age, count, rate, until
 from alkstore_core.cli._render.tables import Column, Sheet
-from alkstore_core.support.states import COUNTS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence

@@ -8,7 +8,7 @@ import re
 from typing import Any
 
 from alkstore_core import CodecError, decode_payload
-from alkstore_core.support.formatting import BODY_LIMIT, laid_out
+from alkstore_core._display.formatting import BODY_LIMIT, laid_out
 
 # Match up to the line's last @, because an unescaped password can contain any character.
 _PASSWORD = re.compile(r"(://[^:/@\s]*):.*@")

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
-from alkstore_core._records import ref_of
+from alkstore_core._store.records import ref_of
 from alkstore_core.cli._render.escaping import payload_fields
 from alkstore_core.cli._target import ref_id
 from alkstore_core.fleet._reasons import due_time

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 
 from rich.text import Text
 
-from alkstore_core.support.formatting import age as age  # noqa: PLC0414 - used through this module
-from alkstore_core.support.formatting import some as some  # noqa: PLC0414 - as above
+from alkstore_core._display.formatting import age as age  # noqa: PLC0414 - used through this module
+from alkstore_core._display.formatting import some as some  # noqa: PLC0414 - as above
 
 
 def until(moment: int, now: int) -> str:

@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Any
 
 import attrs
 
+from alkstore_core._display.states import event_label, state_label
 from alkstore_core.cli._render.escaping import lines, shown
 from alkstore_core.cli._render.numbers import age, iso_time, until
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
-from alkstore_core.support.states import event_label, state_label
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 
-from alkstore_core._finished import KEEP_HEADER, NEVER
-from alkstore_core._records import new_id, ref_of
+from alkstore_core._job_records.finished import KEEP_HEADER, NEVER
+from alkstore_core._store.records import new_id, ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.payload import decode_payload, encode_stored

@@ -7,7 +7,7 @@ import functools
 import itertools
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from alkstore_core._records import new_ids
+from alkstore_core._store.records import new_ids
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.shards import DEFAULT, MAIN
 from alkstore_core.tasks._api.calls import Call

@@ -19,9 +19,9 @@ import inspect
 from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import decode_payload
-from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.tasks._definition.annotations import ValueCodec, parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import layers_of, parameters_of
 from alkstore_core.tasks._definition.signature import CALL_KEY, Signature

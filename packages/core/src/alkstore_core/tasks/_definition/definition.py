@@ -6,7 +6,9 @@ from collections.abc import Callable, Iterable  # noqa: TC003 - TaskOptions is i
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Final, TypedDict
 
-from alkstore_core._keeping import Keep
+from alkstore_core._attempts.decision import RetryPolicy
+from alkstore_core._attempts.validation import check_options, checked_middlewares
+from alkstore_core._job_records.cancellation import Retention
 from alkstore_core._policy.backoff import MAX_BACKOFF_S
 from alkstore_core._policy.options import OptionResolver
 from alkstore_core._state import keys
@@ -14,11 +16,9 @@ from alkstore_core._state.limits import Rate, parse_rate
 from alkstore_core._state.timetable import Timetable
 from alkstore_core.errors import InvalidArgument, InvalidName, ReservedName
 from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.support.decision import RetryPolicy
 from alkstore_core.support.durations import check_duration_text, optional_seconds, round_up
 from alkstore_core.support.names import check_name, check_named_queue, task_queue
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.validation import check_options, checked_middlewares
 from alkstore_core.tasks._definition import callables
 from alkstore_core.tasks._definition.decorated import signature_for
 from alkstore_core.tasks._definition.hooks import (
@@ -36,8 +36,8 @@ if TYPE_CHECKING:
     from collections.abc import Collection, Mapping
     from zoneinfo import ZoneInfo
 
+    from alkstore_core._attempts.handler_types import Middleware
     from alkstore_core.jobs import JobHandle
-    from alkstore_core.support.handler_types import Middleware
     from alkstore_core.tasks._definition.signature import Signature
     from alkstore_core.tasks._running.around import Around
 
@@ -156,9 +156,9 @@ class Definition:
             self.signature.check_periodic()
 
     @property
-    def keep(self) -> Keep:
+    def keep(self) -> Retention:
         """How a cancelled job of this task is kept."""
-        return Keep(self.name, self.queue, self.keep_finished, self.hooks.call_of)
+        return Retention(self.name, self.queue, self.keep_finished, self.hooks.call_of)
 
     def engine_queue(self, queue: str | None = None) -> str:
         """Return the stored queue name for this task's jobs in `queue`, usually `TASK@QUEUE`.

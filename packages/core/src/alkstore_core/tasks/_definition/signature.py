@@ -5,9 +5,9 @@ from __future__ import annotations
 from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.payload import decode_payload
-from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.tasks._definition.annotations import parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import parameters_of
 

@@ -6,8 +6,8 @@ import inspect
 import logging
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._records import new_id
 from alkstore_core._state import keys
+from alkstore_core._store.records import new_id
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_headers
 from alkstore_core.support.logs import event

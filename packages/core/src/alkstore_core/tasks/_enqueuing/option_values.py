@@ -10,11 +10,11 @@ import json
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.validation import check_options
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.durations import check_duration_text
 from alkstore_core.support.logs import event
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.validation import check_options
 
 if TYPE_CHECKING:
     from collections.abc import Mapping

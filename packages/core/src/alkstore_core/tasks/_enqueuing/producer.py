@@ -6,19 +6,19 @@ from typing import TYPE_CHECKING, Final, Literal, TypedDict
 
 from attrs import evolve
 
-from alkstore_core._finished import KEEP_HEADER
-from alkstore_core._records import new_id
+from alkstore_core._attempts.validation import check_options
+from alkstore_core._job_records.finished import KEEP_HEADER
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
 from alkstore_core._state.timing import for_clock
 from alkstore_core._state.unique import reserve_key, take_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
+from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_ref
 from alkstore_core.spi import FollowUp, Topic, WaitDelay
 from alkstore_core.support.durations import round_up, to_seconds
-from alkstore_core.support.validation import check_options
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import EnqueueOpts
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from datetime import datetime, timedelta
     from uuid import UUID
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.clock import Clock
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.spi import Session

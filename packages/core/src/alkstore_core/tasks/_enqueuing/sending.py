@@ -13,13 +13,13 @@ import logging
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core._records import PAGE, record, segment
+from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core._state import keys
 from alkstore_core._state.schedule_notices import change_notice
 from alkstore_core._state.task_names import DAY, KEEP_S, TASKS
+from alkstore_core._store.records import PAGE, record, segment
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored, to_json
-from alkstore_core.support.exceptions import InvalidCall
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import check_named_queue
 from alkstore_core.support.quoting import quoted
@@ -28,7 +28,7 @@ from alkstore_core.tasks._definition.definition import Definition
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.hooks import Hooks
     from alkstore_core.tasks._enqueuing.producer import CallOptions
 

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 
 from attrs import field, frozen
 
-from alkstore_core._joined_store import JoinedStore
+from alkstore_core._attempts.exceptions import ResultUnavailable, TaskCancelled, TaskFailed
 from alkstore_core._state.status import (
     TaskStatus,
     cancel,
@@ -15,10 +15,10 @@ from alkstore_core._state.status import (
     read_queue,
     read_status,
 )
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.support.durations import optional_seconds
-from alkstore_core.support.exceptions import ResultUnavailable, TaskCancelled, TaskFailed
 from alkstore_core.support.names import is_queue_of, split_task_queue
 from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
@@ -30,7 +30,7 @@ from alkstore_core.tasks._stores.stores import call, call_sync
 if TYPE_CHECKING:
     from datetime import timedelta
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.catalog import Catalog
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._definition.run_mode import RunMode

@@ -12,17 +12,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
-from alkstore_core._records import PAGE
+from alkstore_core._process.timers import Backoff, Retrier
 from alkstore_core._state import keys
 from alkstore_core._state.status import iter_outcomes
+from alkstore_core._store.records import PAGE
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event, warner
-from alkstore_core.support.timers import Backoff, Retrier
+from alkstore_core.support.logs import OutageLog, event
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Subscription
     from alkstore_core.store import Store
 
@@ -90,7 +90,7 @@ class _Watcher:
 
     async def _listen(self) -> None:
         retrier = Retrier(
-            warner(_log, event("tasks.refused"), "cannot check for results, retrying: %s")
+            OutageLog(_log, event("tasks.refused"), "cannot check for results, retrying: %s")
         )
         after_close = Backoff()
         try:

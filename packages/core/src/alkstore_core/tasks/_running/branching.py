@@ -8,7 +8,7 @@ import inspect
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterable
 from typing import Any, Literal, TypeAlias, TypeVar, overload
 
-from alkstore_core.support.validation import check_flag, check_options
+from alkstore_core._attempts.validation import check_flag, check_options
 from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 A = TypeVar("A")

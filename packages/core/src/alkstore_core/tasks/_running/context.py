@@ -9,8 +9,8 @@ from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._records import new_id
 from alkstore_core._state import keys
+from alkstore_core._store.records import new_id
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.tasks._running import once

@@ -14,15 +14,15 @@ from functools import partial
 from typing import TYPE_CHECKING, Final
 from weakref import WeakKeyDictionary
 
-from alkstore_core._joined_store import JoinedStore
-from alkstore_core._records import record
+from alkstore_core._attempts.exceptions import ClaimLost
 from alkstore_core._state import keys
+from alkstore_core._store.joined import JoinedStore
+from alkstore_core._store.records import record
 from alkstore_core.errors import AlkstoreError, InvalidArgument
-from alkstore_core.support.exceptions import ClaimLost
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session
     from alkstore_core.store import Store
 

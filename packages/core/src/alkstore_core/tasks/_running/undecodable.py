@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core.support.exceptions import Retry, Snooze
+from alkstore_core._attempts.exceptions import Retry, Snooze
 from alkstore_core.support.logs import event
 
 if TYPE_CHECKING:

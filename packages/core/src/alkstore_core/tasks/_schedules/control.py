@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import PAGE, PREVIEW_LENGTH, load_previews, record, ref_of
-from alkstore_core._schedule_runs import save_runs
+from alkstore_core._job_records.schedule_runs import save_runs
 from alkstore_core._state import keys
 from alkstore_core._state.schedule_notices import change_notice
+from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, record, ref_of
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 from alkstore_core.tasks._schedules.stored import (
     Schedule,
@@ -18,7 +18,7 @@ from alkstore_core.tasks._schedules.stored import (
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import record
-from alkstore_core._schedule_runs import LAST
+from alkstore_core._job_records.schedule_runs import LAST
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.schedule_notices import clock_reading
 from alkstore_core._state.timetable import spec_of
+from alkstore_core._store.records import record
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.payload import decode_payload
@@ -28,8 +28,8 @@ from alkstore_core.tasks._schedules.stored import (
 )
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
     from alkstore_core._state.timetable import Timetable
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import CallOptions

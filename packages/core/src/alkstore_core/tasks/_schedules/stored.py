@@ -16,9 +16,9 @@ import json
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from urllib.parse import unquote
 
-from alkstore_core._records import record, segment
 from alkstore_core._state import keys
 from alkstore_core._state.timetable import Timetable, plan, spec_of, timetable_for
+from alkstore_core._store.records import record, segment
 from alkstore_core.support.names import RESERVED_PREFIX, check_name
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
@@ -26,7 +26,7 @@ from alkstore_core.tasks._enqueuing.sending import RemoteTask
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.clock import Clock
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition

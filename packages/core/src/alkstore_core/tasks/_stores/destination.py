@@ -13,7 +13,7 @@ from alkstore_core.tasks._stores import stores
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session
     from alkstore_core.tasks._stores.stores import StoreSource
 

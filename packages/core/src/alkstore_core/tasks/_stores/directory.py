@@ -14,7 +14,7 @@ import weakref
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument
 from alkstore_core.registry import URLS
 from alkstore_core.support.logs import event
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
     from concurrent.futures import Future
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.store import Store
     from alkstore_core.tasks._stores.stores import StoreSource
 

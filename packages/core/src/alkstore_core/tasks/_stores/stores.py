@@ -15,9 +15,9 @@ from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._blocking.calls import Call
 from alkstore_core._blocking.direct import direct_writer
 from alkstore_core._blocking.portal import exclusively
-from alkstore_core._joined_store import JoinedStore, is_joined
-from alkstore_core._records import Records
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.joined import JoinedStore, is_joined
+from alkstore_core._store.records import Records
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.errors import Closed, DatabaseError, InvalidArgument
 from alkstore_core.registry import URLS, open_store
 from alkstore_core.store import Store

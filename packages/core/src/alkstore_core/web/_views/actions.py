@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._records import Records
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._store.records import Records
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._records import Records
+from alkstore_core._store.records import Records
 from alkstore_core.fleet._reasons import WaitReason, explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import MAX_JOBS, error_groups

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._selection import Selection, total
+from alkstore_core._display.states import state_label
+from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import abridged
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.support.states import state_label
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history

@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, Any, Final
 from starlette.datastructures import QueryParams
 from starlette.exceptions import HTTPException
 
-from alkstore_core._records import Records, record, segment
+from alkstore_core._display.states import STATES, SYNONYMS
 from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records, record, segment
 from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._search import TIMEOUT_S, find_kept
-from alkstore_core.support.states import STATES, SYNONYMS
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form

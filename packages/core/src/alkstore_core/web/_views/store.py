@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
-from alkstore_core._records import Records
-from alkstore_core._selection import total
+from alkstore_core._state.selection import total
+from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention

@@ -19,7 +19,7 @@ from alkstore_core.transactions import TxHandle
 from alkstore_core.values import Job, StreamEvent
 
 if TYPE_CHECKING:
-    from alkstore_core.support.handler_types import Handler, Middleware
+    from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core.worker._loop.threads import Threads
 
 T = TypeVar("T")

@@ -11,13 +11,13 @@ import uuid
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.validation import check_options
+from alkstore_core._process.timers import Alarm
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import Closed
 from alkstore_core.stop import StopToken
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.logs import event
-from alkstore_core.support.timers import Alarm
-from alkstore_core.support.validation import check_options
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine

@@ -6,12 +6,12 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING
 
+from alkstore_core._process.shutdown import Shutdown
+from alkstore_core._process.timers import Retrier, until_stopped_or
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import Closed, LeadershipLost
 from alkstore_core.stop import StopToken
-from alkstore_core.support.logs import event, warner
-from alkstore_core.support.shutdown import Shutdown
-from alkstore_core.support.timers import Retrier, until_stopped_or
+from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.worker._loop.runner import ANSWER_S, CLEANUP_S, Runner
 
 if TYPE_CHECKING:
@@ -167,7 +167,7 @@ async def _run_schedules(store: Store, stop: StopToken) -> None:
     store.check()
     loop = asyncio.get_running_loop()
     retrier = Retrier(
-        warner(_log, event("schedules.refused"), "schedules: trying again: %s"),
+        OutageLog(_log, event("schedules.refused"), "schedules: trying again: %s"),
         sleep=lambda seconds: until_stopped_or(stop, asyncio.sleep(seconds)),
     )
     while not stop.stopped:

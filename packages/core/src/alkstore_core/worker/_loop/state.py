@@ -8,9 +8,7 @@ import sys
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import ref_of
-from alkstore_core._schedule_runs import is_task_run, success
-from alkstore_core.support.decision import (
+from alkstore_core._attempts.decision import (
     RETRY_ALL,
     Cause,
     Decision,
@@ -18,17 +16,19 @@ from alkstore_core.support.decision import (
     decide,
     ending_of,
 )
-from alkstore_core.support.outcomes import RELEASED, Outcome
+from alkstore_core._attempts.outcomes import RELEASED, Outcome
+from alkstore_core._job_records.schedule_runs import is_task_run, open_record
+from alkstore_core._store.records import ref_of
 from alkstore_core.support.shards import labelled
 
 if TYPE_CHECKING:
     import asyncio
     from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
+    from alkstore_core._attempts.outcomes import Ending
     from alkstore_core.jobs import JobHandle
     from alkstore_core.queues import JobSource
     from alkstore_core.spi import FollowUp, RecordWrite, Settlement, Topic
-    from alkstore_core.support.outcomes import Ending
     from alkstore_core.values import Job
 
 MARGIN_S: Final = 1.0
@@ -167,7 +167,7 @@ class Executor:
     def with_writes(self, run: Run, decision: Decision, settlement: Settlement) -> Settlement:
         """Add the records to store with an attempt's outcome, such as its result or error."""
         if settlement.action == "ack" and run.is_scheduled:
-            return settlement._replace(deletions=(*settlement.deletions, success(run.job)))
+            return settlement._replace(deletions=(*settlement.deletions, open_record(run.job)))
         return settlement
 
     def interim_records(self, run: Run) -> Sequence[RecordWrite]:

@@ -11,7 +11,7 @@ import threading
 from collections import deque
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core.support.job_thread import JOB_THREAD
+from alkstore_core._attempts.job_thread import JOB_THREAD
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import (
     AROUND_CALL,

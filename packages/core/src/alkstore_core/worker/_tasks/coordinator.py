@@ -7,17 +7,17 @@ import functools
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import Records, ref_of
+from alkstore_core._process.timers import Retrier
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import has_waiters, promote_waiters
 from alkstore_core._state.status import cancel
 from alkstore_core._state.task_names import DAY, declare_tasks
+from alkstore_core._store.records import Records, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event, warner
+from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.shards import labelled
-from alkstore_core.support.timers import Retrier
 from alkstore_core.tasks._enqueuing.sending import publish_options
 from alkstore_core.worker._loop.jobs.deaths import expire_jobs
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
@@ -80,7 +80,7 @@ class Coordinator(Runner):
         """Do nothing: the coordinator runs no job handlers, so there are none to cancel."""
 
     async def _repeat(self, chore: Callable[[], Awaitable[None]]) -> None:
-        report = warner(_log, event("tasks.refused"), "%s failed, retrying: %s", self)
+        report = OutageLog(_log, event("tasks.refused"), "%s failed, retrying: %s", self)
         retrier = Retrier(report, fatal=(NotSupported,))
         while not self._stopping:
             async with retrier:

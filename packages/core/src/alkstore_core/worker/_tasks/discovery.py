@@ -12,14 +12,14 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, channel, record, segment
 from alkstore_core._state.task_names import DAY
+from alkstore_core._store.records import PAGE, channel, record, segment
 from alkstore_core.spi import Fired
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Executor, Route
     from alkstore_core.worker._tasks.routing import Routing

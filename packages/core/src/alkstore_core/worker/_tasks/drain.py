@@ -7,17 +7,17 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._joined_store import JoinedStore
-from alkstore_core._records import PAGE, Records, ref_of
+from alkstore_core._attempts.exceptions import Fail, Parked, Retry, Snooze, Unhandled
+from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._runtime.claim import claim_many
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import promote_waiter
 from alkstore_core._state.waits import has_due_time, is_placeholder, locate_waits, read_waits
+from alkstore_core._store.joined import JoinedStore
+from alkstore_core._store.records import PAGE, Records, ref_of
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
-from alkstore_core.support.exceptions import Fail, Parked, Retry, Snooze, Unhandled
 from alkstore_core.support.logs import Events
-from alkstore_core.support.outcomes import Outcome
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.immediate import ImmediateCompleter
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run

@@ -7,16 +7,16 @@ import logging
 import math
 from typing import TYPE_CHECKING
 
-from alkstore_core.support.decision import SUCCESS, Cause
-from alkstore_core.support.exceptions import ClaimLost, Retry
+from alkstore_core._attempts.decision import SUCCESS, Cause
+from alkstore_core._attempts.exceptions import ClaimLost, Retry
+from alkstore_core._attempts.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
-from alkstore_core.support.outcomes import Attempt, Outcome, attempt_under_way, ends_the_loop
 from alkstore_core.worker._loop.jobs.completer import log_failure
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core.support.decision import Decision
+    from alkstore_core._attempts.decision import Decision
     from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.reporting.activity import Activity

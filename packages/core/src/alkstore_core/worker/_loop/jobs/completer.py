@@ -8,14 +8,14 @@ import logging
 import math
 from typing import TYPE_CHECKING, NamedTuple
 
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._process.timers import Backoff
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Settlement, Topic
 from alkstore_core.spi._claims import has_writes
 from alkstore_core.support.lock_timeouts import timed_out_on_lock
 from alkstore_core.support.logs import job_event
-from alkstore_core.support.outcomes import Outcome
-from alkstore_core.support.timers import Backoff
 from alkstore_core.worker._loop.jobs.deaths import (
     has_records,
     log_death,
@@ -27,9 +27,9 @@ from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._attempts.decision import Decision
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
-    from alkstore_core.support.decision import Decision
     from alkstore_core.support.logs import Events
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Run

@@ -13,10 +13,10 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, ref_of
-from alkstore_core._schedule_runs import ending, save_endings
+from alkstore_core._job_records.schedule_runs import end_record, save_endings
 from alkstore_core._state.deaths import MARKERS, PLAIN_TTL, Horizons, marker
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
@@ -26,7 +26,7 @@ from alkstore_core.support.shards import active_shard, labelled, public_id
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Settlement
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Executor, Route, Run
@@ -46,7 +46,7 @@ def with_report(run: Run, settlement: Settlement) -> Settlement:
     alerts = run.route.executor.alerts(run.job, settlement.error or "")
     records = (*settlement.records, _marker(run.job))
     if run.is_scheduled:
-        records = (ending(run.job, state="failed", error=settlement.error), *records)
+        records = (end_record(run.job, state="failed", error=settlement.error), *records)
     return settlement._replace(records=records, jobs=(*settlement.jobs, *alerts))
 
 

@@ -8,15 +8,15 @@ import math
 import operator
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.decision import Cause
+from alkstore_core._process.timers import Alarm
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.queues import CHUNK
-from alkstore_core.support.decision import Cause
-from alkstore_core.support.timers import Alarm
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.jobs import JobHandle
     from alkstore_core.support.logs import Events
     from alkstore_core.worker._loop.state import Run

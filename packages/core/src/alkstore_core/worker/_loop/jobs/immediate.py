@@ -10,8 +10,8 @@ from alkstore_core.worker._loop.jobs.completer import Completer
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core._records import Records
-    from alkstore_core.support.decision import Decision
+    from alkstore_core._attempts.decision import Decision
+    from alkstore_core._store.records import Records
     from alkstore_core.worker._loop.jobs.completer import Committed
     from alkstore_core.worker._loop.state import Run
 

@@ -7,12 +7,12 @@ import logging
 from collections import Counter
 from typing import TYPE_CHECKING
 
+from alkstore_core._process.timers import Backoff
 from alkstore_core._runtime.claim import claim_many
 from alkstore_core.errors import DatabaseError
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
 from alkstore_core.support.logs import LOOP_LOGGER, job_event, source
-from alkstore_core.support.timers import Backoff
 from alkstore_core.worker._loop.jobs.fairness import divide
 from alkstore_core.worker._loop.state import Route, Run
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core.support.timers import Alarm
+    from alkstore_core._process.timers import Alarm
     from alkstore_core.worker._loop.jobs.slots import Slots
 
 LINGER_S: Final = 0.001

@@ -7,11 +7,11 @@ import contextvars
 import logging
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._records import Records
+from alkstore_core._attempts.decision import Cause
 from alkstore_core._state.deaths import Horizons
 from alkstore_core._state.keys import digest
+from alkstore_core._store.records import Records
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
-from alkstore_core.support.decision import Cause
 from alkstore_core.support.logs import LOOP_LOGGER, Events
 from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import KeepingClaim, Settlement
-from alkstore_core.support.outcomes import Outcome
 from alkstore_core.worker._loop.jobs.suspects import cleared_error, was_interrupted
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from alkstore_core._attempts.decision import Decision
     from alkstore_core.spi._claims import Action
-    from alkstore_core.support.decision import Decision
     from alkstore_core.worker._loop.state import Run
 
 BATCH_BYTES: Final = 4 * 2**20

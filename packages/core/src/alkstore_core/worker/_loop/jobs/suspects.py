@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._history import CRASHED as CRASHED  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.history import CRASHED as CRASHED  # noqa: PLC0414 - used through this module
 
 if TYPE_CHECKING:
     from alkstore_core.values import Job

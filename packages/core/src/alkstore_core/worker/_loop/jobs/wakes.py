@@ -7,8 +7,8 @@ import logging
 import math
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._process.timers import Backoff, Retrier
 from alkstore_core.support.logs import LOOP_LOGGER
-from alkstore_core.support.timers import Backoff, Retrier
 from alkstore_core.worker._loop.runner import wakes_ended
 
 if TYPE_CHECKING:

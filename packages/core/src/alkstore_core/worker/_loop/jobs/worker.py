@@ -5,16 +5,16 @@ from __future__ import annotations
 import operator
 from typing import TYPE_CHECKING
 
-from alkstore_core.jobs import JobHandle
-from alkstore_core.support.durations import optional_seconds
-from alkstore_core.support.logs import source
-from alkstore_core.support.validation import (
+from alkstore_core._attempts.validation import (
     check_flag,
     check_options,
     check_outbox,
     check_queue,
     checked_middlewares,
 )
+from alkstore_core.jobs import JobHandle
+from alkstore_core.support.durations import optional_seconds
+from alkstore_core.support.logs import source
 from alkstore_core.values import Job
 from alkstore_core.worker._loop.handlers import Callee, wrapped
 from alkstore_core.worker._loop.jobs.loop import Loop
@@ -25,10 +25,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import timedelta
 
+    from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core.outboxes import Outbox
     from alkstore_core.queues import JobSource
     from alkstore_core.store import Store
-    from alkstore_core.support.handler_types import Handler, Middleware
 
 
 class Worker(Loop):

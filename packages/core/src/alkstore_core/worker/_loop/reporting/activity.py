@@ -8,17 +8,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
 
+from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._state.statistics.failures import KEEP_S, attempt_record, failure_record
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core.support.names import is_queue_of
-from alkstore_core.support.outcomes import Outcome
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterable
 
+    from alkstore_core._attempts.decision import Decision
     from alkstore_core.spi import RecordWrite
-    from alkstore_core.support.decision import Decision
     from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Executor, Route, Run
 

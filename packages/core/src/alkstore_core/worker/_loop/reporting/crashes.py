@@ -8,10 +8,10 @@ import platform
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from alkstore_core._records import Records, new_id
 from alkstore_core._state.statistics.history import Totals, contribution
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
+from alkstore_core._store.records import Records, new_id
 from alkstore_core.errors import NotSupported
 
 if TYPE_CHECKING:

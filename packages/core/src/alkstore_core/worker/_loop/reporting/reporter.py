@@ -16,18 +16,18 @@ import platform
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import PAGE, Records, new_id, record
-from alkstore_core._requests import SCHEDULES
+from alkstore_core._process.timers import Retrier
 from alkstore_core._state.pauses import PAUSE_CHANNEL, read_paused
 from alkstore_core._state.statistics import history, run_times
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.statistics.minutes import MINUTE, OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import LEFT_CHANNEL, WORKERS
+from alkstore_core._store.records import PAGE, Records, new_id, record
+from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event, warner
-from alkstore_core.support.timers import Retrier
+from alkstore_core.support.logs import OutageLog, event
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -127,7 +127,7 @@ class Reporter:
     def _start(self, step: Callable[[], Awaitable[None]], action: str) -> None:
         async def repeat() -> None:
             # Retry any error, because reporting must not stop a worker.
-            report = warner(_log, event("fleet.refused"), "cannot %s, retrying: %s", action)
+            report = OutageLog(_log, event("fleet.refused"), "cannot %s, retrying: %s", action)
             retrier = Retrier(report, errors=Exception, fatal=(Closed,))
             with contextlib.suppress(Closed):
                 while self.workers:

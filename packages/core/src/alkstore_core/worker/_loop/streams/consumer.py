@@ -8,14 +8,8 @@ import functools
 import logging
 from typing import TYPE_CHECKING, Final, Literal
 
-from alkstore_core.errors import Closed, CodecError, NotSupported
-from alkstore_core.stop import StopToken
-from alkstore_core.support.current_lease import CURRENT_LEASE
-from alkstore_core.support.durations import whole_seconds
-from alkstore_core.support.exceptions import ClaimLost, Fail, PoisonedEvent, Retry
-from alkstore_core.support.logs import Events, warner
-from alkstore_core.support.names import check_label
-from alkstore_core.support.outcomes import (
+from alkstore_core._attempts.exceptions import ClaimLost, Fail, PoisonedEvent, Retry
+from alkstore_core._attempts.outcomes import (
     ACKED,
     LOST,
     RELEASED,
@@ -25,9 +19,15 @@ from alkstore_core.support.outcomes import (
     attempt_under_way,
     ends_the_loop,
 )
+from alkstore_core._attempts.validation import check_options, check_stream
+from alkstore_core._process.timers import Backoff, Retrier, until_stopped_or
+from alkstore_core.errors import Closed, CodecError, NotSupported
+from alkstore_core.stop import StopToken
+from alkstore_core.support.current_lease import CURRENT_LEASE
+from alkstore_core.support.durations import whole_seconds
+from alkstore_core.support.logs import Events, OutageLog
+from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled
-from alkstore_core.support.timers import Backoff, Retrier, until_stopped_or
-from alkstore_core.support.validation import check_options, check_stream
 from alkstore_core.worker._loop.handlers import is_cancelled
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
 from alkstore_core.worker._loop.streams.dispatch import EventCalls
@@ -40,10 +40,10 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
     from datetime import timedelta
 
+    from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core._runtime.checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
-    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.values import StreamEvent
 
 _log = logging.getLogger("alkstore_core.worker._streams.consumer")
@@ -214,7 +214,7 @@ class Consumer(Runner):
     async def _listen(self) -> None:
         """Wake this consumer when another one releases the lock."""
         text = "%s: cannot listen for new events, retrying: %s"
-        report = warner(_log, self._event("wakes.refused"), text, self._label)
+        report = OutageLog(_log, self._event("wakes.refused"), text, self._label)
         retrier = Retrier(report, fatal=(NotSupported,))
         # If the engine has no notifications, `_work` still polls the lock.
         with contextlib.suppress(NotSupported):
@@ -227,7 +227,7 @@ class Consumer(Runner):
 
     def _retrier(self, extra: dict[str, object], problem: str) -> Retrier:
         text = f"%s: {problem}, retrying: %s"
-        return Retrier(warner(_log, extra, text, self._label), sleep=self._pause)
+        return Retrier(OutageLog(_log, extra, text, self._label), sleep=self._pause)
 
     async def _pause(self, seconds: float) -> None:
         # Sleep instead of waiting on `_alarm`. Releasing our own lease sends a notification that

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core.support.validation import checked_middlewares
+from alkstore_core._attempts.validation import checked_middlewares
 from alkstore_core.transactions import TxHandle
 from alkstore_core.values import StreamEvent
 from alkstore_core.worker._loop.handlers import Callee, wrapped
@@ -12,10 +12,10 @@ from alkstore_core.worker._loop.handlers import Callee, wrapped
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
+    from alkstore_core._attempts.handler_types import Handler, Middleware
     from alkstore_core._runtime.checkpoint import Checkpoint
     from alkstore_core.store import Store
     from alkstore_core.streams import StreamHandle
-    from alkstore_core.support.handler_types import Handler, Middleware
     from alkstore_core.worker._loop.threads import Threads
 
 

@@ -8,10 +8,10 @@ import logging
 import math
 from typing import TYPE_CHECKING
 
+from alkstore_core._process.timers import Retrier
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.support.current_lease import LeaseId
-from alkstore_core.support.logs import event, warner
-from alkstore_core.support.timers import Retrier
+from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.worker._loop.runner import own_id
 from alkstore_core.worker._loop.state import MARGIN_S
 
@@ -98,7 +98,7 @@ class Lease:
 
     async def _renew_in_time(self, lock: Lock) -> bool:
         text = "lock %r could not be renewed, trying again: %s"
-        report = warner(_log, event("lock.refused", lock=self.name), text, self.name)
+        report = OutageLog(_log, event("lock.refused", lock=self.name), text, self.name)
         return await Retrier(report).call(lambda: self._renew(lock))
 
     async def _renew(self, lock: Lock) -> bool:

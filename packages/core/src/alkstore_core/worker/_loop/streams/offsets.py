@@ -5,8 +5,8 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._process.timers import Alarm
 from alkstore_core.errors import AlkstoreError, DatabaseError
-from alkstore_core.support.timers import Alarm
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.checkpoint import Checkpoint

@@ -16,7 +16,7 @@ from alkstore_core._state.exclusion import promote_waiter
 from alkstore_core.errors import DatabaseError
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
 
 PAUSE_S: Final = 0.5
 """Seconds to pause before blocking on a key's row lock, so other calls can use the connection."""

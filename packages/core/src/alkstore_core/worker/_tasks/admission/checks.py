@@ -8,9 +8,8 @@ import logging
 from collections import Counter
 from typing import TYPE_CHECKING, Final, cast
 
+from alkstore_core._job_records.schedule_runs import RUN_HEADER, replacement_records
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core._records import new_id
-from alkstore_core._schedule_runs import RUN_HEADER, replacement
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
     acquire,
@@ -24,6 +23,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.limits import RECHECK_S, Limiter, Limits, task_key
 from alkstore_core._state.status import is_sent
 from alkstore_core._state.unique import confirm_keys, free_keys
+from alkstore_core._store.records import new_id
 from alkstore_core.errors import Closed, CodecError, DatabaseError, NotSupported
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi import FollowUp, Settlement
@@ -38,7 +38,7 @@ from alkstore_core.worker._tasks.workflows.watcher import Watcher
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.support.logs import Events
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.values import Job
@@ -348,7 +348,7 @@ def _adopted(run: Run) -> Settlement:
         spec = _task_of(run).resolver.resolve(options)
     except CodecError as error:  # The headers would be too large with the added ref header.
         return _dead(run, storable_error(error))
-    records = replacement(job, headers[REF_HEADER]) if is_run else ()
+    records = replacement_records(job, headers[REF_HEADER]) if is_run else ()
     copy = FollowUp(job.queue, job.payload, spec)
     return Settlement(job.queue, claim, "ack", records=records, jobs=(copy,))
 

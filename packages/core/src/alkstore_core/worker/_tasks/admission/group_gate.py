@@ -14,9 +14,9 @@ from alkstore_core._state.waits import held_back
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
     from alkstore_core._state.flows.releasing import ReleasedIds
     from alkstore_core._state.limits import Limits
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Settlement
     from alkstore_core.worker._loop.state import Run
 

@@ -6,12 +6,12 @@ import contextlib
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import Records
+from alkstore_core._attempts.decision import Cause, decide
+from alkstore_core._attempts.exceptions import ClaimLost, Retry, Snooze
 from alkstore_core._state.flows import layout
+from alkstore_core._store.records import Records
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Settlement, WaitDelay
-from alkstore_core.support.decision import Cause, decide
-from alkstore_core.support.exceptions import ClaimLost, Retry, Snooze
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.workflows.deploy_checks import check_in, may_be_check, rewritten

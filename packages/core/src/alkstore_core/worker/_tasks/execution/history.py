@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._history import parsed, to_keep
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._job_records.history import history_to_keep, parse_history
 from alkstore_core._state.statistics.failures import attempt_record
-from alkstore_core.support.outcomes import Outcome
 
 if TYPE_CHECKING:
-    from alkstore_core._history import History
+    from alkstore_core._attempts.decision import Decision
+    from alkstore_core._job_records.history import History
     from alkstore_core.spi import RecordWrite
-    from alkstore_core.support.decision import Decision
     from alkstore_core.worker._loop.state import Run
     from alkstore_core.worker._tasks.execution.attempt import TaskAttempt
     from alkstore_core.worker._tasks.host import Host
@@ -35,5 +35,5 @@ def timeline_of(context: TaskAttempt | None) -> History | None:
         return None
     history = context.history or {}
     if (flow := context.workflow) is not None:
-        history |= parsed({**flow.saved, **flow.deferred, **flow.times}.values())
-    return to_keep(history)
+        history |= parse_history({**flow.saved, **flow.deferred, **flow.times}.values())
+    return history_to_keep(history)

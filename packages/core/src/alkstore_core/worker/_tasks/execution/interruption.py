@@ -14,7 +14,7 @@ import threading
 import time
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core.support.exceptions import JobInterrupted
+from alkstore_core._attempts.exceptions import JobInterrupted
 from alkstore_core.support.native_threads import is_patched
 
 if TYPE_CHECKING:

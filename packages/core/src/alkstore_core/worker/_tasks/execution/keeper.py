@@ -6,7 +6,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._finished import KEEP_HEADER, NEVER, finished_job, plain_finish
+from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, finished_job, plain_finish
 from alkstore_core.errors import NotSupported
 from alkstore_core.spi import KeepingClaim
 from alkstore_core.support.names import split_task_queue
@@ -62,7 +62,7 @@ class Keeper:
         finally:
             run.handle._keeping = None
 
-    def attach(self, run: Run) -> bool:
+    def keep_on_ack(self, run: Run) -> bool:
         """Make a plain acknowledgement keep the job. Return false if that is not possible."""
         if run.size > SMALL or not self._runtime.engine.auto.settles_atomically:
             return False

@@ -6,10 +6,10 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core._records import new_id, record
+from alkstore_core._job_records.schedule_runs import save_runs
 from alkstore_core._runtime.lifecycle import quietly
-from alkstore_core._schedule_runs import save_runs
 from alkstore_core._state import keys
+from alkstore_core._store.records import new_id, record
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.tasks._enqueuing.producer import write_many
 from alkstore_core.tasks._schedules.control import replace
@@ -17,7 +17,7 @@ from alkstore_core.tasks._schedules.control import replace
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.tasks._enqueuing.producer import NewJob
     from alkstore_core.tasks._schedules.stored import Schedule

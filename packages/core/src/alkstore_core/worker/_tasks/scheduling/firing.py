@@ -37,7 +37,7 @@ from alkstore_core.worker._tasks.scheduling.declarations import declared, next_r
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Session, StoredRecord, Subscription
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._enqueuing.producer import NewJob

@@ -8,9 +8,9 @@ import logging
 import math
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import record
-from alkstore_core.support.decision import Cause
-from alkstore_core.support.exceptions import Fail
+from alkstore_core._attempts.decision import Cause
+from alkstore_core._attempts.exceptions import Fail
+from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.branches import MAX_GRACE_S
 from alkstore_core.worker._tasks.workflows.loop_hooks import awaited_by, tracking

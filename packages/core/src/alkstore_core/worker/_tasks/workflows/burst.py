@@ -13,7 +13,7 @@ from alkstore_core.worker._tasks.workflows.watcher import Watcher
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.tasks._definition.definition import Definition
 
 

@@ -9,15 +9,15 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._records import record
 from alkstore_core._state import keys
 from alkstore_core._state.waits import identity
+from alkstore_core._store.records import record
 from alkstore_core.spi import Topic, Wait, WaitEnd
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.values import Job
 

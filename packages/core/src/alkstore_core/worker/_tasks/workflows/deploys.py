@@ -14,23 +14,23 @@ import json
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE, record
+from alkstore_core._process.timers import Retrier
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.task_names import DAY, LEFT_CHANNEL, WORKERS
 from alkstore_core._state.waits import PLACEHOLDERS, locate_waits
+from alkstore_core._store.records import PAGE, record
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event, warner
+from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.names import split_task_queue
-from alkstore_core.support.timers import Retrier
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.tasks._definition.definition import Definition
 
@@ -84,7 +84,9 @@ class Deploys:
     async def run(self) -> None:
         """Resume the jobs in the background, a batch at a time, until cancelled."""
         text = "cannot check for workflows of other code versions now, retrying: %s"
-        retrier = Retrier(warner(_log, event("tasks.refused"), text), fatal=(NotSupported, Closed))
+        retrier = Retrier(
+            OutageLog(_log, event("tasks.refused"), text), fatal=(NotSupported, Closed)
+        )
         fired: Fired | None = None
         with contextlib.suppress(NotSupported, Closed):
             while fired is not Fired.CLOSED:

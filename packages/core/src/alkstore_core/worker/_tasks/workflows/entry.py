@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from alkstore_core._attempts.exceptions import Fail
 from alkstore_core._state.flows.layout import MAX_CHECKPOINTS, MAX_NAME
-from alkstore_core.support.exceptions import Fail
 from alkstore_core.tasks._running.factories import in_atomic_block
 from alkstore_core.worker._tasks.workflows.branches import inside
 

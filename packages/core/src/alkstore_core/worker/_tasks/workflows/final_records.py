@@ -5,18 +5,18 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._records import record
+from alkstore_core._attempts.exceptions import Parked
+from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._state.flows import layout
 from alkstore_core._state.statistics.failures import attempt_record
-from alkstore_core.support.exceptions import Parked
-from alkstore_core.support.outcomes import Outcome
+from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.forks.strands import FORKS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator, Sequence
 
+    from alkstore_core._attempts.decision import Decision
     from alkstore_core.spi import RecordWrite, Settlement
-    from alkstore_core.support.decision import Decision
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 

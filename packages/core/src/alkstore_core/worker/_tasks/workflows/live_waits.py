@@ -8,10 +8,10 @@ import contextvars
 import math
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._joined_store import JoinedStore
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.rechecks import CHECK_S
 from alkstore_core._state.flows.resuming import unfinished
+from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired
 from alkstore_core.tasks._stores import stores
@@ -19,7 +19,7 @@ from alkstore_core.tasks._stores import stores
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Iterable, Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 

@@ -9,7 +9,7 @@ import zlib
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import record
+from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows import timeouts
 
 if TYPE_CHECKING:

@@ -7,11 +7,11 @@ import logging
 import math
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._history import short
-from alkstore_core._records import Records, record
+from alkstore_core._job_records.history import short_error
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import with_failed_branches
 from alkstore_core._state.waits import identity, workflow_reason
+from alkstore_core._store.records import Records, record
 from alkstore_core.spi import WaitDelay
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploys import listing
@@ -92,7 +92,7 @@ class Waits:
         """Log the failures that are not yet `known`, and return what to store of all."""
         stored: dict[str, str | None] = {}
         for name, error in self.failures.items():
-            stored[name] = short(error) if len(stored) < ERRORS else None
+            stored[name] = short_error(error) if len(stored) < ERRORS else None
             if name not in known:
                 _log.warning(
                     "%s: job %d: branch %r has failed, and the job waits for the others: %s",

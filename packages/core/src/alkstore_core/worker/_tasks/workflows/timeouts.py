@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import new_id
+from alkstore_core._store.records import new_id
 from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 if TYPE_CHECKING:

@@ -13,21 +13,21 @@ import logging
 import time
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE
+from alkstore_core._process.timers import Alarm, Retrier
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.audit import OLDER_WORKER, Audit
 from alkstore_core._state.flows.rechecks import CHECK_S, Progress, Rechecks, seconds_until
 from alkstore_core._state.flows.releasing import ReleasedIds, release
 from alkstore_core._state.flows.resuming import resume
+from alkstore_core._store.records import PAGE
 from alkstore_core.errors import DatabaseError
 from alkstore_core.spi import Fired
-from alkstore_core.support.logs import event, warner
-from alkstore_core.support.timers import Alarm, Retrier
+from alkstore_core.support.logs import OutageLog, event
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite, StoredRecord
 
 PLACES_PER_ROUND: Final = 5000
@@ -129,7 +129,7 @@ class Watcher:
     async def run(self, before: Callable[[], Awaitable[None]]) -> None:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
         store, text = self._records.store, "cannot resume workflows and groups now, retrying: %s"
-        retrier = Retrier(warner(_log, event("tasks.refused"), text))
+        retrier = Retrier(OutageLog(_log, event("tasks.refused"), text))
         sweep_at = store.mark()
         while True:
             async with retrier:

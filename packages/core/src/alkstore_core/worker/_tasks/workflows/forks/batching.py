@@ -6,10 +6,10 @@ import asyncio
 import functools
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._records import PAGE
+from alkstore_core._store.records import PAGE
 
 if TYPE_CHECKING:
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 

@@ -7,9 +7,9 @@ import itertools
 import zlib
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core._state.flows.layout import MAX_CHECKPOINTS, check_size
 from alkstore_core.errors import CodecError, InvalidArgument
-from alkstore_core.support.exceptions import Suspended
 from alkstore_core.worker._tasks.workflows import values
 from alkstore_core.worker._tasks.workflows.arguments import fingerprint
 from alkstore_core.worker._tasks.workflows.forks.checkpoints import take_turn

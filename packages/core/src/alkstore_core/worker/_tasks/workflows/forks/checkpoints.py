@@ -7,7 +7,7 @@ import functools
 import zlib
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.support.exceptions import Fail, Snooze, Suspended
+from alkstore_core._attempts.exceptions import Fail, Snooze, Suspended
 from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment

@@ -10,7 +10,7 @@ import types
 import weakref
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core.support.exceptions import Fail, Retry, Snooze
+from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
 from alkstore_core.worker._tasks.workflows.branches import inside
 from alkstore_core.worker._tasks.workflows.forks import whole_branches
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_failure, check_return

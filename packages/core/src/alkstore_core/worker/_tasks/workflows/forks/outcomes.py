@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core.support.exceptions import Snooze
+from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core._records import Records
+    from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.forks.strands import Fork, Strand
 
 

@@ -7,8 +7,8 @@ import math
 import time
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._attempts.exceptions import Fail, Parked, Suspended
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.exceptions import Fail, Parked, Suspended
 from alkstore_core.worker._tasks.workflows.forks import races
 from alkstore_core.worker._tasks.workflows.forks.functions import StrandFunction
 from alkstore_core.worker._tasks.workflows.forks.outcomes import save_outcome

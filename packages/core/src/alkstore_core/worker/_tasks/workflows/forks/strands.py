@@ -10,7 +10,7 @@ import math
 import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from alkstore_core.support.exceptions import Parked, Suspended
+from alkstore_core._attempts.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.branches import Branch
 from alkstore_core.worker._tasks.workflows.forks.batching import Batcher
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay

@@ -10,7 +10,7 @@ from __future__ import annotations
 import heapq
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from alkstore_core._records import record
+from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.forks.replay import Turn
 
 if TYPE_CHECKING:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._history import short
+from alkstore_core._job_records.history import short_error
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.flows import layout
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -76,7 +76,7 @@ async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None
 
 def _encoded(strand: Strand) -> tuple[str | None, dict[str, Any]]:
     error, task = strand.error, strand.workflow.task
-    head = {} if error is None else {"error": short(storable_error(error))}
+    head = {} if error is None else {"error": short_error(storable_error(error))}
     try:
         if error is None:
             text, fields = values.encode_typed(strand.value)
@@ -84,4 +84,4 @@ def _encoded(strand: Strand) -> tuple[str | None, dict[str, Any]]:
             text, fields = values.encode_error(error, task)
         return layout.check_size(text), head | fields
     except (CodecError, InvalidArgument) as problem:
-        return None, head | {"unsaved": short(str(problem))}
+        return None, head | {"unsaved": short_error(str(problem))}

@@ -11,7 +11,7 @@ import time
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from alkstore_core._runtime.lifecycle import Runtime
-from alkstore_core._tx_methods import TxOps
+from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.store import Store
 
 if TYPE_CHECKING:

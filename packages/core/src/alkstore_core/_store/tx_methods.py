@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core import _requests as requests
+from alkstore_core._store import requests
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

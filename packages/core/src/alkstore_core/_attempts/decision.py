@@ -12,14 +12,14 @@ import logging
 import traceback
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
+from alkstore_core._attempts.outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
 from alkstore_core._policy.backoff import MAX_BACKOFF_S, backoff_delay
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import CodecError
 from alkstore_core.integers import check_i64
 from alkstore_core.jobs import EXHAUSTED, FAILED
-from alkstore_core.support.exceptions import Fail, Retry, Snooze
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
-from alkstore_core.support.outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
 
 if TYPE_CHECKING:
     from collections.abc import Callable

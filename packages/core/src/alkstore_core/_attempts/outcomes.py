@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from attrs import frozen
 
+from alkstore_core._attempts.exceptions import Fail, Snooze
 from alkstore_core.errors import CodecError
-from alkstore_core.support.exceptions import Fail, Snooze
 from alkstore_core.support.released_names import released_in
 
 if TYPE_CHECKING:

@@ -6,7 +6,7 @@ import asyncio
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import DatabaseError
-from alkstore_core.support.logs import Warner
+from alkstore_core.support.logs import OutageLog
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -127,7 +127,7 @@ class Retrier(Backoff):
     async def __aexit__(self, _: object, error: BaseException | None, __: object) -> bool:
         if error is None:
             self.reset()
-            if isinstance(self._report, Warner):
+            if isinstance(self._report, OutageLog):
                 self._report.recovered()
         if not isinstance(error, self._errors) or isinstance(error, self._fatal):
             return False

@@ -10,8 +10,8 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._ids import channel, digest, new_id, ref_of
-from alkstore_core._schedule_runs import save_endings
+from alkstore_core._job_records.ids import channel, digest, new_id, ref_of
+from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core.errors import NotSupported
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite, Topic
@@ -19,7 +19,7 @@ from alkstore_core.spi import RecordWrite, Topic
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
 
-    from alkstore_core._keeping import Cancellation
+    from alkstore_core._job_records.cancellation import Cancellation
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
 

@@ -10,11 +10,11 @@ import time
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 from urllib.parse import quote
 
-from alkstore_core._ids import channel as channel  # noqa: PLC0414 - used through this module
-from alkstore_core._ids import new_id as new_id  # noqa: PLC0414 - used through this module
-from alkstore_core._ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.ids import channel as channel  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.ids import new_id as new_id  # noqa: PLC0414 - used through this module
+from alkstore_core._job_records.ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
 from alkstore_core.spi import RecordWrite, Topic
-from alkstore_core.support.brief import BRIEF
+from alkstore_core.support.short_transaction import SHORT_TRANSACTION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
@@ -102,11 +102,11 @@ class Records:
     async def transaction(self) -> AsyncGenerator[Session]:
         """Provide a session whose writes commit together at the end of the block."""
         async with contextlib.AsyncExitStack() as stack:
-            brief = BRIEF.set(True)
+            token = SHORT_TRANSACTION.set(True)
             try:
                 tx = await stack.enter_async_context(self.store.transaction())
             finally:
-                BRIEF.reset(brief)
+                SHORT_TRANSACTION.reset(token)
             yield await stack.enter_async_context(tx._use_session())  # noqa: SLF001
 
     async def get(self, key: str) -> StoredRecord | None:

@@ -11,10 +11,10 @@ import threading
 import time
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
+from alkstore_core._process.os_signals import ENDS, StopRequests, on_signals, pass_to
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import native
-from alkstore_core.support.os_signals import ENDS, StopRequests, on_signals, pass_to
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Generator, Iterable

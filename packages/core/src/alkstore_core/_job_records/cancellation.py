@@ -16,9 +16,9 @@ from urllib.parse import quote
 
 from attrs import frozen
 
-from alkstore_core._finished import KEEP_HEADER, finished_job
-from alkstore_core._history import read_histories
-from alkstore_core._ids import ref_of
+from alkstore_core._job_records.finished import KEEP_HEADER, finished_job
+from alkstore_core._job_records.history import read_histories
+from alkstore_core._job_records.ids import ref_of
 from alkstore_core.errors import CodecError, NotSupported
 from alkstore_core.payload import decode_payload
 from alkstore_core.support.logs import event
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
-class Keep(NamedTuple):
+class Retention(NamedTuple):
     """How a task's job is kept."""
 
     task: str
@@ -49,11 +49,13 @@ class Keep(NamedTuple):
 class Cancellation:
     """Deletes cancelled jobs, and keeps those whose tasks ask for it."""
 
-    _wanted: dict[int, Keep]
+    _wanted: dict[int, Retention]
     _now: float = 0
 
     @classmethod
-    async def prepare(cls, runtime: Runtime, jobs: Sequence[Job], own: Keep | None = None) -> Self:
+    async def prepare(
+        cls, runtime: Runtime, jobs: Sequence[Job], own: Retention | None = None
+    ) -> Self:
         """Decide which jobs to keep. Call this before the transaction that deletes them begins.
 
         `own` describes the jobs' task, if this process has it.
@@ -109,11 +111,11 @@ async def precise_now(runtime: Runtime) -> float:
     return time.time() if runtime.engine.clock is None else runtime.engine.clock.now()
 
 
-def _keep(job: Job, published: dict[str, dict[str, Any]], own: Keep | None) -> Keep:
+def _keep(job: Job, published: dict[str, dict[str, Any]], own: Retention | None) -> Retention:
     task, queue = (job.queue, None) if job.queue in published else split_task_queue(job.queue)
     declared = published.get(task, {})
     if own is None:
-        own = Keep(task, queue or declared.get("queue"), None)
+        own = Retention(task, queue or declared.get("queue"), None)
     elif job.queue != own.task and queue:
         own = own._replace(queue=queue)
     header = (job.headers or {}).get(KEEP_HEADER, "")

@@ -30,7 +30,7 @@ Every engine supports schedules, and a schedule's payload can hold any JSON. Eng
 
 
 @frozen(kw_only=True)
-class Mark:
+class CopyMarker:
     """The progress of an unfinished copy, as stored in the target's marker row.
 
     `source` is the source's digest. For each kind of row, `last` has the last source id that was
@@ -71,7 +71,7 @@ class Mark:
         )
 
 
-async def read_mark(session: Session) -> Mark | None:
+async def read_marker(session: Session) -> CopyMarker | None:
     """Return a database's marker, or `None` if it has none.
 
     Raises:
@@ -81,7 +81,7 @@ async def read_mark(session: Session) -> Mark | None:
     for schedule in await session.list_schedules():
         if schedule.name == MARK:
             try:
-                return structure(schedule.payload, Mark)
+                return structure(schedule.payload, CopyMarker)
             except CodecError as error:
                 raise CopyRefused(
                     f"the mark {MARK!r} of an unfinished copy is from an incompatible release; "
@@ -90,18 +90,18 @@ async def read_mark(session: Session) -> Mark | None:
     return None
 
 
-class Marked:
+class TargetWriter:
     """Writes to a copy's target, and updates the copy's progress marker in the same transaction."""
 
-    def __init__(self, runtime: Runtime, mark: Mark) -> None:
+    def __init__(self, runtime: Runtime, mark: CopyMarker) -> None:
         self._runtime = runtime
-        self.mark: Mark = mark
+        self.mark: CopyMarker = mark
 
     async def begin(self, check: Callable[[Session], Awaitable[None]]) -> None:
         """Create the progress marker, after `check` has confirmed that the target is empty."""
 
         async def put(session: Session) -> None:
-            if await read_mark(session) is not None:
+            if await read_marker(session) is not None:
                 raise CopyRefused(_ANOTHER)
             await check(session)
             await session.load("schedules", [self.mark.record()])

@@ -50,33 +50,33 @@ History = dict[str, dict[str, Any]]
 """The parsed records of one job, by the part of their key that follows the ref."""
 
 
-class Cut(str):
+class TruncatedJson(str):
     """The raw JSON text of a value that was truncated when its record was read."""
 
     __slots__ = ()
 
 
 def fields_of(text: str) -> dict[str, Any]:
-    """Parse a JSON object that may be truncated. A value that is cut off becomes a `Cut`."""
+    """Parse a JSON object that may be truncated. A partial value becomes a `TruncatedJson`."""
     fields: dict[str, Any] = {}
     position = 0
     while key := _KEY.match(text, position):
         try:
             fields[key[1]], position = _DECODER.raw_decode(text, key.end())
         except (ValueError, RecursionError):
-            fields[key[1]] = Cut(text[key.end() :])
+            fields[key[1]] = TruncatedJson(text[key.end() :])
             break
     return fields
 
 
-def short(error: str | None) -> str | None:
-    """Return an error as a timeline shows it. It may be a `Cut`."""
-    if isinstance(error, Cut):
+def short_error(error: str | None) -> str | None:
+    """Return an error as a timeline shows it. It may be a `TruncatedJson`."""
+    if isinstance(error, TruncatedJson):
         return error[1 : ERROR_LENGTH + 1] + "…"
     return error[:ERROR_LENGTH] + "…" if error and len(error) > ERROR_LENGTH else error
 
 
-def parsed(records: Iterable[StoredRecord | RecordWrite]) -> History:
+def parse_history(records: Iterable[StoredRecord | RecordWrite]) -> History:
     """Parse the start of those of a job's records that describe a checkpoint or an attempt."""
     parts = ((each.key.split("/", 2)[2], each.value) for each in records)
     return {
@@ -94,7 +94,7 @@ async def read_history(session: Session, ref: str) -> History:
         while page := await session.scan_previews(prefix, after, _PAGE, READ):
             cut = [each.key for each, size in page if size and _LONG_NAME.match(each.value)]
             longer = await session.get_previews(cut, _READ_NESTED) if cut else ()
-            history |= parsed(each.record for each in (*page, *longer))
+            history |= parse_history(each.record for each in (*page, *longer))
             if len(page) < _PAGE:
                 break
             after = page[-1].record.key
@@ -106,10 +106,10 @@ async def read_histories(session: Session, refs: Sequence[str]) -> dict[str, His
     prefixes = [each for ref in refs for each in _prefixes(ref)]
     found = await session.scan_prefixes(prefixes, 1) if refs else []
     started = {first.key.split("/")[1] for each in found for first in each}
-    return {ref: to_keep(await read_history(session, ref)) for ref in started}
+    return {ref: history_to_keep(await read_history(session, ref)) for ref in started}
 
 
-def to_keep(history: History) -> History:
+def history_to_keep(history: History) -> History:
     """Return a history without values, tracebacks and lists that were too long to read."""
     return {part: _without_values(fields) for part, fields in history.items()}
 
@@ -123,8 +123,8 @@ def _without_values(fields: dict[str, Any]) -> dict[str, Any]:
     if kept.get("kind") == "race" and "raised" in kept:
         kept["value"] = fields.get("value")  # The winner's keyword.
     if "error" in kept:
-        kept["error"] = short(kept["error"])
+        kept["error"] = short_error(kept["error"])
     if isinstance(failed := kept.get("failed"), dict):
         kept["failed"] = {index: outcome[:1] for index, outcome in failed.items()}
-    kept |= {key: True for key, value in kept.items() if isinstance(value, Cut)}
+    kept |= {key: True for key, value in kept.items() if isinstance(value, TruncatedJson)}
     return kept | {"had_value": True} if "value" in fields else kept

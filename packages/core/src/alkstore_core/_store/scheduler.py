@@ -11,13 +11,13 @@ import time
 import uuid
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.interval import parse_every
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._policy.run_times import due_boundaries
-from alkstore_core._requests import SCHEDULES
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import begin, ended_error
-from alkstore_core._schedule_runs import queue_schedule, save_runs
+from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost, NotSupported
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import APART, Fired, Topic
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from alkstore_core.stop import StopToken
     from alkstore_core.values import Schedule
 
-_log = logging.getLogger(__name__)
+_log = logging.getLogger("alkstore_core._scheduler")
 
 LEASE_S: Final = 60
 RENEW_S: Final = LEASE_S // 3

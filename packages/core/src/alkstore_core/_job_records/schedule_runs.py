@@ -16,7 +16,7 @@ import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._ids import digest, new_id, ref_of
+from alkstore_core._job_records.ids import digest, new_id, ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.spi import RecordWrite, Topic
 
@@ -57,19 +57,19 @@ def is_task_run(job: Job) -> bool:
     return SCHEDULED_HEADER in headers or RUN_HEADER in headers
 
 
-def success(job: Job) -> tuple[str, str]:
+def open_record(job: Job) -> tuple[str, str]:
     """Return the key and version of the record to delete when a schedule's job succeeds."""
     return job_keys(ref_of(job) or job.id)[0], _VERSION
 
 
-def ending(job: Job, /, **fields: Any) -> RecordWrite:
+def end_record(job: Job, /, **fields: Any) -> RecordWrite:
     """Build a job's `end` record, from its `state` and `error` or from the `job` replacing it."""
     return RecordWrite(job_keys(ref_of(job) or job.id)[1], json.dumps(fields), _VERSION, _END_TTL)
 
 
-def replacement(job: Job, new: str | int) -> list[RecordWrite]:
+def replacement_records(job: Job, new: str | int) -> list[RecordWrite]:
     """Build the records that make the job with the ref or id `new` continue a job's run."""
-    return [ending(job, job=new), RecordWrite(job_keys(new)[0], "null", _VERSION, _JOB_TTL)]
+    return [end_record(job, job=new), RecordWrite(job_keys(new)[0], "null", _VERSION, _JOB_TTL)]
 
 
 async def is_open(session: Session, job: Job) -> bool:
@@ -85,7 +85,9 @@ async def save_endings(session: Session, jobs: Iterable[Job], state: str) -> Non
     """Store that jobs were `cancelled` or have `failed`, if they are runs of a schedule."""
     runs = [job for job in jobs if await is_open(session, job)]
     if runs:
-        await session.put_records([ending(job, state=state, error=job.last_error) for job in runs])
+        await session.put_records(
+            [end_record(job, state=state, error=job.last_error) for job in runs]
+        )
 
 
 async def cancel_run(session: Session, job: Job) -> bool:
@@ -99,7 +101,7 @@ async def redrive_run(session: Session, job: Job) -> int | None:
     """Redrive a queue schedule's job in a transaction. The new job continues its run."""
     job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
     if job_id is not None:
-        await session.put_records(replacement(job, job_id))
+        await session.put_records(replacement_records(job, job_id))
     return job_id
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextvars import ContextVar
 from typing import Final
 
-BRIEF: Final[ContextVar[bool]] = ContextVar("alkstore_brief", default=False)
+SHORT_TRANSACTION: Final[ContextVar[bool]] = ContextVar("alkstore_short_transaction", default=False)
 """True while a transaction begins that runs no application code, and so ends as soon as a call.
 
 It may use a connection that a pool keeps from the application's transactions.

@@ -1,0 +1,1 @@
+"""What every attempt at a job shares: handler types, options, exceptions and outcomes."""

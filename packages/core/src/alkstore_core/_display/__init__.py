@@ -1,0 +1,1 @@
+"""The words and formats that the command line, the status page and `Fleet` share."""

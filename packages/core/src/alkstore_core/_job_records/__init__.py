@@ -1,0 +1,1 @@
+"""What is stored beside a job, and must follow it when any process cancels or redrives it."""

@@ -1,0 +1,1 @@
+"""The private half of `Store`, its handles and its transactions."""
