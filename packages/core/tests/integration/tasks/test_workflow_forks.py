@@ -14,7 +14,8 @@ from waiting import until
 from alkstore_core import StopToken
 from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
-from alkstore_core.worker._tasks.workflows.forks import scheduler
+from alkstore_core.worker._tasks.workflows.forks import batching, outcomes, scheduler
+from alkstore_core.worker._tasks.workflows.run_state import RunState
 from alkstore_mem.testing import drain
 
 
@@ -446,6 +447,48 @@ class TestRejected(OnEveryEngine):
             await job.map("all", one, [1])
 
         assert "returned before" in await error_of(store, await start(app, flow))
+
+    @pytest.mark.parametrize("keeps_name", [False, True])
+    async def test_a_read_between_steps_after_a_deploy(self, app, store, monkeypatch, keeps_name):
+        """It is not taken for the removal of a checkpoint. An empty step can replace that."""
+        monkeypatch.setattr(outcomes, "version_of", lambda _: "new")
+        paid = []
+
+        async def flow(job):
+            async def one(n):
+                await job.step("check", int)
+                if not await asyncio.sleep(0.001, n in paid):
+                    await job.step("pay", paid.append, n)
+                    await job.sleep("pause", 5)
+                elif keeps_name:
+                    await job.step("pause", int)
+
+            await job.map("all", one, [1])
+
+        ref = await start(app, flow)
+        if keeps_name:
+            assert await ref.result(0) is None
+        else:
+            assert "returned before 'all/0/pause'" in await error_of(store, ref)
+
+    @pytest.mark.parametrize("size", [1, 10_000])
+    async def test_a_turn_is_not_stored_before_its_value(self, app, monkeypatch, size):
+        """That holds for a value that is too large for a batch, and at the end of a batch."""
+        monkeypatch.setattr(batching, "PAGE", 1)
+        stored, remember = [], RunState.remember
+
+        def spy(self, records):
+            stored.extend(records)
+            remember(self, records)
+
+        monkeypatch.setattr(RunState, "remember", spy)
+        await start(
+            app, lambda job: job.map("all", lambda n: job.step("a", str, "x" * n), [size, 1])
+        )
+        turns = [(n, each) for n, each in enumerate(stored) if "/turn-" in each.key]
+        assert len(turns) == 2
+        for n, turn in turns:
+            assert any(each.version in turn.value for each in stored[:n])
 
     async def test_waiting_for_a_failed_sibling(self, app, store, monkeypatch):
         """The job fails instead of hanging, and a redrive resumes it."""

@@ -24,9 +24,9 @@ class Batcher:
         self._lock = asyncio.Lock()
         self._pending: dict[str, RecordWrite] = {}
 
-    def queue(self, write: RecordWrite) -> None:
-        """Put a record into the next batch. The caller must still `add` it."""
-        self._pending[write.key] = write
+    def queue(self, *writes: RecordWrite) -> None:
+        """Put records into the next batches, in order. The caller must still `add` each."""
+        self._pending.update((write.key, write) for write in writes)
 
     async def add(self, point: Checkpoint, write: RecordWrite) -> bool:
         """Create a record. Return false if it may not have been stored, or another has its key."""

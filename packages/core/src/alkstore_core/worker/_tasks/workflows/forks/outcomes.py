@@ -56,12 +56,12 @@ def check_return(strand: Strand, *, has_awaited: bool) -> None:
     point = strand.fork.point
     if strand.is_behind() and not strand.is_stopped:
         version = (point.get("items") or {}).get("version")
-        is_same_code = version == version_of(strand.workflow.task.function)
-        # A deploy may remove checkpoints, but hardly all of them while it keeps another `await`.
-        if is_same_code or (has_awaited and strand.point is point):
+        # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
+        if has_awaited or version == version_of(strand.workflow.task.function):
             point.fail(
-                f"branch {strand.key!r} returned before the checkpoints that an earlier run had "
-                "reached; read what it decides on in a step"
+                f"branch {strand.key!r} returned before {strand.board.replay.last(strand.name)!r}, "
+                "which an earlier run had reached; read what it decides on in a step, or if a "
+                "deploy has removed that checkpoint, keep an empty step with its name"
             )
 
 

@@ -67,7 +67,11 @@ class Replay:
 
     def is_behind(self, branch: str) -> bool:
         """Return whether a branch has yet to enter the last checkpoint that it has saved."""
-        return branch in self._latest and self._latest[branch][2] not in self._entered
+        return branch in self._latest and self.last(branch) not in self._entered
+
+    def last(self, branch: str) -> str:
+        """Return the name of the last checkpoint that a branch has saved."""
+        return self._latest[branch][2]
 
     def unreached_step(self, branch: str) -> str | None:
         """Return a step that a branch has saved, and has not got to in this run."""

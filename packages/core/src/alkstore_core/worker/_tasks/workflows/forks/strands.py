@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.branches import Branch
-from alkstore_core.worker._tasks.workflows.forks.batching import Batcher
+from alkstore_core.worker._tasks.workflows.forks.batching import MAX_LENGTH, Batcher
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
 from alkstore_core.worker._tasks.workflows.forks.turns import Turns
 from alkstore_core.worker._tasks.workflows.live_waits import LiveWaits
@@ -187,10 +187,13 @@ class Strand(Branch):
     async def save_turn(self, token: str, outcome: RecordWrite, moment: Moment) -> None:
         """Store a new turn, in one batch with the record of its outcome unless that exists."""
         point, board = self.point, self.board
+        # A turn that is stored before its outcome could take effect after later ones have.
+        if len(outcome.value) > MAX_LENGTH:
+            await point.decide(outcome)
         saved = self.workflow.saved.get(outcome.key)
         turn = board.turns.reserve(point, token, (saved or outcome).version, moment)
-        board.batcher.queue(turn)
         if saved is None:
+            board.batcher.queue(outcome, turn)
             await point.decide(outcome)
         await point.decide(turn)
 
