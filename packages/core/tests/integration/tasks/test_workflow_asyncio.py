@@ -95,6 +95,24 @@ class TestOrder(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) == "late"
 
+    async def test_a_replay_does_not_end_a_sleep_that_lost(self, app):
+        """I/O has beaten the sleep while a step was running."""
+
+        async def flow(job):
+            loop, decided = asyncio.get_running_loop(), asyncio.Event()
+            work = asyncio.create_task(job.step("work", decided.wait))
+            timer, answer = asyncio.create_task(asyncio.sleep(1)), loop.create_future()
+            loop.call_later(0.05, answer.set_result, None)
+            await asyncio.wait([answer, timer], return_when=asyncio.FIRST_COMPLETED)
+            has_answer = answer.done()
+            timer.cancel()
+            decided.set()
+            await work
+            await job.sleep("pause", 5)
+            return has_answer
+
+        assert await (await start(app, flow)).result(0) is True
+
     async def test_a_cancelled_sleep_stays_cancelled(self, app, monkeypatch):
         """It has lost before any other turn, and does not win once its time has passed."""
         monkeypatch.setattr(branches, "GRACE_S", 30)

@@ -130,6 +130,7 @@ class AsyncioRun:
                 f"it waits after an asyncio timeout around {workflow.timed_out}, which a later run "
                 "would not repeat; use job.using(timeout=...), or job.race with job.sleep"
             )
+        self.sequencer.races.limit_wait(points[0])
         for point in points:
             if point.kind not in {"step", "transaction"}:
                 # A busy parent's timeout probably limits its own I/O, so first give that time.

@@ -147,7 +147,7 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
                 handle = schedule(*given, **options)
                 # uvloop returns a plain handle for a delay of less than a millisecond.
                 due = handle.when() if hasattr(handle, "when") else 0
-                tracked.add_sleep(given[2], due, functools.partial(given[1], *given[2:]))
+                tracked.add_sleep(given[2], due, functools.partial(_run_early, handle, *given[1:]))
                 return handle
         if module not in _TIMEOUTS:
             return schedule(*given, **options)
@@ -161,6 +161,12 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
         return timeout.handle
 
     return note
+
+
+def _run_early(handle: asyncio.Handle, callback: Any, future: Any, *args: Any) -> None:
+    handle.cancel()
+    if not future.done():
+        callback(future, *args)
 
 
 def _ring(branches: Branches | None, timeout: Timeout) -> None:

@@ -12,7 +12,7 @@ from alkstore_core._store.records import new_id
 from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.branches import Branches, Timeout
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 MARK: Final = "@"
@@ -25,15 +25,7 @@ class Timeouts:
     def __init__(self, workflow: RunState, branches: Branches) -> None:
         self._workflow = workflow
         self._branches = branches
-        self._named: dict[str, Branch] = {}
-        """Each branch by every value that its `latest` has had."""
         self._held: list[Timeout] = []
-
-    def entered(self, point: Checkpoint) -> None:
-        """Name a branch and its ancestors after a checkpoint, which is the same in every run."""
-        for depth, branch in enumerate(point.branch.lineage()):
-            branch.latest = f"{point.digest}-{depth}"
-            self._named[branch.latest] = branch
 
     def hold(self, timeout: Timeout, open_points: list[Checkpoint]) -> bool:
         """Keep a timeout for its turn if it may be racing a checkpoint, and return whether so."""
@@ -68,7 +60,7 @@ class Timeouts:
             return None
         _, name, place, _ = token.split(" ")
         if name:
-            branches = [self._named[name]] if name in self._named else []
+            branches = [self._branches.named[name]] if name in self._branches.named else []
         else:
             branches = [each for each in list(self._branches.tasks.values()) if not each.latest]
         live = (each for branch in branches for each in branch.live_timeouts())
