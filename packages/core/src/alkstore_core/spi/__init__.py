@@ -1,5 +1,7 @@
 """The interface that engines implement and `alkstore-contract` tests.
 
+Implement the abstract methods first, and then the `OPTIONAL_GROUPS` that you need.
+
 Core validates, encodes and resolves options; an engine only stores. Arguments are already checked:
 names are valid, integers fit in 64 bits, limits are positive, payloads are UTF-8 JSON, headers are
 JSON text, error texts are storable, and durations are seconds. Lists are not empty, and claims and
@@ -16,6 +18,7 @@ from alkstore_core.spi import _claims
 from alkstore_core.spi._claims import CLAIM_BYTES, Claimed, Settlement, Share
 from alkstore_core.spi._engine import Engine
 from alkstore_core.spi._finished import FinishedJob, KeepingClaim, PlainFinish
+from alkstore_core.spi._groups import OPTIONAL_GROUPS
 from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._jobs import FollowUp
 from alkstore_core.spi._records import (
@@ -40,6 +43,7 @@ PreviewSession = RecordSession
 __all__ = [
     "APART",
     "CLAIM_BYTES",
+    "OPTIONAL_GROUPS",
     "PINNED",
     "Claim",
     "Claimed",

@@ -66,7 +66,7 @@ class RecordSession(JobControlSession):
     record. A method that does not wait may also report a key that changes during the call. With one
     writer at a time no key is ever busy, and each write waits for the write lock as usual. The
     defaults assume that. An engine whose transactions lock single records or read from an old
-    snapshot must override the methods from `lock_record` on, and `locate_latest` and `has_job`.
+    snapshot must override the "concurrent writers" methods of `OPTIONAL_GROUPS`.
     """
 
     async def get_records(self, keys: Sequence[str]) -> list[StoredRecord]:

@@ -1,0 +1,31 @@
+"""The optional methods of `Session`, by the reason to implement them."""
+
+from collections.abc import Mapping
+from typing import Final
+
+OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
+    "tasks": (
+        *("find_jobs", "snooze", "promote", "delete_unclaimed", "get_records", "scan_records"),
+        *("put_records", "add_records", "swap_record", "delete_record", "prune_records"),
+    ),
+    "concurrent writers": (
+        *("lock_record", "reserve_record", "peek_records", "discard_records", "discard_in_turn"),
+        *("locate_latest", "has_job", "reserve_jobs", "end_waits", "lock_offset"),
+    ),
+    "failover": ("has_lost", "save_progress", "renew_as", "release_lock_as"),
+    "batches": (
+        *("claim_many", "claim_ahead", "extend_many", "settle", "insert_many", "promote_many"),
+        *("swap_records", "scan_prefixes"),
+    ),
+    "stored waits": ("locate_waits", "end_waits", "promote_to"),
+    "finished jobs": (
+        *("keep_finished", "get_finished", "scan_finished", "forget_finished", "prune_finished"),
+        *("search_finished", "finished_tasks"),
+    ),
+    "large stores": (
+        *("list_unreported", "mark_reported", "queues_to_sweep", "sweep_unclaimed", "count_ready"),
+        *("read_page", "get_previews", "scan_previews", "locate_jobs", "list_deaths"),
+        *("locate_delayed", "search_jobs", "search_retries", "dead_errors", "sample_payloads"),
+    ),
+}
+"""Implement a group whole or not at all. A method that an older engine lacks keeps its default."""
