@@ -171,6 +171,8 @@ def _print_report(console: Console, report: Report) -> None:
     if show.wanting(report) and not nothing_ran:
         console.print(show.wanting_table(report, manifest()))
     console.print(show.summary_table(report))
+    if report.run["groups"]:
+        console.print(show.groups_table(report))
     for reason in dict.fromkeys((*report.canonical["reasons"], *report.run["undigested"])):
         console.print(f"* {reason}", markup=False, highlight=False, soft_wrap=True)
     style = "bold green" if report.verdict == "conforms" else "bold red"

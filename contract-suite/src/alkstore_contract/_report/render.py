@@ -57,6 +57,14 @@ def summary_table(report: Report) -> Table:
     return table
 
 
+def groups_table(report: Report) -> Table:
+    """Return a table of the engine's optional groups."""
+    table = Table("optional group", "implemented", "missing")
+    for row in _groups(report):
+        table.add_row(*row)
+    return table
+
+
 def wanting_table(report: Report, manifest: Mapping[str, Property]) -> Table:
     """Return a table of the failed and missing properties."""
     table = Table("property", "promise", "what happened", show_lines=True)
@@ -85,6 +93,7 @@ def report_markdown(report: Report, manifest: Mapping[str, Property]) -> str:
         f"| {name} | {held} | {failed} | {missing} |"
         for name, held, failed, missing in _counts(report)
     ]
+    groups = [f"| {' | '.join(row)} |" for row in _groups(report)]
     wrong = [
         f"| `{id_}` | {_cell(manifest[id_].sentence)} | {state}: {_cell(why)} |"
         for id_, state, why in wanting(report)
@@ -98,6 +107,7 @@ def report_markdown(report: Report, manifest: Mapping[str, Property]) -> str:
         *([""] if canonical["reasons"] else []),
         *_block("| Fact | Value |", facts),
         *_block("| Mechanism | Held | Failed | Missing |", counts),
+        *_block("| Optional group | Implemented | Missing |", groups),
         *_block("| Property | Promise | What happened |", wrong),
     ]
     return "\n".join(lines).rstrip() + "\n"
@@ -114,6 +124,13 @@ def _counts(report: Report) -> list[tuple[str, int, int, int]]:
         counts.setdefault(id_.partition(".")[0], Counter())[outcome["state"]] += 1
     counts["all"] = sum(counts.values(), Counter())
     return [(name, c["held"], c["failed"], c["missing"]) for name, c in counts.items()]
+
+
+def _groups(report: Report) -> list[tuple[str, str, str]]:
+    groups = report.run.get("groups", {})
+    return [
+        (name, each["implemented"], ", ".join(each["missing"])) for name, each in groups.items()
+    ]
 
 
 def _cell(text: str) -> str:

@@ -45,7 +45,7 @@ class Report:
     """Reproducible data: contract, suite, core, engine, facts, outcomes, reasons and verdict."""
 
     run: Mapping[str, Any]
-    """The run's time, platform, durations and error texts. Comparing reports ignores these."""
+    """Time, platform, optional groups, durations and error texts. Comparisons ignore these."""
 
     seal: str
     """A SHA-256 of `canonical`. It detects accidental edits, not forgery."""

@@ -104,6 +104,7 @@ def conduct(
             "platform": f"{platform.system()} {platform.machine()}",
             "implementation": sys.implementation.name,
             "core": version(CORE),
+            "groups": gathered.groups,
             "undigested": _undigested(gathered),
             "times": {
                 o.id: round(o.seconds, 4) for o in sorted(gathered.outcomes, key=lambda o: o.id)

@@ -6,6 +6,7 @@ each case's start and each property's outcome, and finally the number of outcome
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import json
 import os
@@ -21,6 +22,7 @@ from attrs import asdict
 from alkstore_contract._report.digests import CORE, DISTRIBUTION, digest_of_imported
 from alkstore_contract._runner import integrity
 from alkstore_contract._runner.execute import run, shorten_error
+from alkstore_contract._runner.groups import find_groups
 from alkstore_contract.harness import UnfitHarnessError, load_harness_here
 from alkstore_contract.properties import manifest
 
@@ -58,13 +60,14 @@ def main(named: str) -> int:
             doubts = ["the harness changed its facts during the run"]
         say(outcome=asdict(outcome))
         count += 1
+    groups = asyncio.run(find_groups(harness))
     if parts := integrity.changed(pristine):
         more = f" and {len(parts) - NAMED} more" if len(parts) > NAMED else ""
         doubts.append(f"the engine patched the suite: {', '.join(parts[:NAMED])}{more}")
     engine = digest_of_imported(distribution, type(harness).__module__)
     suite = digest_of_imported(DISTRIBUTION, __package__)
     core = digest_of_imported(CORE, "alkstore_core")
-    say(final=count, engine=engine, suite=suite, core=core, doubts=doubts)
+    say(final=count, engine=engine, suite=suite, core=core, doubts=doubts, groups=groups)
     return 0
 
 

@@ -50,6 +50,7 @@ class Gathered:
 
     distribution: str | None = None
     facts: dict[str, Any] | None = None
+    groups: dict[str, Any] = Factory(dict)
 
     engine: set[tuple[str | None, str | None]] = Factory(set)
     """The hash of the engine's code according to each child process.
@@ -179,6 +180,7 @@ async def _part(child: _Child, counted: int, gathered: Gathered) -> None:
         detail = f"a process reported {final.get('final')} properties instead of {counted}"
         gathered.reasons[detail] = None
     gathered.reasons.update(dict.fromkeys(final["doubts"]))
+    gathered.groups |= final["groups"]
     gathered.engine.add(tuple(final["engine"]))
     gathered.suite.add(tuple(final["suite"]))
     gathered.core.add(tuple(final["core"]))

@@ -1,0 +1,60 @@
+"""The report names the optional groups that an engine implements."""
+
+import inspect
+
+import pytest
+
+from alkstore_contract._runner.groups import find_groups
+from alkstore_core.spi import OPTIONAL_GROUPS, Session
+from alkstore_mem._engine import MemSession
+from alkstore_mem.contract import MemHarness
+
+PARTIAL = """
+from alkstore_core.spi import Session
+from alkstore_mem import MemStore
+from alkstore_mem._engine import MemSession
+
+MemSession.claim_ahead = Session.claim_ahead
+Engine.store = lambda self, address, clock: MemStore()
+"""
+
+
+def test_every_optional_method_has_a_group():
+    """Only `search_dead`, which core no longer calls, is neither required nor in a group."""
+    methods = inspect.getmembers(Session, inspect.isfunction)
+    optional = {name for name, _ in methods if name[0] != "_"} - Session.__abstractmethods__
+    assert optional == {"search_dead"}.union(*OPTIONAL_GROUPS.values())
+
+
+async def test_whole_groups():
+    """The memory engine has each group whole or not at all."""
+    found = await find_groups(MemHarness())
+    others = {"concurrent writers": "not needed", "failover": "no"}
+    expected = dict.fromkeys(OPTIONAL_GROUPS, "yes") | others
+    assert expected == {name: group["implemented"] for name, group in found.items()}
+
+
+@pytest.mark.parametrize("group", ["tasks", "batches", "finished jobs", "large stores"])
+async def test_partial_group(monkeypatch, group):
+    """A partial group lists the methods that the engine has left at their defaults."""
+    missing = list(OPTIONAL_GROUPS[group][1:3])
+    for name in missing:
+        monkeypatch.setattr(MemSession, name, getattr(Session, name))
+    found = await find_groups(MemHarness())
+    assert {"implemented": "partial", "missing": missing} == found[group]
+
+
+async def test_store_does_not_open(monkeypatch):
+    """An engine that cannot be inspected has no groups, and does not end the run."""
+    monkeypatch.setattr(MemHarness, "store", None)
+    assert {} == await find_groups(MemHarness())
+
+
+@pytest.mark.slow
+def test_reported(place):
+    """The terminal, JSON and Markdown reports show a partial group, and the engine conforms."""
+    place.engine(PARTIAL)
+    _, output, report = place.run("--jobs", "1", "--markdown", "report.md", check=0)
+    assert ["claim_ahead"] == report["run"]["groups"]["batches"]["missing"]
+    assert "claim_ahead" in output
+    assert "| batches | partial | claim_ahead |" in (place.work / "report.md").read_text()
