@@ -10,8 +10,8 @@ from celery import signals as _signals
 from kombu.transport import TRANSPORT_ALIASES as _TRANSPORTS
 
 from alkstore_celery._backend import Backend
-from alkstore_celery._channel import add_worker_step as _add_worker_step
 from alkstore_celery._deaths import DeadMessageError
+from alkstore_celery._startup import add_worker_step as _add_worker_step
 from alkstore_celery._startup import prepare_worker as _prepare_worker
 from alkstore_celery._transactions import using
 from alkstore_celery._transport import Transport

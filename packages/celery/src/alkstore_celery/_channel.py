@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
-import importlib
 import itertools
 import os
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
@@ -29,16 +28,6 @@ if TYPE_CHECKING:
 
 CLOSE_S: Final = 10.0
 """How long closing waits for the database to accept the last acknowledgements."""
-
-
-def add_worker_step(sender: Any, **_: object) -> None:
-    """Handle `worker_init`: connect the worker to the channel that receives its tasks."""
-    try:
-        step = importlib.import_module("alkstore_celery._worker").WorkerStep
-    except ImportError as error:
-        # Celery logs and ignores any `Exception` from a signal's receiver.
-        raise SystemExit(f"alkstore-celery does not support this Celery: {error}") from error
-    sender.app.steps["consumer"].add(step)
 
 
 class _Consumer(NamedTuple):

@@ -69,6 +69,16 @@ def prepare_worker(sender: Any, **_: object) -> None:
         gc.freeze()
 
 
+def add_worker_step(sender: Any, **_: object) -> None:
+    """Handle `worker_init`: connect the worker to the channel that receives its tasks."""
+    try:
+        from alkstore_celery._worker import WorkerStep  # noqa: PLC0415 - only workers need it.
+    except ImportError as error:
+        # Celery logs and ignores any `Exception` from a signal's receiver.
+        raise SystemExit(f"alkstore-celery does not support this Celery: {error}") from error
+    sender.app.steps["consumer"].add(WorkerStep)
+
+
 def _databases(*urls: object) -> list[Database]:
     ours = {url for url in urls if isinstance(url, str) and url.startswith(SCHEME)}
     return [Database(url, waits=False) for url in ours]

@@ -42,7 +42,7 @@ class WorkerStep(bootsteps.StartStopStep):
         self.control_exchange: str = consumer.app.control.mailbox.exchange.name
         self.disables_prefetch = bool(consumer.app.conf.get("worker_disable_prefetch"))
         if self.disables_prefetch:
-            logging.getLogger(Tasks.__module__).addFilter(self._is_true)
+            logging.getLogger(Tasks.__module__).addFilter(self._filter_warning)
         self._on_apply: Any = None
         self._is_in_process = False
 
@@ -54,6 +54,10 @@ class WorkerStep(bootsteps.StartStopStep):
         self._is_in_process = pool.is_green or isinstance(pool, (solo.TaskPool, thread.TaskPool))
         if self._on_apply is None and (self.disables_prefetch or self._is_in_process):
             self._on_apply, pool.on_apply = pool.on_apply, self._apply
+
+    def shutdown(self, _consumer: Any) -> None:
+        """Remove the log filter, which would outlive an embedded worker."""
+        logging.getLogger(Tasks.__module__).removeFilter(self._filter_warning)
 
     @property
     def is_stopping(self) -> bool:
@@ -91,7 +95,7 @@ class WorkerStep(bootsteps.StartStopStep):
         """Log a dead message and fail its task."""
         _deaths.report(self._consumer, self._channel, deaths, job)
 
-    def _is_true(self, record: logging.LogRecord) -> bool:
+    def _filter_warning(self, record: logging.LogRecord) -> bool:
         """Filter out Celery's warning that it ignores `worker_disable_prefetch`."""
         return "transport: alkstore. Ignoring disable_prefetch" not in record.getMessage()
 
