@@ -228,3 +228,13 @@ class TestSync(Recording):
             connection.execute("BEGIN")
             ref = self.note.using(tx=connection).enqueue_sync("a")
         assert ref.result_sync(10) == "A"
+
+
+def test_commit_methods_are_restored():
+    """SQLAlchemy is patched only until the last eager block ends."""
+    before = orm.SessionTransaction.commit
+    with eager(App()):
+        with eager(App()):
+            pass
+        assert orm.SessionTransaction.commit is not before
+    assert orm.SessionTransaction.commit is before

@@ -1,17 +1,20 @@
 """Call a function after the application's transaction has committed.
 
 A SQLAlchemy connection has no event for that moment, and a session cannot be used during its
-`after_commit` event. So the methods that commit are wrapped, once a test uses `eager`.
+`after_commit` event. So the methods that commit are wrapped, while a test uses `eager`.
 """
 
 # ruff: noqa: SLF001 - the distributions are released together
 from __future__ import annotations
 
+import contextlib
 import functools
+import threading
 import weakref
 from collections.abc import Awaitable, Callable
 from contextvars import ContextVar
 from typing import Any, Final
+from unittest import mock
 
 from sqlalchemy import Connection, RootTransaction, util
 from sqlalchemy.ext.asyncio import AsyncConnection
@@ -26,15 +29,20 @@ _await: Final = vars(util).get("await_") or util.await_only
 _Callbacks = dict[object, Callable[[], Any]]
 _callbacks: Final[weakref.WeakKeyDictionary[object, _Callbacks]] = weakref.WeakKeyDictionary()
 _due: Final[ContextVar[_Callbacks | None]] = ContextVar("alkstore_after_commit", default=None)
+_keys: Final[list[object]] = []
+_patches: Final = contextlib.ExitStack()
+_lock: Final = threading.Lock()
 
 
-@functools.cache
-def watch_commits() -> None:
-    """Wrap the methods. A `with` statement looks up `__exit__` when it begins, so do this early."""
-    _wrap_async(OpenTx)
-    for cls in RootTransaction, SessionTransaction:
-        _wrap(cls, "commit")
-        _wrap(cls, "__exit__")
+def watch_commits(key: object) -> None:
+    """Wrap the methods that commit, until `forget` has been called for every key."""
+    with _lock:
+        if not _keys:
+            _wrap_async(OpenTx)
+            for cls in RootTransaction, SessionTransaction:
+                _wrap(cls, "commit")
+                _wrap(cls, "__exit__")
+        _keys.append(key)
 
 
 def is_visible(target: Any, store: Store) -> bool:
@@ -77,9 +85,13 @@ def after_commit(
 
 
 def forget(key: object) -> None:
-    """Remove the functions that wait under a key."""
+    """Remove the functions that wait under a key. After the last key, restore the methods."""
     for callbacks in list(_callbacks.values()):
         callbacks.pop(key, None)
+    with _lock:
+        _keys.remove(key)
+        if not _keys:
+            _patches.close()
 
 
 def _unwrap(handle: Any) -> Any:
@@ -109,7 +121,7 @@ def _wrap(cls: Any, name: str) -> None:
             for callback in due.values():
                 callback()
 
-    setattr(cls, name, wrapper)
+    _patches.enter_context(mock.patch.object(cls, name, wrapper))
 
 
 def _wrap_async(cls: Any) -> None:
@@ -129,4 +141,4 @@ def _wrap_async(cls: Any) -> None:
         for callback in _callbacks.pop(self, {}).values():
             await callback()
 
-    cls.commit = wrapper
+    _patches.enter_context(mock.patch.object(cls, "commit", wrapper))

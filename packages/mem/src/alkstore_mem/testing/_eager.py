@@ -44,7 +44,6 @@ class Eager(RunMode):
     """The context manager that `eager` returns."""
 
     def __init__(self, app: App) -> None:
-        watch_commits()
         self._app = app
         self._scope = Scope()
         self._locks: weakref.WeakKeyDictionary[object, asyncio.Lock] = weakref.WeakKeyDictionary()
@@ -52,6 +51,7 @@ class Eager(RunMode):
 
     def __enter__(self) -> None:
         self._scope, self._runs_at_exit = Scope(), False
+        watch_commits(self)
         self._app._modes.append(self)
 
     def __exit__(self, kind: object, *_: object) -> None:
