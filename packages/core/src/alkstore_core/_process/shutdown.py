@@ -32,7 +32,7 @@ class _HasGrace(Protocol):
 
 
 class Shutdown:
-    """ReleasedIds the signals that a worker process receives into a graceful or forced shutdown.
+    """Turns the signals that a worker process receives into a graceful or forced shutdown.
 
     The first signal sets `stop`. A second signal sets `abort` if jobs are running. During start-up
     and clean-up, it goes instead to the previous signal handler, which by default ends the process.
