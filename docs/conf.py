@@ -8,6 +8,8 @@ from typing import Any
 
 from sphinx.application import Sphinx
 
+from alkstore_core.spi import OPTIONAL_GROUPS, Session
+
 project = "alkstore"
 author = "alkstore contributors"
 project_copyright = author
@@ -78,8 +80,20 @@ def qualify(*event: Any) -> tuple[str | None, str | None]:
     return told[0], told[1]
 
 
+def list_session_methods(_app: Sphinx, _page: str, source: list[str]) -> None:
+    """Replace the reference's markers with the required methods and those of each group."""
+    declared = [name for base in Session.__mro__ for name in vars(base)]
+    required = [name for name in declared if name in Session.__abstractmethods__]
+    for group, names in {"required": required, **OPTIONAL_GROUPS}.items():
+        entries = [f".. automethod:: alkstore_core.spi.Session.{name}\n" for name in names]
+        text = "".join(each + ("   :no-index:\n" if each in source[0] else "") for each in entries)
+        marker = f"<!-- Session methods: {group} -->"
+        source[0] = source[0].replace(marker, f"```{{eval-rst}}\n{text}```")
+
+
 def setup(app: Sphinx) -> None:
-    """Let autodoc ask the three functions above."""
+    """Connect the functions above to Sphinx's events."""
+    app.connect("source-read", list_session_methods)
     app.connect("autodoc-process-signature", qualify)
     app.connect("autodoc-skip-member", skip_member)
     app.connect("autodoc-process-docstring", drop_generated)
