@@ -39,7 +39,9 @@ def _concurrency(workflow, run):
         }
         if run.ending == "suspended" and run.claim.action == "release" and not run.is_disturbed:
             has_more = node["style"] == "map" and len(branches) < len(parts)
-            if has_more and 0 < len(waiting) < limit:
+            # A worker starts no more steps in branches after half of its grace period.
+            is_closing = run.ended >= (run.worker.ended + run.worker.grace_ends) / 2
+            if has_more and 0 < len(waiting) < limit and not is_closing:
                 yield f"was suspended although {name} had room for another item"
 
 

@@ -7,7 +7,7 @@ from collections import Counter
 
 from .check_limits import LIMITS
 from .loop import PROCESS
-from .model import COORDINATED, is_opaque, stored_name
+from .model import COORDINATED, ancestors, is_opaque, stored_name
 
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
@@ -154,10 +154,17 @@ def _shutdown(history, worker, claims):
     has_failed = any(
         run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
     )
+    has_failed |= any(_mixes_branches(history, run) for run in runs)
     spared = COORDINATED if has_failed else "as_completed"
     left = [name for name in worker.left_tasks if not name.startswith(spared)]
     if worker.has_left and left and all(run.claim.is_saved for run in runs):
         yield "shutdown tasks", f"{worker} left {left} running"
+
+
+def _mixes_branches(history, run):
+    """Return whether a run had to be rejected, even if a cancellation then hid that error."""
+    paths = (ancestors(history.body(run.job), name) for name in run.entered)
+    return any({"fork", "parallel"} <= {node["do"] for node, _, _ in path} for path in paths)
 
 
 def _load(history, worker, claims):

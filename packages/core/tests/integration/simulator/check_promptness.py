@@ -8,6 +8,7 @@ import math
 
 from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
 
+from .check_logs import is_rejected_check
 from .history import SNAPSHOT_S
 from .model import RATES, find, forks_around, retry_delays, signal_of
 
@@ -135,14 +136,29 @@ class _Moment:
         if abs(row["run_at"] - self._wall) < SNAPSHOT_S and (run or self._wall < row["run_at"]):
             yield POLL_S
         if self._wall < row["run_at"] + POLL_S:
-            if run and run.ending == "suspended":
-                slacks = [self._checkpoint(run, name) for name in self._with_room(run)]
+            if run and run.ending == "suspended" and not self._was_rejected(run):
+                waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
+                slacks = [self._checkpoint(run, name) for name in waits]
                 if None not in slacks:
                     yield max([*slacks, self._handover(ref)])
             elif (claim and claim.run) or row["run_at"] - row["created_at"] < 80_000:
                 yield 0
             elif self._handover(ref):
                 yield RECOVERY_S
+
+    def _was_rejected(self, run):
+        """Return whether a run only found that new code cannot replay the job, which waits on."""
+        records = (each for each in run.worker.records if run.began < each.at < run.claim.settled)
+        return any(is_rejected_check(self._history, run.job, each) for each in records)
+
+    def _has_lost(self, run, name):
+        """Return whether a wait is in the loser of a race, whose winner has got a new wait."""
+        return any(
+            not seen.failed and seen.value != index and seen.at < run.began
+            for node, fork, index in forks_around(self._history.body(run.job), name)
+            for each in run.job.runs
+            if node["style"] == "race" and (seen := each.seen.get(fork))
+        )
 
     def _with_room(self, run):
         """Yield the waits of a run, except those of redriven items that wait for `concurrency`."""
@@ -171,7 +187,8 @@ class _Moment:
             calls = [each for each in job.calls if each.name == name and each.began < self._at]
             if not calls or run.is_disturbed:
                 return 0
-            since = calls[-1].wall + calls[-1].run.claim.settled - calls[-1].began
+            last, settled = calls[-1], calls[-1].run.claim.settled
+            since = max(last.wall + settled - last.began, history.wall_at(settled))
             seconds = retry_delays(history.options(job, name), calls[-1].outcome, len(calls))[1]
         else:
             sent = (each for each in job.signals if each.name == signal_of(node, name))
