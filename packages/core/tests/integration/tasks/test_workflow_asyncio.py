@@ -58,6 +58,34 @@ class TestOrder(OnEveryEngine):
         else:
             assert await ref.result(0) is None
 
+    async def test_redrive_delays_a_saved_step(self, app, store):
+        """A failure had made room for it. Now a sibling does, after changing its argument."""
+        errors, done, began = [Fail()], [], asyncio.Event()
+
+        async def work(name, _done):
+            if name == "a" and errors:
+                raise errors.pop()
+            await began.wait() if name == "b" else began.set()
+            await until(lambda: name != "c" or "b" in done)
+
+        async def flow(job):
+            limit = asyncio.Semaphore(2)
+
+            async def one(name):
+                async with limit:
+                    await job.step(name, work, name, list(done))
+                    done.append(name)
+
+            done.clear()
+            results = await asyncio.gather(*map(one, "abc"), return_exceptions=True)
+            for error in filter(None, results):
+                raise error
+
+        ref = await start(app, flow)
+        await redrive(store, ref)
+        await settle(app)
+        assert "arguments differ" in await error_of(store, ref)
+
     async def test_awaits_outside_steps_swap_items(self, app, store):
         """The checkpoints keep their order, but two of them exchange an argument."""
         items = [1, 2]

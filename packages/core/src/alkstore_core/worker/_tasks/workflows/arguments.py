@@ -14,6 +14,7 @@ import time
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable
@@ -35,6 +36,8 @@ def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
     order = (point.strand or point.workflow).order
     if "args" in point.fields or not (order or point.strand or point.sequencer):
         return
+    if point.sequencer is not None and point.sequencer.order.is_late(point):
+        order += 1
     signature, arguments = fingerprint(call)
     point.fields |= {"args": [signature, arguments], "order": order}
     if times := _current_times(point, call):
@@ -50,6 +53,8 @@ def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
     has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes)
     if not (has_moved or (before and changes)):
         return
+    if point.workflow.check_pace(has_departed=True):
+        raise Suspended
     if has_moved or saved["order"] != order:
         point.fail(
             "its arguments differ from those of an earlier run, and branches may have run in "

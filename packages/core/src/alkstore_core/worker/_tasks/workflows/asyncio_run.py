@@ -12,14 +12,14 @@ from alkstore_core._attempts.decision import Cause
 from alkstore_core._attempts.exceptions import Fail
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
-from alkstore_core.worker._tasks.workflows.branches import MAX_GRACE_S
+from alkstore_core.worker._tasks.workflows.branches import MAX_GRACE_S, Branch
 from alkstore_core.worker._tasks.workflows.loop_hooks import awaited_by, tracking
 from alkstore_core.worker._tasks.workflows.sequencer import Sequencer
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches
+    from alkstore_core.worker._tasks.workflows.branches import Branches
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.redrive import Failures
     from alkstore_core.worker._tasks.workflows.run_state import RunState
@@ -52,6 +52,11 @@ class AsyncioRun:
             if self._tracked.enter_context(tracking(loop)) is None:
                 problem = f"workflows with branches need asyncio's or uvloop's loop, not {loop!r}"
                 self._workflow.stop(Fail(problem))
+            if (context := self._workflow.context).root is None:
+                self.branches.older = [Branch(task, None) for task in awaited_by(context)]
+                for branch in self.branches.older:
+                    branch.latest = "main"
+                    self.branches.note_moved(branch)
 
     async def join_cancelled(self) -> None:
         """Wait for the other branches to end, if the function has cancelled them all."""
@@ -119,6 +124,7 @@ class AsyncioRun:
         """Stop tracking, and drop the reference cycles."""
         self._tracked.close()
         self.branches.hold = None
+        self.sequencer.pacing.close()
         del self.sequencer
 
     def _suspend(self, points: Sequence[Checkpoint]) -> None:
@@ -130,7 +136,7 @@ class AsyncioRun:
                 f"it waits after an asyncio timeout around {workflow.timed_out}, which a later run "
                 "would not repeat; use job.using(timeout=...), or job.race with job.sleep"
             )
-        self.sequencer.races.limit_wait(points[0])
+        self.sequencer.sleeps.suspend(points[0])
         for point in points:
             if point.kind not in {"step", "transaction"}:
                 # A busy parent's timeout probably limits its own I/O, so first give that time.

@@ -14,7 +14,7 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.tasks._running.context import running_job
-from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Timeout, inside
+from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Sleep, Timeout, inside
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
@@ -132,7 +132,7 @@ class _Hooks:
         outer, branches.starter = branches.starter, branches.current()
         try:
             task = self._create_task(coro, **options)
-            branches.tasks.setdefault(task, Branch(task, branches.starter))
+            branches.note_moved(branches.tasks.setdefault(task, Branch(task, branches.starter)))
         finally:
             branches.starter = outer
         return task
@@ -144,11 +144,12 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
         if module == "asyncio.futures" and inside.get() is None:  # The timer of `asyncio.sleep`.
             tracked = getattr(running_job.get(None), "branches", None)
             if tracked is not None and given[2:] and asyncio.isfuture(given[2]):
-                handle = schedule(*given, **options)
-                # uvloop returns a plain handle for a delay of less than a millisecond.
-                due = handle.when() if hasattr(handle, "when") else 0
-                tracked.add_sleep(given[2], due, functools.partial(_run_early, handle, *given[1:]))
-                return handle
+                sleep = Sleep(tracked.current(), functools.partial(given[1], *given[2:]))
+                sleep.handle = schedule(*given, **options)
+                # asyncio's `call_later` calls `call_at`, so one sleep comes here twice.
+                if tracked.sleeps.setdefault(given[2], sleep) is sleep:
+                    given[2].add_done_callback(tracked.sleeps.pop)
+                return sleep.handle
         if module not in _TIMEOUTS:
             return schedule(*given, **options)
         branches = _branches()
@@ -161,12 +162,6 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
         return timeout.handle
 
     return note
-
-
-def _run_early(handle: asyncio.Handle, callback: Any, future: Any, *args: Any) -> None:
-    handle.cancel()
-    if not future.done():
-        callback(future, *args)
 
 
 def _ring(branches: Branches | None, timeout: Timeout) -> None:

@@ -33,6 +33,8 @@ class SavedOrder:
         self._workflow = workflow
         self._passed: set[str] = set()
         """The saved turns that this run went on without, and no longer waits for."""
+        self._overtaken: set[str] = set()
+        """The saved turns that a later outcome has come before."""
         self._has_departed = False
         self._is_partial = False
         """Whether a branch has awaited something else, which may end in another order."""
@@ -61,10 +63,15 @@ class SavedOrder:
             self._passed.update(earlier)
             del workflow.history[token]
         if not token.startswith(_NOT_OUTCOMES):
+            self._overtaken.update(earlier)
             self._has_departed |= not all(each.startswith(_NOT_OUTCOMES) for each in earlier)
             if self._has_departed:
                 # With a checksum, two runs that depart in the same way still agree.
                 workflow.order = zlib.crc32(token.encode(), workflow.order)
+
+    def is_late(self, point: Checkpoint) -> bool:
+        """Return whether an outcome has come that followed this checkpoint's saved beginning."""
+        return start_of(point) in self._overtaken
 
     def has_moved(self, changes: list[tuple[str, str | None, str]]) -> bool:
         """Return whether awaits that have no turn gave one step's saved argument to another.

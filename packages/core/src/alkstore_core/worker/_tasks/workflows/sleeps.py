@@ -1,64 +1,68 @@
-"""Keep a saved step from overtaking an `asyncio.sleep` that ended before it in an earlier run.
+"""End an `asyncio.sleep` on time although the job is suspended, because it may be a deadline.
 
-A sleep has no name, and a branch may sleep too often to save a turn for each. So a step saves how
-many sleeps were left when its turn came, and a replay holds it back until no more are left.
+Each run starts the sleep again, so a long one would never end. A suspension saves when it is due,
+and a later run ends it then, in a turn like that of a timeout. This applies only to the first sleep
+of a branch after a checkpoint. Further ones are polls, which would keep the job from resting.
 """
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, Final
+import json
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.keys import digest
+from alkstore_core._store.records import record
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.branches import Branches
-    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from collections.abc import Iterable, Iterator
 
-MARGIN_S: Final = 1.0
+    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Sleep, Timeout
+    from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 
 class Sleeps:
-    """Orders the steps of one run against the sleeps of its asyncio branches."""
+    """The sleeps of one run that outlast a suspension."""
 
-    def __init__(self, branches: Branches) -> None:
+    def __init__(self, workflow: RunState, branches: Branches) -> None:
+        self._workflow = workflow
         self._branches = branches
-        self._began = _time()
-        self._held_since: float | None = None
-        self._extension = 0.0
-        """The seconds that have been added to the task's timeout."""
-        self._held: set[str] = set()
-        self._noted: set[str] = set()
+        self._seen: set[tuple[Branch, str]] = set()
+        self._counts: Counter[str] = Counter()
 
-    async def delay(self, point: Checkpoint) -> bool:
-        """Return whether to put off a checkpoint's turn, because it must wait or had to write."""
-        if point.kind not in {"step", "transaction"} or not point.has("value"):
-            return False
-        saved, left = point.get("turn"), len(self._branches.sleeps)
-        if saved and point.name not in self._noted:
-            return left > saved["sleeps"] and self._hold(point, saved)
-        if self._branches.slept < point.entered or (saved and left >= saved["sleeps"]):
-            return False
-        self._noted.add(point.name)
-        point.check_claim()
-        seconds, cut_short = _time() - self._began, self._branches.cut_short > point.entered
-        await point.put([point.write("turn", sleeps=left, seconds=seconds, cut_short=cut_short)])
-        point.sequencer.unblock(point)
-        return True
+    def name(self, branch: Branch) -> None:
+        """Name the sleep of a blocked branch, if it is in one that qualifies."""
+        sleep = self._branches.sleeps.get(branch.awaited())
+        if sleep is None or (branch, branch.latest) in self._seen or not branch.is_joined():
+            return
+        self._seen.add((branch, branch.latest))
+        latest = next((each.latest for each in branch.lineage() if each.latest), "")
+        self._counts[place := f"{latest} {branch.function_name()}"] += 1
+        sleep.name = digest(f"{place} {self._counts[place]}")
 
-    def _hold(self, point: Checkpoint, saved: dict[str, Any]) -> bool:
-        """Wait for sleeps, but no longer than the earlier run took: a new one may never end."""
-        seconds: float = saved["seconds"] + MARGIN_S
-        if point.name not in self._held:
-            self._held.add(point.name)
-            (due, end), *others = self._branches.sleeps.values()
-            is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
-            if not (others or is_timed or saved.get("cut_short")) and due < _time() + seconds:
-                end()  # There is no doubt which sleep had ended, so do not wait for it again.
-            elif seconds > self._extension:
-                point.workflow.run.ends_at += seconds - self._extension
-                self._extension = seconds
-        self._held_since = self._held_since or _time()
-        return _time() < self._held_since + seconds
+    def overdue(self, ready: Iterable[Checkpoint]) -> list[Timeout]:
+        """Return the sleeps whose saved time has come, and before that of the `ready` outcomes."""
+        saved = [(due, sleep) for sleep, _, due in self._named() if due is not None]
+        until = min([self._workflow.host.now(), *(each.due for each in ready)]) if saved else 0
+        return [sleep for due, sleep in sorted(saved, key=lambda each: each[0]) if due <= until]
 
+    def suspend(self, point: Checkpoint) -> None:
+        """Save when each sleep is due, and run the job again by then."""
+        workflow, now = self._workflow, self._workflow.host.now()
+        for sleep, key, due in self._named():
+            left = sleep.due - asyncio.get_running_loop().time() if due is None else due - now
+            if left < layout.FOREVER_S:
+                point.defer(record(key, due or now + left, workflow.task.status_ttl, point.ref))
+                workflow.waits.end_by(point.store.mark() + left)
 
-def _time() -> float:
-    return asyncio.get_running_loop().time()
+    def _named(self) -> Iterator[tuple[Sleep, str, float | None]]:
+        workflow = self._workflow
+        # A retry or a redrive that has undone a turn starts the sleeps afresh.
+        prefix = f"{layout.steps(workflow.context.ref)}sleep-{len(workflow.void)}-"
+        for sleep in self._branches.sleeps.values():
+            if sleep.name and not sleep.cancelled():
+                stored = workflow.saved.get(key := prefix + sleep.name)
+                yield sleep, key, json.loads(stored.value) if stored else None

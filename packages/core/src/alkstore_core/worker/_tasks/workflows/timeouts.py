@@ -9,10 +9,11 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._store.records import new_id
+from alkstore_core.worker._tasks.workflows.branches import Sleep
 from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.branches import Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Timeout
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 MARK: Final = "@"
@@ -25,7 +26,15 @@ class Timeouts:
     def __init__(self, workflow: RunState, branches: Branches) -> None:
         self._workflow = workflow
         self._branches = branches
+        self._named: dict[str, Branch] = {}
+        """Each branch by every value that its `latest` has had."""
         self._held: list[Timeout] = []
+
+    def entered(self, point: Checkpoint) -> None:
+        """Name a branch and its ancestors after a checkpoint, which is the same in every run."""
+        for depth, branch in enumerate(point.branch.lineage()):
+            branch.latest = f"{point.digest}-{depth}"
+            self._named[branch.latest] = branch
 
     def hold(self, timeout: Timeout, open_points: list[Checkpoint]) -> bool:
         """Keep a timeout for its turn if it may be racing a checkpoint, and return whether so."""
@@ -52,6 +61,8 @@ class Timeouts:
 
     def new_token(self, timeout: Timeout) -> str:
         """Return the token of a turn for this timeout."""
+        if isinstance(timeout, Sleep):
+            return f"{MARK} {timeout.name} sleep {new_id()}"
         return " ".join((MARK, timeout.branch.latest, self._place(timeout), new_id()))
 
     def find(self, token: str | None) -> Timeout | None:
@@ -59,8 +70,10 @@ class Timeouts:
         if not (token and token.startswith(MARK)):
             return None
         _, name, place, _ = token.split(" ")
+        if place == "sleep":
+            return next((s for s in self._branches.sleeps.values() if s.name == name), None)
         if name:
-            branches = [self._branches.named[name]] if name in self._branches.named else []
+            branches = [self._named[name]] if name in self._named else []
         else:
             branches = [each for each in list(self._branches.tasks.values()) if not each.latest]
         live = (each for branch in branches for each in branch.live_timeouts())
