@@ -21,7 +21,7 @@ from alkstore_contract.suite._direct import (
     expect_rows,
 )
 from alkstore_core import JobState
-from alkstore_core.spi import CLAIM_BYTES, Claim, Share
+from alkstore_core.spi import Claim, Share
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -171,18 +171,14 @@ async def empty(case: Case, mode: str) -> None:
 
 @_prop("spi.claim_many.bytes")
 async def claim_bytes(case: Case) -> None:
-    """`claim_many` stops early only at `CLAIM_BYTES`, without skipping or hiding a better job."""
+    """`claim_many` stops early only at `max_bytes`, without skipping or hiding a better job."""
     on = await direct(case)
     size, shares = len(on.payload), [_share(9, "a", "b"), _share(9, "c")]
     for max_bytes in (1, size + 1, 2 * size, 4 * size + 1, WIDE):
-        what = f"with CLAIM_BYTES = {max_bytes} and payloads of {size} bytes"
+        what = f"with max_bytes = {max_bytes} and payloads of {size} bytes"
         first = await on.insert(3, "b", priority=1) + await on.insert(1, "a", priority=0)
         second = await on.insert(2, "c")
-        reset = CLAIM_BYTES.set(max_bytes)
-        try:
-            claimed = await on.session.claim_many(shares, on.worker)
-        finally:
-            CLAIM_BYTES.reset(reset)
+        claimed = await on.session.claim_many(shares, on.worker, max_bytes=max_bytes)
         rest = (await on.session.claim_many(shares, on.worker)).jobs
         taken = len(claimed.jobs) * size
         expect(not rest or taken >= max_bytes, f"{what}: it stopped at {taken} bytes")

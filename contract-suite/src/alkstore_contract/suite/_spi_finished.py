@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from alkstore_contract.expect import expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import EXTREME, WIDE, direct, ref, with_ref
-from alkstore_core.spi import FinishedJob, KeepingClaim, PlainFinish, Settlement
+from alkstore_core.spi import Claim, FinishedJob, PlainFinish, Settlement
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -73,29 +73,27 @@ async def sizes(case: Case) -> None:
 
 @_prop("spi.finished.settle", cases=EXTREME)
 async def settle(case: Case, mode: str) -> None:
-    """`settle` keeps the job of a `KeepingClaim` only if it acknowledges that claim."""
+    """`settle` keeps a `finished` job only if it acknowledges its claim."""
     on = await direct(case, mode)
     if not on.engine.keeps_finished:
         return
-    claims = []
+    acks = []
     for number, job in enumerate(await on.running(5)):
-        claim = KeepingClaim(job.id, job.attempts + (number in {1, 3}))
-        claim.finished = _finished(on, number, case.clock.now() + 9, job.id)
-        claims.append(claim)
-    acks = [Settlement(on.name, claim, "ack") for claim in claims]
+        claim = Claim(job.id, job.attempts + (number in {1, 3}))
+        row = _finished(on, number, case.clock.now() + 9, job.id)
+        acks.append(Settlement(on.name, claim, "ack", finished=row))
     expect_equal(await on.session.settle(acks[:2]), 1, "live claims among acks")
     mixed = [*acks[2:4], acks[4]._replace(action="dead", error="e")]
     expect_equal(await on.session.settle(mixed), 2, "live claims among other outcomes")
     plain = []
     for number in (5, 6, 7):
         (job,) = await on.running(headers=with_ref(number))
-        plain.append(claim := KeepingClaim(job.id, job.attempts))
         shared = (on.other, None, case.clock.now() + 9, "[]")
-        claim.plain = PlainFinish(ref(number), job, number + 0.001, number + 0.999, shared)
-    await on.session.release(on.name, plain[1:2])
-    acks = [Settlement(on.name, claim, "ack") for claim in reversed(plain)]
-    expect_equal(await on.session.settle(acks), 2, "live claims among plain jobs")
-    kept = [claim.finished for claim in (claims[0], claims[2], plain[0], plain[2])]
+        finish = PlainFinish(ref(number), job, number + 0.001, number + 0.999, shared)
+        plain.append(Settlement(on.name, Claim(job.id, job.attempts), "ack", finished=finish))
+    await on.session.release(on.name, [plain[1].claim])
+    expect_equal(await on.session.settle(plain[::-1]), 2, "live claims among plain jobs")
+    kept = [each.finished_job for each in (acks[0], acks[2], plain[0], plain[2])]
     expect_equal(await on.session.scan_finished("", 9, 2**30), kept, "finished jobs")
 
 

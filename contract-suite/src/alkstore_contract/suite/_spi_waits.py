@@ -20,7 +20,7 @@ from alkstore_contract.suite._direct import (
     ref,
     with_ref,
 )
-from alkstore_core.spi import FollowUp, Settlement, Topic, Wait, WaitDelay, WaitEnd
+from alkstore_core.spi import FollowUp, NewWait, Settlement, Topic, Wait, WaitEnd
 
 if TYPE_CHECKING:
     from alkstore_contract.case import Case
@@ -30,16 +30,21 @@ _prop = functools.partial(prop, decided="Queues/Job control", since="0.4")
 
 @_prop("spi.waits.stored", cases=EXTREME)
 async def stored(case: Case, mode: str) -> None:
-    """A `WaitDelay` delays its job, and `locate_waits` returns the wait if it is stored."""
+    """A job with a `wait` is delayed, and `locate_waits` returns the wait if it is stored."""
     on = await direct(case, mode)
     session, now = on.session, case.clock.now()
     claimed = [(await on.running(headers=with_ref(number)))[0] for number in range(3)]
-    delays = [WaitDelay(WIDE, "lock", -WIDE), WaitDelay(WIDE, "signal"), WIDE]
-    outcomes = zip(claimed, delays, strict=True)
-    await session.settle([Settlement(j.queue, claim_of(j), "release", d) for j, d in outcomes])
-    specs = [evolve(on.spec, delay=d, headers=with_ref(n)) for n, d in enumerate(delays * 2, 3)]
-    for some in (specs[:3], specs[3:4], specs[4:5], specs[5:]):
-        await session.insert_many([FollowUp(on.name, on.payload, spec) for spec in some])
+    given = [NewWait("lock", -WIDE), NewWait("signal"), None]
+    outcomes = zip(claimed, given, strict=True)
+    await session.settle(
+        [Settlement(j.queue, claim_of(j), "release", WIDE, wait=wait) for j, wait in outcomes]
+    )
+    new = [
+        FollowUp(on.name, on.payload, evolve(on.spec, delay=WIDE, headers=with_ref(n)), wait=wait)
+        for n, wait in enumerate(given * 2, 3)
+    ]
+    for some in (new[:3], new[3:4], new[4:5], new[5:]):
+        await session.insert_many(some)
     found = await session.locate_waits([ref(number) for number in range(10)])
     found.sort(key=lambda pair: pair[0].id)
     jobs = [(job.queue, job.run_at, job.attempts, job.worker_id) for job, _ in found]
@@ -83,10 +88,10 @@ async def sizes(case: Case) -> None:
     """One call locates the waits of over 1,000 jobs, or ends them."""
     on, count = await direct(case), 1001
     queues = [f"q{number}" for number in range(count)]
-    specs = [
-        evolve(on.spec, delay=WaitDelay(9, "group"), headers=with_ref(n)) for n in range(count)
-    ]
-    await on.session.insert_many([FollowUp(q, b"0", s) for q, s in zip(queues, specs, strict=True)])
+    specs = [evolve(on.spec, delay=9, headers=with_ref(n)) for n in range(count)]
+    await on.session.insert_many(
+        [FollowUp(q, b"0", s, wait=NewWait("group")) for q, s in zip(queues, specs, strict=True)]
+    )
     first = await on.session.locate_delayed(queues, case.clock.now() + 1)
     expect_equal(len(first), count, "delayed jobs")
     found = await on.session.locate_waits([ref(number) for number in range(count)])
@@ -100,9 +105,9 @@ async def end(case: Case, mode: str) -> None:
     await case.advance(WIDE)
     on, other = await direct(case, mode), await direct(case)
     session, now, topics = on.session, case.clock.now(), [Topic("queue", on.name)]
-    delay = WaitDelay(WIDE, "group")
-    specs = [evolve(on.spec, delay=delay, headers=with_ref(number)) for number in range(5)]
-    ids = await session.insert_many([FollowUp(on.name, on.payload, spec) for spec in specs])
+    wait = NewWait("group")
+    specs = [evolve(on.spec, delay=WIDE, headers=with_ref(number)) for number in range(5)]
+    ids = await session.insert_many([FollowUp(on.name, on.payload, s, wait=wait) for s in specs])
     times = (now - 5, now + 5, None)
     ends = [WaitEnd(on.name, id_, now + WIDE, t) for id_, t in zip(ids, times, strict=False)]
     ends.append(WaitEnd(on.other, ids[3], now + WIDE, None))

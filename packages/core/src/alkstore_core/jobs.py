@@ -10,7 +10,7 @@ from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core._runtime.transaction import atomically
 from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration, check_i64
-from alkstore_core.spi import Settlement, Topic
+from alkstore_core.spi import FinishedJob, PlainFinish, Settlement, Topic
 from alkstore_core.support.durations import (
     whole_seconds,
 )
@@ -47,8 +47,8 @@ class JobHandle:
         # The outcome that the worker records in its history if the handler settles the job itself.
         self._settled_as = "acked"
         self._extended: Callable[[JobHandle, float, int], None] | None = None
-        # Set while a task that keeps finished jobs runs. It returns the claim to acknowledge.
-        self._keeping: Callable[[], Claim] | None = None
+        # Set while a task that keeps finished jobs runs. It returns what `ack` keeps.
+        self._keeping: Callable[[], FinishedJob | PlainFinish | None] | None = None
 
     @property
     def job(self) -> Job:
@@ -80,7 +80,7 @@ class JobHandle:
         if self._keeping is None:
             acked = await self._runtime.session().ack(self._job.queue, (self._claim,))
         else:
-            acks = (Settlement(self._job.queue, self._keeping(), "ack"),)
+            acks = (Settlement(self._job.queue, self._claim, "ack", finished=self._keeping()),)
             acked = await atomically(self._runtime, lambda session: session.settle(acks))
         self._settled = True
         return acked > 0

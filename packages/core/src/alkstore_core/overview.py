@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections import defaultdict
 from typing import TYPE_CHECKING, Literal
 
@@ -11,8 +10,7 @@ from attrs import evolve, frozen
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import Records
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import OptionalRecords
 from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
@@ -86,9 +84,7 @@ async def overview(store: Store, *, idle_tasks: bool = False) -> Overview:
         Closed: The store is not open.
 
     """
-    paused: dict[str, int] = {}
-    with contextlib.suppress(NotSupported):
-        paused = await read_paused(Records(store))
+    paused = await read_paused(OptionalRecords(store))
     queues, named_queues = await _queues(store, paused, idle_tasks=idle_tasks)
     for name in sorted({*await store.outboxes(), *filter(None, map(outbox_behind, paused))}):
         source = store.outbox(name).backing

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from alkstore_core._job_records.schedule_runs import LAST, queue_schedule
@@ -11,12 +10,12 @@ from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._store import requests, scheduler
 from alkstore_core._store.copy_marker import MARK
 from alkstore_core.completion import Attaching
-from alkstore_core.errors import NotSupported
 from alkstore_core.integers import check_duration
 from alkstore_core.locks import Lock
 from alkstore_core.outboxes import Outbox
 from alkstore_core.queues import Queue
 from alkstore_core.spi import Topic
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.streams import StreamHandle
 from alkstore_core.support.names import RESERVED_PREFIX, backing_queue, check_label, check_name
 from alkstore_core.transactions import BeginTx, Transaction, TxHandle
@@ -189,8 +188,7 @@ class Store:
             await self._runtime.wait_to_write("unschedule")
         session = self._runtime.session()
         existed = await session.delete_schedule(label, wake=(requests.SCHEDULES,))
-        with contextlib.suppress(NotSupported):
-            await session.delete_record(LAST + queue_schedule(label), None)
+        await optional(session).delete_record(LAST + queue_schedule(label), None)
         return existed
 
     async def run_schedules(self, stop: StopToken) -> None:

@@ -4,6 +4,7 @@ The engine is the example engine of that release, zipped so that no refactoring 
 """
 
 import asyncio
+import contextlib
 import importlib
 import json
 import os
@@ -20,9 +21,12 @@ from sample_flows import WAIT, Flows, eventually
 from sample_tasks import INVOICE, Sample
 
 from alkstore_core import ManualClock, NotSupported, StopToken, copy_store
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._fleet import OptionalFleet
+from alkstore_core.overview import overview
 from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry, TaskCancelled, Worker
-from alkstore_sqlite import SqliteStore
+from alkstore_sqlite import SqliteOpts, SqliteStore
 
 # After the recorded leases have expired: a store with live leases cannot be copied.
 LATER = NOW + DECADES
@@ -195,6 +199,38 @@ async def test_workflows(store, clock):
         await eventually(clock, ended, ("succeeded", True))
     expected = "step:new transaction:new signal:yes [step:new] (step:new) sleep"
     assert expected == await ref.result(30)
+
+
+async def check_reports(store, *, has_records):
+    """Use features that work without records, and one that needs them."""
+    fleet = Fleet(store)
+    await store.schedule("tick", "@every 1h", "ticks", None)
+    job_id = await fleet.run_schedule("tick")
+    assert "pending" == (await fleet.job("ticks", job_id)).status.state
+    assert "ticks" in [queue.name for queue in (await overview(store)).queues]
+    assert has_records == ("tick" in await OptionalFleet(store).last_runs())
+    assert has_records == await Records(store).are_supported()
+    with contextlib.nullcontext() if has_records else pytest.raises(NotSupported):
+        await fleet.workers()
+    assert await fleet.cancel("ticks", job_id)
+    assert await store.unschedule("tick")
+
+
+async def test_reports(release, store):
+    """Reports leave out what the engine cannot store."""
+    await check_reports(store, has_records=release.version in WITH_TASKS)
+
+
+async def test_reports_on_an_old_schema(release, tmp_path):
+    """They do the same on a release's schema, until another store upgrades it."""
+    release.copy_files(tmp_path)
+    path = tmp_path / "store.sqlite"
+    async with SqliteStore(path, opts=SqliteOpts(migrate=False)) as store:
+        await check_reports(store, has_records=release.version in WITH_TASKS)
+        async with store.transaction() as tx:
+            assert not tx.connection.closed
+        async with SqliteStore(path):
+            await check_reports(store, has_records=True)
 
 
 async def test_consumer(store):

@@ -8,7 +8,8 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core import DatabaseError
-from alkstore_core.spi import CLAIM_BYTES, Claimed, Topic
+from alkstore_core.spi import Claimed, Topic
+from alkstore_core.spi.compat.spellings import ambient_max_bytes
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops.claims import reaches
 from alkstore_core.sql.session import SqlSession
@@ -50,23 +51,37 @@ class ClaimingSession(SqlSession):
         return None if self._in_transaction else claim_shares.Cursors()
 
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
-        return (await self._claim_from(queue, worker_id, limit)).jobs
+        return (await self._claim_from(queue, worker_id, limit, ambient_max_bytes())).jobs
 
-    async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
-        return await self._claim_shares(shares, worker_id, None)
+    async def claim_many(
+        self, shares: Sequence[Share], worker_id: str, *, max_bytes: int | None = None
+    ) -> Claimed:
+        return await self._claim_shares(shares, worker_id, None, max_bytes)
 
     async def claim_ahead(
-        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str]
+        self,
+        shares: Sequence[Share],
+        worker_id: str,
+        excluded: Collection[str],
+        *,
+        max_bytes: int | None = None,
     ) -> Claimed:
-        return await self._claim_shares(shares, worker_id, excluded)
+        return await self._claim_shares(shares, worker_id, excluded, max_bytes)
 
     async def _claim_shares(
-        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str] | None
+        self,
+        shares: Sequence[Share],
+        worker_id: str,
+        excluded: Collection[str] | None,
+        max_bytes: int | None,
     ) -> Claimed:
+        max_bytes = max_bytes or ambient_max_bytes()
         if len(shares) == 1 and len(shares[0].queues) == 1 and not excluded:
             ((queue, most),) = shares[0].queues.items()
-            return await self._claim_from(queue, worker_id, most, prefetch=excluded is not None)
-        progress = claim_shares.Progress(shares, excluded)
+            return await self._claim_from(
+                queue, worker_id, most, max_bytes, prefetch=excluded is not None
+            )
+        progress = claim_shares.Progress(shares, excluded, max_bytes)
         try:
             arguments = (self._cursors, progress, worker_id)
             await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
@@ -84,10 +99,16 @@ class ClaimingSession(SqlSession):
         return claimed
 
     async def _claim_from(
-        self, queue: str, worker_id: str, limit: int, *, prefetch: bool = False
+        self,
+        queue: str,
+        worker_id: str,
+        limit: int,
+        max_bytes: int | None,
+        *,
+        prefetch: bool = False,
     ) -> Claimed:
         found: list[Job] = []
-        arguments = (self._fronts, found, queue, worker_id, limit, prefetch)
+        arguments = (self._fronts, found, queue, worker_id, limit, prefetch, max_bytes)
         try:
             claimed = await self._driver.run(Mode.WRITE, my_claims.claim, *arguments)
         except DatabaseError as error:
@@ -99,7 +120,7 @@ class ClaimingSession(SqlSession):
             _log.warning(_PARTIAL, len(taken), limit, error)
             return Claimed(sorted(taken, key=my_claims.claim_order_of), ())
         drained = len(claimed) < limit
-        if drained and (prefetch or reaches(claimed, CLAIM_BYTES.get())):
+        if drained and (prefetch or reaches(claimed, max_bytes)):
             drained = False
             self._wake_again([queue])
         self._wake_if_more_due(self._fronts, [queue] if drained else ())

@@ -48,8 +48,8 @@ if TYPE_CHECKING:
     from alkstore_core import Clock, Finding
     from alkstore_core.spi import Topic, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
+    from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver
-    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_postgres._notify.polling import Seen
     from alkstore_postgres.opts import PostgresOpts
 
@@ -73,6 +73,7 @@ class PostgresEngine(SqlEngine):
     """One schema of a database, used by this process through one pool."""
 
     single_writer = False
+    reads_named_fields = True
     notify_limit = NOTIFY_LIMIT
 
     def __init__(self, target: str | AsyncEngine, opts: PostgresOpts, clock: Clock | None) -> None:

@@ -15,7 +15,7 @@ from sqlalchemy.schema import CreateSchema
 
 from alkstore_core import DatabaseError
 from alkstore_core.sql.drivers.faults import reason
-from alkstore_core.sql.records_gate import RecordsGate
+from alkstore_core.sql.older_schemas import RecordsGate
 from alkstore_core.sql.tables import records
 from alkstore_postgres.migrations import (
     FIRST,

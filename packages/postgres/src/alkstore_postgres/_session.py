@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core.spi.compat.spellings import named_jobs
 from alkstore_core.sql.op import Driver, Mode, Op
 from alkstore_core.sql.ops import (
-    bulk,
     dead_letters,
     inspection,
     job_control,
@@ -206,7 +207,7 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def insert_many(
         self, jobs: Sequence[FollowUp], *, wake: Sequence[Topic] = ()
     ) -> list[int]:
-        if self._is_upgraded and bulk.has_waits(jobs):
+        if self._is_upgraded and any(map(attrgetter("wait"), named_jobs(jobs))):
             return await self._write(wake, my_queues.insert_many_as_json, jobs, self._is_upgraded)
         return await self._write(wake, self._insert_many, jobs)
 
@@ -248,7 +249,8 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         if not settlements:
             return 0
-        await self._check_records(settlements)
+        if self.records_gate is not None:
+            await self.records_gate.check_settlements(self._reads, settlements)
         arguments = (settlements, self._arrays_as_text, self._is_upgraded)
         return await self._write(wake, settling.settle, *arguments)
 

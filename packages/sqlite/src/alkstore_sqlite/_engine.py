@@ -38,8 +38,8 @@ if TYPE_CHECKING:
     from alkstore_core import Clock, Finding
     from alkstore_core.spi import Topic, TxSession
     from alkstore_core.sql.joining.adapters import Adapter
+    from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver
-    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_sqlite.opts import SqliteOpts
 
 S = TypeVar("S", bound=SqlSession)
@@ -54,6 +54,7 @@ class SqliteEngine(SqlEngine):
     """
 
     single_writer = True
+    reads_named_fields = True
     notify_limit = None
 
     def __init__(self, path: str | os.PathLike[str], opts: SqliteOpts, clock: Clock | None) -> None:

@@ -16,7 +16,7 @@ from sqlalchemy import Text, bindparam, column, select, table
 from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
-from alkstore_core.sql.records_gate import RecordsGate
+from alkstore_core.sql.older_schemas import RecordsGate
 from alkstore_core.sql.tables import PREFIX, SCHEMA_VERSION, ddl, meta, records
 from alkstore_sqlite._connections import open_plain, retry_while_busy
 

@@ -54,6 +54,7 @@ class _Unreachable:
 
 class _JoinOnlyEngine(SqlEngine):
     single_writer = True
+    reads_named_fields = True
     notify_limit = None
     stores_waits = True
     keeps_finished = True

@@ -19,8 +19,9 @@ from attrs import frozen
 from alkstore_core._job_records.finished import KEEP_HEADER, finished_job
 from alkstore_core._job_records.history import read_histories
 from alkstore_core._job_records.ids import ref_of
-from alkstore_core.errors import CodecError, NotSupported
+from alkstore_core.errors import CodecError
 from alkstore_core.payload import decode_payload
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import JobState
@@ -64,9 +65,8 @@ class Cancellation:
         if jobs and runtime.engine.keeps_finished:
             names = {name for job in jobs for name in (job.queue, split_task_queue(job.queue)[0])}
             keys = {f"options/{quote(name, safe='')}": name for name in sorted(names)}
-            with contextlib.suppress(NotSupported):
-                found = await runtime.session().get_records(list(keys))
-                published = {keys[each.key]: json.loads(each.value) for each in found}
+            found = await optional(runtime.session()).get_records(list(keys))
+            published = {keys[each.key]: json.loads(each.value) for each in found}
         wanted = {job.id: keep for job in jobs if (keep := _keep(job, published, own)).seconds}
         if wanted and not runtime.engine.keeps_finished:
             text = "cancelled jobs are not kept: this store has no table of finished jobs"

@@ -12,13 +12,12 @@ the previous job. A job that succeeds after that deletes nothing, so runs may en
 
 from __future__ import annotations
 
-import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._job_records.ids import digest, new_id, ref_of
-from alkstore_core.errors import NotSupported
 from alkstore_core.spi import RecordWrite, Topic
+from alkstore_core.spi.compat.adapter import optional
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping
@@ -76,9 +75,7 @@ async def is_open(session: Session, job: Job) -> bool:
     """Return whether a job may be a schedule's last run."""
     if ref_of(job):
         return is_task_run(job)
-    with contextlib.suppress(NotSupported):
-        return bool(await session.get_records(job_keys(job.id)[:1]))
-    return False
+    return bool(await optional(session).get_records(job_keys(job.id)[:1]))
 
 
 async def save_endings(session: Session, jobs: Iterable[Job], state: str) -> None:

@@ -6,15 +6,14 @@ The keys and headers are stored data and must not change.
 
 from __future__ import annotations
 
-import contextlib
 import json
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.ids import channel, digest, new_id, ref_of
 from alkstore_core._job_records.schedule_runs import save_endings
-from alkstore_core.errors import NotSupported
 from alkstore_core.headers import is_ref
 from alkstore_core.spi import RecordWrite, Topic
+from alkstore_core.spi.compat.adapter import optional
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping, Sequence
@@ -116,8 +115,7 @@ async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
 async def delete(session: Session, job: Job, cancellation: Cancellation) -> bool:
     """Delete a task's live job in a transaction, and let the jobs that depend on it continue."""
     if deleted := await cancellation.delete(session, job, running=True):
-        with contextlib.suppress(NotSupported):
-            await announce_deleted(session, (job,))
+        await announce_deleted(optional(session), (job,))
     return deleted
 
 
@@ -125,9 +123,8 @@ async def redrive(session: Session, job: Job) -> int | None:
     """Redrive a dead job in a transaction, and add it to the end of its group. Return its id."""
     job_id = await session.redrive(job.queue, job.id, wake=(Topic("queue", job.queue),))
     if job_id is not None and (group := group_of(job.headers)) and (ref := ref_of(job)):
-        with contextlib.suppress(NotSupported):
-            await announce(session, (group,), (place(group, ref, job_id),))
-            await _leave_copied_place(session, group, job)
+        await announce(optional(session), (group,), (place(group, ref, job_id),))
+        await _leave_copied_place(optional(session), group, job)
     return job_id
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.timed_claim import claim_of
-from alkstore_core.spi import CLAIM_BYTES, Claimed, Topic
+from alkstore_core.spi import Claimed, Topic
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Sequence
@@ -47,10 +47,9 @@ async def claim_many(
     session = runtime.session()
 
     def call() -> Awaitable[Claimed]:
-        CLAIM_BYTES.set(max_bytes)
         if excluded is not None:
-            return session.claim_ahead(shares, worker, excluded)
-        return session.claim_many(shares, worker)
+            return session.claim_ahead(shares, worker, excluded, max_bytes=max_bytes)
+        return session.claim_many(shares, worker, max_bytes=max_bytes)
 
     return await _guarded(runtime, call)
 

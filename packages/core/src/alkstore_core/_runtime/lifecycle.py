@@ -15,6 +15,7 @@ from alkstore_core._runtime.queue_wakes import QueueWakes
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
+from alkstore_core.spi.compat.adapter import adapter_for, unadapted
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -50,6 +51,8 @@ class Runtime:
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
+        self.adapter: Callable[[Any], Any] | None = None
+        """Wraps each session of an older engine or schema. It is chosen by `open`."""
         self.slot: WriterSlot = WriterSlot(engine.busy_timeout)
         self.transactions: set[OpenTransaction] = set()
         self.receivers: weakref.WeakSet[Endable] = weakref.WeakSet()
@@ -135,7 +138,8 @@ class Runtime:
             if self._state != "new":
                 raise self._refusal()
             await self.engine.open()
-            self._auto = self.tapped(self.engine.auto)
+            self.adapter = adapter_for(self.engine)
+            self._auto = self.prepare(self.engine.auto)
             self._loop = self._home = asyncio.get_running_loop()
             self._state = "open"
             _opened.add(self)
@@ -164,13 +168,13 @@ class Runtime:
             raise self._refusal()
         self._tap = tap
         if self._state == "open":
-            tap(self._auto)
+            tap(unadapted(self._auto))
 
-    def tapped(self, session: S) -> S:
-        """Instrument a session with the hook that `tap` installed, if any. Return the session."""
+    def prepare(self, session: S) -> S:
+        """Return an engine's session, with the hook of `tap` and the adapter if there are any."""
         if self._tap is not None:
             self._tap(session)
-        return session
+        return session if self.adapter is None else self.adapter(session)
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Start a task that `close` waits for."""

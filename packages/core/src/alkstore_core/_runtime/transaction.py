@@ -203,7 +203,7 @@ async def begin(runtime: Runtime) -> OpenTx:
 
 
 async def _begin(runtime: Runtime, lease: Lease | None, began: list[OpenTx]) -> None:
-    began.append(OpenTx(runtime, runtime.tapped(await runtime.engine.begin()), lease))
+    began.append(OpenTx(runtime, runtime.prepare(await runtime.engine.begin()), lease))
 
 
 def ended_error(how: str) -> tuple[type[AlkstoreError], str]:

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, frozen
 
 from alkstore_core._state.task_names import WORKERS
-from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import split_task_queue
 
 if TYPE_CHECKING:
@@ -68,7 +66,7 @@ class Server:
 
 async def read_servers(records: Records) -> list[Server] | None:
     """Return the loops of all live workers, or `None` if the store keeps no reports."""
-    with contextlib.suppress(NotSupported):
+    if await records.are_supported():
         return [
             Server(process=stored.key, seen_at=report.get("seen_at", 0), **_known(loop))
             async for stored in records.scan(WORKERS)

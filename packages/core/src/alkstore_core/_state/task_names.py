@@ -7,15 +7,21 @@ queue is taken to be a task's if its first job has a ref header, as task jobs do
 
 from __future__ import annotations
 
-import contextlib
 import json
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._store.records import PAGE, Records, channel, record, ref_of, segment
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import (
+    PAGE,
+    OptionalRecords,
+    Records,
+    channel,
+    record,
+    ref_of,
+    segment,
+)
 from alkstore_core.support.names import outbox_behind, split_task_queue, task_queue
 
 if TYPE_CHECKING:
@@ -74,9 +80,7 @@ class TaskNames:
     @classmethod
     async def read(cls, store: Store) -> TaskNames:
         """Read the names from a store. If it does not support records, no task is declared."""
-        tasks = []
-        with contextlib.suppress(NotSupported):
-            tasks = [json.loads(stored.value) async for stored in Records(store).scan(TASKS)]
+        tasks = [json.loads(stored.value) async for stored in OptionalRecords(store).scan(TASKS)]
         defaults = {each["task"]: task_queue(each["task"], each["queue"]) for each in tasks}
         declared = {task_queue(each["task"], queue) for each in tasks for queue in each["queues"]}
         stored = frozenset(await store.queues())
@@ -111,13 +115,12 @@ class TaskNames:
         live: Counter[str] = Counter()
         tasks = {queue: queue.rpartition("@")[0] for queue in self.declared}
         tasks |= {task: task for task in self.defaults}
-        with contextlib.suppress(NotSupported):
-            async for stored in Records(self.store).scan(WORKERS):
-                worker = json.loads(stored.value)
-                served = [row[0] for row in worker["queues"] if outbox_behind(row[0]) is None]
-                if "tasks" in worker:
-                    served = [name for name in (*served, *worker["tasks"]) if name in tasks]
-                live.update({tasks.get(name, name) for name in served})
+        async for stored in OptionalRecords(self.store).scan(WORKERS):
+            worker = json.loads(stored.value)
+            served = [row[0] for row in worker["queues"] if outbox_behind(row[0]) is None]
+            if "tasks" in worker:
+                served = [name for name in (*served, *worker["tasks"]) if name in tasks]
+            live.update({tasks.get(name, name) for name in served})
         return live
 
     async def undeclared(self, tasks: Iterable[str]) -> set[str]:

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, ref_of
-from alkstore_core.spi import Settlement, Topic, Wait, WaitDelay, WaitEnd
+from alkstore_core.spi import NewWait, Settlement, Topic, Wait, WaitEnd
 from alkstore_core.support.names import split_task_queue
 
 if TYPE_CHECKING:
@@ -99,8 +99,8 @@ def workflow_reason(wait: dict[str, Any]) -> Reason:
 def held_back(handle: JobHandle, reason: Reason, *records: RecordWrite) -> Settlement:
     """Return the settlement that makes a claimed job wait before it starts. It uses no attempt."""
     job = handle.job
-    delay = WaitDelay(PLACEHOLDERS[reason], reason, job.run_at)
-    return Settlement(job.queue, handle.claim, "release", delay, records=records)
+    delay, wait = PLACEHOLDERS[reason], NewWait(reason, job.run_at)
+    return Settlement(job.queue, handle.claim, "release", delay, records=records, wait=wait)
 
 
 def is_placeholder(wait: Wait) -> bool:

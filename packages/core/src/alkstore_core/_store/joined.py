@@ -106,6 +106,8 @@ class _JoinedRuntime(Runtime):
         super().__init__(original.engine)
         self._state, self._home = original._state, original._home
         self._auto = cast("Session", _JoinedSession(view))
+        if original.adapter is not None:
+            self._auto = original.adapter(self._auto)
 
     def session(self) -> Session:
         return self._auto

@@ -14,6 +14,7 @@ from alkstore_core._job_records.ids import channel as channel  # noqa: PLC0414 -
 from alkstore_core._job_records.ids import new_id as new_id  # noqa: PLC0414 - used through this module
 from alkstore_core._job_records.ids import ref_of as ref_of  # noqa: PLC0414 - used through this module
 from alkstore_core.spi import RecordWrite, Topic
+from alkstore_core.spi.compat.adapter import optional, supports_records
 from alkstore_core.support.short_transaction import SHORT_TRANSACTION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
@@ -109,6 +110,10 @@ class Records:
                 SHORT_TRANSACTION.reset(token)
             yield await stack.enter_async_context(tx._use_session())  # noqa: SLF001
 
+    async def are_supported(self) -> bool:
+        """Return whether the engine and its schema can store records."""
+        return await supports_records(self.reader())
+
     async def get(self, key: str) -> StoredRecord | None:
         """Read one record."""
         return next(iter(await self.reader().get_records((key,))), None)
@@ -192,3 +197,13 @@ class Records:
         self.store.check()
         with contextlib.closing(await self.runtime.engine.signals.subscribe(topic)) as wakes:
             yield wakes
+
+
+class OptionalRecords(Records):
+    """For callers that can do without records. Outside `transaction`, calls are `optional`."""
+
+    def reader(self) -> Session:
+        return optional(super().reader())
+
+    async def writer(self) -> Session:
+        return optional(await super().writer())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import os
 import platform
@@ -18,9 +17,10 @@ from alkstore_core._policy.run_times import due_boundaries
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.transaction import begin, ended_error
 from alkstore_core._store.requests import SCHEDULES
-from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost, NotSupported
+from alkstore_core.errors import AlkstoreError, Closed, DatabaseError, LeadershipLost
 from alkstore_core.integers import I64_MAX
 from alkstore_core.spi import APART, Fired, Topic
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.support.names import SCHEDULER_LOCK, check_name
 from alkstore_core.values import ScheduleOpts
@@ -234,8 +234,7 @@ class _Runner:
                     if schedule.name in wanted:
                         next_check = await self._fire_one(session, schedule, now, runs)
                         following = min(following, next_check)
-                with contextlib.suppress(NotSupported):
-                    await save_runs(session, runs)
+                await save_runs(optional(session), runs)
             await tx.commit()
         except BaseException:
             await quietly(tx.end(ended_error("rolled back, because firing its schedules failed")))

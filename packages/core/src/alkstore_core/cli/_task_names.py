@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING
 
-from alkstore_core import NotSupported
 from alkstore_core._state.deaths import horizon_key
 from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import OptionalRecords
 from alkstore_core.cli._errors import Refused, say
-from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.support.names import split_task_queue, task_queue
 
 if TYPE_CHECKING:
@@ -55,10 +53,9 @@ async def _full_names(store: Store, name: str, more_tasks: Collection[str] = ())
 
 async def full_schedule_name(store: Store, name: str) -> str:
     """Return the periodic task that `name` abbreviates, unless a schedule has exactly this name."""
-    with contextlib.suppress(NotSupported):
-        saved = await Fleet(store).task_schedules(prefix=name, limit=1)
-        if name not in [each.name for each in saved] + [s.name for s in await store.schedules()]:
-            return choose_task(name, [task.name for task in await Fleet(store).periodic()])
+    saved = await OptionalFleet(store).task_schedules(prefix=name, limit=1)
+    if name not in [each.name for each in saved] + [s.name for s in await store.schedules()]:
+        return choose_task(name, [task.name for task in await OptionalFleet(store).periodic()])
     return name
 
 
@@ -84,8 +81,8 @@ async def _is_in_use(store: Store, name: str) -> bool:
     """Return whether a queue has this name, even one that is empty now."""
     if (await select(store, name)).exists or any(s.queue == name for s in await store.schedules()):
         return True
-    with contextlib.suppress(NotSupported):
-        # Workers, also Celery's, leave this record for a month in each queue that they serve.
-        served = {queue.name for worker in await Fleet(store).workers() for queue in worker.queues}
-        return name in served or await Records(store).get(horizon_key(name)) is not None
-    return False
+    # Workers, also Celery's, leave this record for a month in each queue that they serve.
+    served = {
+        queue.name for worker in await OptionalFleet(store).workers() for queue in worker.queues
+    }
+    return name in served or await OptionalRecords(store).get(horizon_key(name)) is not None

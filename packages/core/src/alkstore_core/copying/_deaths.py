@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._state.deaths import HORIZON_TTL, horizon_key, marker
 from alkstore_core._store.records import PAGE
 from alkstore_core.copying._reader import number_of
-from alkstore_core.errors import NotSupported
 from alkstore_core.headers import REF_HEADER, decode_headers, is_ref
 from alkstore_core.spi import RecordWrite
+from alkstore_core.spi.compat.adapter import optional
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -27,12 +26,11 @@ async def copy_reports(
         for job, new_id in zip(dead, new_ids, strict=True)
     }
     wanted = [*moved, *{horizon_key(str(job.fields["queue"])) for job in dead}]
-    with contextlib.suppress(NotSupported):
-        for start in range(0, len(wanted), PAGE):
-            if found := await source.get_records(wanted[start : start + PAGE]):
-                await target.put_records(
-                    [moved.get(each.key) or RecordWrite(*each[:3], HORIZON_TTL) for each in found]
-                )
+    for start in range(0, len(wanted), PAGE):
+        if found := await optional(source).get_records(wanted[start : start + PAGE]):
+            await optional(target).put_records(
+                [moved.get(each.key) or RecordWrite(*each[:3], HORIZON_TTL) for each in found]
+            )
 
 
 def _marker(job: Record, job_id: int) -> RecordWrite:

@@ -17,6 +17,7 @@ from alkstore_core.copying._report import CopyProgress
 from alkstore_core.copying._verify import Different
 from alkstore_core.errors import CopyRefused, NotSupported
 from alkstore_core.spi import PINNED, RecordWrite
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES
 
 if TYPE_CHECKING:
@@ -52,11 +53,10 @@ async def _pages(session: Callable[[], Session]) -> AsyncGenerator[list[RecordPr
     Yield nothing if the engine does not support records.
     """
     after = ""
-    with contextlib.suppress(NotSupported):
-        while page := await session().scan_previews("", after, _PAGE, PREVIEW_LENGTH):
-            after = page[-1].record.key
-            if lasting := [each for each in page if not each.record.key.startswith(TRANSIENT)]:
-                yield lasting
+    while page := await optional(session()).scan_previews("", after, _PAGE, PREVIEW_LENGTH):
+        after = page[-1].record.key
+        if lasting := [each for each in page if not each.record.key.startswith(TRANSIENT)]:
+            yield lasting
 
 
 async def _scan(session: Callable[[], Session]) -> AsyncGenerator[StoredRecord]:

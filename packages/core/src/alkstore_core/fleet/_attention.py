@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import shlex
 from typing import TYPE_CHECKING, Final, Literal
@@ -14,11 +13,10 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._state.waits import locate_waits, read_waits
-from alkstore_core._store.records import PAGE, Records
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import PAGE, OptionalRecords, Records
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
-from alkstore_core.fleet._fleet import Fleet
+from alkstore_core.fleet._fleet import Fleet, OptionalFleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import backing_queue
 
@@ -96,9 +94,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
             found.append(
                 Attention("queue", job.queue, "queue.blocked", "warning", text, advice, blocker=ref)
             )
-    with contextlib.suppress(NotSupported):
-        found += await _check_branches(Records(store))
-    return found
+    return found + await _check_branches(OptionalRecords(store))
 
 
 async def _check_branches(records: Records) -> list[Attention]:
@@ -196,29 +192,25 @@ async def check_schedules(store: Store, seen: Overview) -> list[Attention]:
     late: list[Attention] = []
     for schedule in seen.schedules:
         check("schedule", schedule.name, schedule.next_fire_at, _START_SCHEDULER)
-    with contextlib.suppress(NotSupported):
-        for task in await Fleet(store).periodic():
-            if not task.paused:
-                check("periodic task", task.name, task.next_run_at, *_start_or_remove(task.name))
-        # An application may save a schedule for each of its users. Read them only if the first in
-        # their index is late, and report them together.
-        first = await Records(store).reader().scan_records(keys.DUE, "", 1)
-        is_late = first and seen.at - keys.due_time(first[0].key) > LATE_S
-        saved = await Fleet(store).task_schedules() if is_late else []
-        if overdue := [s for s in saved if not s.paused and seen.at - s.next_run_at > LATE_S]:
-            worst = min(overdue, key=lambda each: each.next_run_at)
-            more = f" ({len(overdue) - 1} more are late)" if overdue[1:] else ""
-            check("task schedule", worst.name, worst.next_run_at, _START_SCHEDULER, more=more)
+    for task in await OptionalFleet(store).periodic():
+        if not task.paused:
+            check("periodic task", task.name, task.next_run_at, *_start_or_remove(task.name))
+    # An application may save a schedule for each of its users. Read them only if the first in
+    # their index is late, and report them together.
+    first = await OptionalRecords(store).reader().scan_records(keys.DUE, "", 1)
+    is_late = first and seen.at - keys.due_time(first[0].key) > LATE_S
+    saved = await Fleet(store).task_schedules() if is_late else []
+    if overdue := [s for s in saved if not s.paused and seen.at - s.next_run_at > LATE_S]:
+        worst = min(overdue, key=lambda each: each.next_run_at)
+        more = f" ({len(overdue) - 1} more are late)" if overdue[1:] else ""
+        check("task schedule", worst.name, worst.next_run_at, _START_SCHEDULER, more=more)
     return late
 
 
 async def check_scheduled_tasks(store: Store) -> list[Attention]:
     """Report the tasks that have a saved schedule but no worker. This reads every schedule."""
-    names: dict[str, str] = {}
-    with contextlib.suppress(NotSupported):
-        names = {
-            s.task: s.name for s in reversed(await Fleet(store).task_schedules()) if not s.paused
-        }
+    saved = await OptionalFleet(store).task_schedules()
+    names = {s.task: s.name for s in reversed(saved) if not s.paused}
     found = []
     for task in sorted(await (await TaskNames.read(store)).undeclared(names)) if names else ():
         name = names[task]

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Literal
 
 from alkstore_core._state.exclusion import first_waits
 from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import Records
-from alkstore_core.errors import NotSupported
 
 if TYPE_CHECKING:
     from alkstore_core.store import Store
@@ -23,7 +21,7 @@ async def longest_blocked(store: Store) -> dict[Blocked, tuple[Job, int]]:
     """Return the job at the front of each kind of wait in each queue, and the age of its wait."""
     records, now = Records(store), await store.now()
     found: dict[Blocked, tuple[Job, int]] = {}
-    with contextlib.suppress(NotSupported):
+    if await records.are_supported():
         for job, wait in sorted(await first_waits(records), key=lambda each: -each[1].since):
             found[job.queue, "lock"] = job, max(now - wait.since, 0)
         after = now + PLACEHOLDERS["group"] // 2

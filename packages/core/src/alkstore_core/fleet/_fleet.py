@@ -14,7 +14,7 @@ from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
-from alkstore_core._store.records import ref_of
+from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
@@ -26,6 +26,7 @@ from alkstore_core.fleet._workflows import COUNTED, describe, read_run
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import Topic
+from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.names import check_name
 from alkstore_core.support.quoting import quoted
 from alkstore_core.tasks._refs.signals import Signal
@@ -46,6 +47,7 @@ if TYPE_CHECKING:
         WorkflowDetails,
     )
     from alkstore_core.queues import JobSource
+    from alkstore_core.store import Store
     from alkstore_core.values import QueueStats
     from alkstore_core.worker import TaskSchedule
 
@@ -148,8 +150,7 @@ class Fleet(FleetSearch, FleetAccess):
         async with self._records.transaction() as session:
             (job_id,) = await session.insert_jobs(found.queue, (found.payload,), spec, wake=wake)
             run = {"at": now, "job": job_id, "queue": found.queue, "manual": True}
-            with contextlib.suppress(NotSupported):
-                await save_runs(session, {queue_schedule(name): run})
+            await save_runs(optional(session), {queue_schedule(name): run})
         return job_id
 
     async def last_runs(self) -> dict[str, LastRun]:
@@ -349,3 +350,11 @@ class Fleet(FleetSearch, FleetAccess):
             for key in (kinds.values() if kind is None else [kinds[kind]])
         }
         return None if results == {None} else True in results
+
+
+class OptionalFleet(Fleet):
+    """For reports that leave out what a store cannot have: without records, its lists are empty."""
+
+    def __init__(self, store: Store) -> None:
+        super().__init__(store)
+        self._records = OptionalRecords(store)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from typing import TYPE_CHECKING
 
@@ -11,7 +10,7 @@ from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
 from alkstore_core._state.task_names import WORKERS
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._values import (
     HistoryPoint,
@@ -78,9 +77,8 @@ def history_point(at: int, minutes: Sequence[Totals]) -> HistoryPoint:
 
 async def plain_details(records: Records, job: Job) -> JobDetails:
     """Read the details of a job that was enqueued directly on a queue, not through a task."""
-    errors: list[AttemptError] = []
-    with contextlib.suppress(NotSupported):
-        errors = [AttemptError(**json.loads(s.value)) async for s in records.scan(failures_of(job))]
+    failures = OptionalRecords(records.store).scan(failures_of(job))
+    errors = [AttemptError(**json.loads(s.value)) async for s in failures]
     status = TaskStatus(
         state=TASK_STATES.get(job.standing(await records.store.now()), "pending"),
         attempts=job.attempts,

@@ -7,7 +7,6 @@ jobs and then among the finished ones, so a job that finishes meanwhile is not m
 
 from __future__ import annotations
 
-import contextlib
 import json
 import math
 import re
@@ -18,8 +17,8 @@ from urllib.parse import unquote
 from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import ref_of
-from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
+from alkstore_core._store.records import OptionalRecords, ref_of
+from alkstore_core.errors import AlkstoreError, InvalidArgument
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._filter import STATES, JobFilter
 from alkstore_core.fleet._summaries import (
@@ -133,10 +132,9 @@ class Search:
         store, wanted = self._records.store, self._wanted
         self._now, var_keywords = await store.now(), {}
         if wanted.arguments:
-            with contextlib.suppress(NotSupported):
-                async for stored in self._records.scan(keys.OPTIONS):
-                    task = unquote(stored.key.removeprefix(keys.OPTIONS))
-                    var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
+            async for stored in OptionalRecords(store).scan(keys.OPTIONS):
+                task = unquote(stored.key.removeprefix(keys.OPTIONS))
+                var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
         self._matches = matcher = Matcher(wanted, self._now, var_keywords)
         self._scan = Scan(
             states=wanted.state or STATES,
@@ -200,10 +198,9 @@ class Search:
         jobs = [j for j in jobs if j.attempts and j.created_at < since <= j.run_at]
         ids = {job.id for job in jobs if job.died_at is None}
         attempts = {attempt_key(job): job.id for job in jobs if ref_of(job)}
-        with contextlib.suppress(NotSupported):
-            async for stored in self._records.get_many(list(attempts)):
-                if (json.loads(stored.value)["to"] or since) < since:
-                    ids.discard(attempts[stored.key])
+        async for stored in OptionalRecords(self._records.store).get_many(list(attempts)):
+            if (json.loads(stored.value)["to"] or since) < since:
+                ids.discard(attempts[stored.key])
         return ids
 
     async def _unfinished(self, at: Cursor) -> tuple[list[Found], Cursor]:

@@ -11,8 +11,8 @@ from attrs import evolve, fields_dict
 
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.statistics.failures import attempt_key
-from alkstore_core._store.records import ref_of
-from alkstore_core.errors import InvalidArgument, NotSupported
+from alkstore_core._store.records import OptionalRecords, ref_of
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._bulk import Action, BulkResult, Plan
 from alkstore_core.fleet._filter import JobFilter
@@ -175,12 +175,11 @@ class FleetSearch(FleetAccess):
         """Read the milliseconds of each dead job's last attempt, which its row lacks."""
         dead = {attempt_key(job): job for job in jobs if job.died_at is not None and ref_of(job)}
         times: dict[str | None, dict[str, Any]] = {}
-        with contextlib.suppress(NotSupported):
-            async for stored in self._records.get_many(list(dead)):
-                job, run = dead[stored.key], json.loads(stored.value)
-                # A job that expired or lost its worker did not die at the end of this attempt.
-                if run["from"] and abs((run["to"] or 0) - (job.died_at or 0)) <= 1:
-                    times[ref_of(job)] = {"started_at": run["from"], "finished_at": run["to"]}
+        async for stored in OptionalRecords(self._store).get_many(list(dead)):
+            job, run = dead[stored.key], json.loads(stored.value)
+            # A job that expired or lost its worker did not die at the end of this attempt.
+            if run["from"] and abs((run["to"] or 0) - (job.died_at or 0)) <= 1:
+                times[ref_of(job)] = {"started_at": run["from"], "finished_at": run["to"]}
         return times
 
 

@@ -271,14 +271,13 @@ def _traced(plain: type[Session]) -> type[Session]:  # noqa: C901 - it defines a
                 sending = self.alkstore_producer.sending("enqueue", where, texts, len(texts))
                 sent[queue] = spans.enter_context(sending)
                 spans.callback(contexts.detach, contexts.attach(parent))
-            return [
-                FollowUp(
-                    queue,
-                    payload,
-                    attrs.evolve(spec, headers=sent[queue].with_context(spec.headers)),
+            traced = []
+            for job in jobs:
+                spec = attrs.evolve(
+                    job.spec, headers=sent[job.queue].with_context(job.spec.headers)
                 )
-                for queue, payload, spec in jobs
-            ]
+                traced.append(FollowUp(job.queue, job.payload, spec, wait=job.wait))
+            return traced
 
         async def append(
             self, stream: str, entries: Sequence[Entry], *, wake: Sequence[Topic] = ()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from collections import Counter
 from typing import TYPE_CHECKING, Final
@@ -10,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client.core import GaugeMetricFamily
 
 from alkstore_core._state import keys
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of, stored_queues
@@ -33,9 +32,7 @@ NEXT_SCHEDULES: Final = 100
 async def read_families(records: Records, limit: int) -> list[Metric]:
     """Return all gauges of a store, for up to `limit` names of each type."""
     seen = await overview(records.store)
-    next_runs: dict[tuple[str, str], int] = {}
-    with contextlib.suppress(NotSupported):
-        next_runs = await _next_runs(records)
+    next_runs = await _next_runs(OptionalRecords(records.store))
     runs = GaugeMetricFamily(
         "alkstore_task_next_run_timestamp_seconds",
         "Next run time of a periodic task, or the first of a task's schedules, in Unix seconds.",

@@ -15,12 +15,11 @@ Engines can reuse `hub.Hub` (in-process `Signals`), `slot.WriterSlot` (a fair wr
 """
 
 from alkstore_core.spi import _claims
-from alkstore_core.spi._claims import CLAIM_BYTES, Claimed, Settlement, Share
+from alkstore_core.spi._claims import Claimed, Share
 from alkstore_core.spi._engine import Engine
-from alkstore_core.spi._finished import FinishedJob, KeepingClaim, PlainFinish
+from alkstore_core.spi._finished import FinishedJob, PlainFinish
 from alkstore_core.spi._groups import OPTIONAL_GROUPS
 from alkstore_core.spi._job_control import Claim
-from alkstore_core.spi._jobs import FollowUp
 from alkstore_core.spi._records import (
     PINNED,
     RecordPreview,
@@ -31,10 +30,12 @@ from alkstore_core.spi._records import (
 from alkstore_core.spi._schedules import APART, ScheduleEntry
 from alkstore_core.spi._search import Position, Scan, SearchSession
 from alkstore_core.spi._session import Record, RecordKind, Scalar, Session, TxSession
+from alkstore_core.spi._settlements import FollowUp, Settlement
 from alkstore_core.spi._signals import Fired, Signals, Subscription, Topic, TopicKind
 from alkstore_core.spi._streams import Entry, Progress
 from alkstore_core.spi._upkeep import NameKind
-from alkstore_core.spi._waits import Wait, WaitDelay, WaitEnd
+from alkstore_core.spi._waits import NewWait, Wait, WaitEnd
+from alkstore_core.spi.compat.spellings import CLAIM_BYTES, KeepingClaim, WaitDelay
 
 # Release 0.3 had these base classes of `Session`, which an engine's mixins may extend.
 BatchSession = _claims.ClaimSession
@@ -54,6 +55,7 @@ __all__ = [
     "FollowUp",
     "KeepingClaim",
     "NameKind",
+    "NewWait",
     "PlainFinish",
     "Position",
     "Progress",

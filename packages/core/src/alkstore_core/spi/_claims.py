@@ -4,33 +4,22 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections import Counter, defaultdict
-from contextvars import ContextVar
 from itertools import accumulate
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core.spi._finished import FinishedSession, KeepingClaim
+from alkstore_core.spi._finished import FinishedSession
 from alkstore_core.spi._job_control import Claim
-from alkstore_core.spi._jobs import FollowUp, JobSession
-from alkstore_core.spi._records import RecordSession, RecordWrite
+from alkstore_core.spi._jobs import JobSession
+from alkstore_core.spi._records import RecordSession
 from alkstore_core.spi._signals import SignalSession, Topic
 from alkstore_core.spi._waits import WaitSession
+from alkstore_core.spi.compat.spellings import ambient_max_bytes, named_settlements
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-    from alkstore_core.values import (
-        Job,
-    )
-
-Action = Literal["ack", "retry", "dead", "release", "refund"]
-
-CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", default=None)
-"""The total payload bytes (> 0) that a worker wants from one `Session.claim` call.
-
-It is `None` for other callers. An engine may stop claiming once the payloads reach this size, but
-must not stop earlier: if a batch is below both this size and the job limit, the worker concludes
-that the queue is empty. An engine that ignores this variable is still correct.
-"""
+    from alkstore_core.spi._settlements import Action, Settlement
+    from alkstore_core.values import Job
 
 PREFETCH_ATTEMPTS: Final = 3
 """A job with fewer attempts than this would be dead or a crash suspect after a single crash."""
@@ -58,34 +47,6 @@ class Claimed(NamedTuple):
     """Queues that have no more claimable jobs. A worker skips each until it is notified again."""
 
 
-class Settlement(NamedTuple):
-    """The outcome to save for one claimed job, and the writes that must commit with it."""
-
-    queue: str
-    claim: Claim
-    action: Action
-    """What becomes of the job.
-
-    * `ack`, `retry` and `dead` work as `Session.ack`, `requeue` and `bury`. An `ack` also stores
-      the job if its claim is a `KeepingClaim`.
-    * `release` works as `Session.release`, or as `snooze` if `delay` is positive.
-    * `refund` restores the attempt of a job whose handler could not be stopped. The job stays
-      claimed until its deadline. An engine may instead snooze it for `delay`, the seconds left.
-    """
-
-    delay: int = 0
-    error: str | None = None
-    """The new `last_error`; required for `dead`. A `release` keeps the old one if it is `None`."""
-
-    records: Sequence[RecordWrite] = ()
-    """Records to create or replace. A key may appear only once in a whole `settle` call."""
-
-    deletions: Sequence[tuple[str, str]] = ()
-    """The (key, version) pairs of records to delete. A record with another version is kept."""
-
-    jobs: Sequence[FollowUp] = ()
-
-
 class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, FinishedSession):
     """The `Session` methods that take, extend and end claims.
 
@@ -104,7 +65,7 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         A claim adds one to `attempts` and lasts `visibility_timeout_s` (saturating). It is live
         while now <= `claim_expires_at`.
 
-        The cost must not grow with the backlog. See also `CLAIM_BYTES`.
+        The cost must not grow with the backlog.
         """
 
     @abstractmethod
@@ -161,17 +122,21 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         the job.
         """
 
-    async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
+    async def claim_many(
+        self, shares: Sequence[Share], worker_id: str, *, max_bytes: int | None = None
+    ) -> Claimed:
         """Claim up to `limit` jobs for each `Share`, in claim order across that share's queues.
 
         A queue is in at most one share. If a share gets fewer jobs than its limit, list in
         `Claimed.empty` each of its queues that gave fewer jobs than its own maximum. That is not
-        required if the call has reached `CLAIM_BYTES` or lost jobs to a concurrent claim. Listing
+        required if the call has reached `max_bytes` or lost jobs to a concurrent claim. Listing
         other empty queues is optional. Never list a queue that has a claimable job.
+
+        An engine may stop once the payloads add up to `max_bytes` (> 0), but not earlier.
 
         The default claims from every queue, and then releases the jobs beyond the share's limit.
         """
-        max_bytes = CLAIM_BYTES.get()
+        max_bytes = max_bytes or ambient_max_bytes()
         jobs: list[Job] = []
         empty: list[str] = []
         for share in shares:
@@ -205,6 +170,8 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         shares: Sequence[Share],  # noqa: ARG002
         worker_id: str,  # noqa: ARG002
         excluded: Collection[str],  # noqa: ARG002
+        *,
+        max_bytes: int | None = None,  # noqa: ARG002
     ) -> Claimed:
         """Claim as `claim_many` does, but stop before the first job that must not be prefetched.
 
@@ -227,13 +194,13 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         """Save the outcomes of claimed jobs in any queues. Return how many claims were live.
 
-        No job appears twice. Each outcome commits together with its `records`, `deletions` and
-        `jobs`. If its claim is no longer live, none of these is written. The default ignores the
-        `error` of a `release`.
+        No job appears twice. Each outcome commits together with its `records`, `deletions`, `jobs`,
+        `wait` and `finished`. If its claim is no longer live, none of these is written. The default
+        ignores the `error` and `wait` of a `release`.
         """
         plain: dict[tuple[str, Action], list[Claim]] = defaultdict(list)
         settled: Counter[str] = Counter()
-        for each in settlements:
+        for each in named_settlements(settlements):
             if each.action in {"ack", "release"} and not (each.delay or has_writes(each)):
                 plain[each.queue, each.action].append(each.claim)
             else:
@@ -264,8 +231,8 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         else:
             live = await self.release(queue, (claim,), wake=_waking(queue))
         if live:
-            if action == "ack" and type(claim) is KeepingClaim:
-                await self.keep_finished((claim.finished,))
+            if action == "ack" and (kept := settlement.finished_job):
+                await self.keep_finished((kept,))
             if records:
                 await self.put_records(records)
             for key, version in deletions:
@@ -283,7 +250,7 @@ def may_prefetch(job: Job) -> bool:
 def has_writes(settlement: Settlement) -> bool:
     """Return whether saving this outcome also changes records, enqueues jobs or keeps its job."""
     writes = settlement.records or settlement.deletions or settlement.jobs
-    return bool(writes) or type(settlement.claim) is KeepingClaim
+    return bool(writes or settlement.finished)
 
 
 def _waking(queue: str) -> tuple[Topic]:

@@ -3,11 +3,9 @@
 # ruff: noqa: ARG002 - the defaults ignore their arguments.
 from __future__ import annotations
 
-import functools
-from typing import TYPE_CHECKING, Literal, NamedTuple, cast
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from alkstore_core.errors import NotSupported
-from alkstore_core.spi._job_control import Claim
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -59,22 +57,9 @@ class PlainFinish(NamedTuple):
     shared: tuple[str, str | None, int, str]
     """The `task`, `queue`, `keep_until` and `details`. They are often the same in a whole batch."""
 
-
-class KeepingClaim(Claim):
-    """A claim whose job is kept if `settle` acknowledges it.
-
-    An engine that sets `Engine.keeps_finished` stores `finished` as `keep_finished` does, in the
-    commit that deletes the job, and only if the claim is live. Core passes it to no other engine.
-    """
-
-    claimed_at: int | None = None
-    plain: PlainFinish | None = None
-    """A cheaper description of `finished`, if there is one. An engine may ignore it."""
-
-    @functools.cached_property
-    def finished(self) -> FinishedJob:
-        """The row to store. Core assigns it, unless it has set `plain`."""
-        ref, job, *times, (task, queue, keep_until, details) = cast("PlainFinish", self.plain)
+    def row(self) -> FinishedJob:
+        """Return the whole row to store."""
+        ref, job, *times, (task, queue, keep_until, details) = self
         return FinishedJob(
             *(ref, job.id, task, queue, "succeeded", job.payload.decode(), "{}", job.priority),
             *(job.attempts, job.worker_id, job.last_error, job.created_at, times[0], times[1]),

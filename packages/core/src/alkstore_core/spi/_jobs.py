@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from alkstore_core.values import (
     Job,
@@ -15,15 +15,8 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from alkstore_core.jobspec import JobSpec
+    from alkstore_core.spi._settlements import FollowUp
     from alkstore_core.spi._signals import Topic
-
-
-class FollowUp(NamedTuple):
-    """A job to enqueue, either while another job's outcome is saved or with `insert_many`."""
-
-    queue: str
-    payload: bytes
-    spec: JobSpec
 
 
 class JobSession(ABC):

@@ -3,7 +3,7 @@
 # ruff: noqa: ARG002 - the defaults ignore some arguments.
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, Self
+from typing import TYPE_CHECKING, NamedTuple
 
 from alkstore_core.spi._job_control import JobControlSession
 from alkstore_core.spi._signals import Topic
@@ -14,23 +14,12 @@ if TYPE_CHECKING:
     from alkstore_core.values import Job, JobState
 
 
-class WaitDelay(int):
-    """A delay in seconds (> 0) that also says what the job is waiting for.
-
-    It can be the `delay` of a `release` in `settle`, or of a `JobSpec` in `insert_many`. An engine
-    that sets `Engine.stores_waits` stores a `Wait` with the job, in the same commit. Any other
-    engine can treat it as a plain number.
-    """
+class NewWait(NamedTuple):
+    """Why a job is delayed. An engine that sets `stores_waits` stores it in the same commit."""
 
     reason: str
-    since: int | None
+    since: int | None = None
     """When the wait began, or `None` for now."""
-
-    def __new__(cls, seconds: int, reason: str = "", since: int | None = None) -> Self:
-        """Attach the reason and the start of a wait to a delay."""
-        delay = super().__new__(cls, seconds)
-        delay.reason, delay.since = reason, since
-        return delay
 
 
 class Wait(NamedTuple):

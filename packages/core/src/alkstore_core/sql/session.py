@@ -5,8 +5,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from alkstore_core.spi import CLAIM_BYTES, Session, TxSession
+from alkstore_core.spi import Session, TxSession
+from alkstore_core.spi.compat.overrides import respect_overrides
+from alkstore_core.spi.compat.spellings import ambient_max_bytes
 from alkstore_core.sql.finished_session import SqlFinishedSession
+from alkstore_core.sql.older_schemas import since_revision
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import (
     bulk,
@@ -19,6 +22,7 @@ from alkstore_core.sql.ops import (
     record_previews,
     record_pruning,
     schedules,
+    search,
     settling,
     signals,
     streams,
@@ -28,8 +32,6 @@ from alkstore_core.sql.ops import (
 )
 from alkstore_core.sql.ops import claims as claiming
 from alkstore_core.sql.ops import records as record_ops
-from alkstore_core.sql.overrides import respect_overrides
-from alkstore_core.sql.search_session import SqlSearchSession
 from alkstore_core.sql.tables import WAITS_REVISION
 from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
@@ -43,11 +45,13 @@ if TYPE_CHECKING:
         Entry,
         FollowUp,
         NameKind,
+        Position,
         Record,
         RecordKind,
         RecordPreview,
         RecordWrite,
         Scalar,
+        Scan,
         ScheduleEntry,
         Settlement,
         Share,
@@ -57,9 +61,9 @@ if TYPE_CHECKING:
         Wait,
         WaitEnd,
     )
+    from alkstore_core.sql.older_schemas import RecordsGate
     from alkstore_core.sql.op import Driver, Op
     from alkstore_core.sql.ops.signals import Marks
-    from alkstore_core.sql.records_gate import RecordsGate
     from alkstore_core.values import (
         ConsumerPosition,
         Job,
@@ -74,7 +78,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
+class SqlSession(SqlFinishedSession, Session):
     """Implements each `Session` method by running SQL on `driver`.
 
     After a commit it calls `fire` to wake this process's subscribers. Pass a separate driver as
@@ -158,25 +162,32 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
         return await self._change(wake, queues.insert_jobs, queue, payloads, spec)
 
     async def claim(self, queue: str, worker_id: str, limit: int) -> list[Job]:
-        max_bytes = CLAIM_BYTES.get()
+        max_bytes = ambient_max_bytes()
         return await self._driver.run(
             Mode.WRITE, claiming.claim, queue, worker_id, limit, max_bytes
         )
 
-    async def claim_many(self, shares: Sequence[Share], worker_id: str) -> Claimed:
+    async def claim_many(
+        self, shares: Sequence[Share], worker_id: str, *, max_bytes: int | None = None
+    ) -> Claimed:
         if type(self).claim is not SqlSession.claim:
             # A subclass overrides `claim`, and the SQL below would bypass that override. Use the
             # default implementation, which calls `claim`.
-            return await super().claim_many(shares, worker_id)
-        arguments = (shares, worker_id, CLAIM_BYTES.get())
+            return await Session.claim_many(self, shares, worker_id, max_bytes=max_bytes)
+        arguments = (shares, worker_id, max_bytes or ambient_max_bytes())
         return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
 
     async def claim_ahead(
-        self, shares: Sequence[Share], worker_id: str, excluded: Collection[str]
+        self,
+        shares: Sequence[Share],
+        worker_id: str,
+        excluded: Collection[str],
+        *,
+        max_bytes: int | None = None,
     ) -> Claimed:
         if (type(self).claim, type(self).claim_many) != (SqlSession.claim, SqlSession.claim_many):
             return await super().claim_ahead(shares, worker_id, excluded)
-        arguments = (shares, worker_id, CLAIM_BYTES.get(), excluded)
+        arguments = (shares, worker_id, max_bytes or ambient_max_bytes(), excluded)
         return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
 
     async def insert_many(
@@ -187,7 +198,8 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         if not settlements:
             return 0
-        await self._check_records(settlements)
+        if self.records_gate is not None:
+            await self.records_gate.check_settlements(self._reads, settlements)
         return await self._change(wake, settling.settle, settlements, self._is_upgraded)
 
     async def extend_many(self, claims: Sequence[tuple[str, Claim]], seconds: int) -> list[bool]:
@@ -205,9 +217,8 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
     ) -> int:
         return await self._change(wake, job_control.promote_many, jobs)
 
+    @since_revision(WAITS_REVISION)
     async def locate_waits(self, refs: Sequence[str]) -> list[tuple[Job, Wait | None]]:
-        if not self._is_upgraded:
-            return await super().locate_waits(refs)
         return await self._reads.run(Mode.READ, waits.locate_waits, refs)
 
     async def locate_delayed(self, queues: Sequence[str], after: int) -> list[Job]:
@@ -226,14 +237,12 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
         arguments = (queue, since, limit, after_id)
         return await self._reads.run(Mode.READ, dead_letters.list_deaths, *arguments)
 
+    @since_revision(WAITS_REVISION)
     async def list_unreported(self, queues: Sequence[str], since: int, limit: int) -> list[Job]:
-        if not self._is_upgraded:
-            return await super().list_unreported(queues, since, limit)
         return await self._reads.run(Mode.READ, upkeep.list_unreported, queues, since, limit)
 
+    @since_revision(WAITS_REVISION)
     async def mark_reported(self, ids: Sequence[int]) -> int:
-        if not self._is_upgraded:
-            return 0
         return await self._driver.run(Mode.WRITE, upkeep.mark_reported, ids)
 
     async def queues_to_sweep(self, queues: Sequence[str]) -> set[str]:
@@ -241,10 +250,6 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
 
     async def count_ready(self) -> dict[str, int]:
         return await self._reads.run(Mode.READ, upkeep.count_ready)
-
-    async def _check_records(self, settlements: Sequence[Settlement]) -> None:
-        if self.records_gate is not None and settling.uses_records(settlements):
-            await self.records_gate.check(self._reads)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, queues.ack, queue, claims)
@@ -308,6 +313,14 @@ class SqlSession(SqlSearchSession, SqlFinishedSession, Session):
 
     async def list_dead(self, queue: str, limit: int, after_id: int) -> list[Job]:
         return await self._reads.run(Mode.READ, dead_letters.list_dead, queue, limit, after_id)
+
+    async def search_jobs(
+        self, scan: Scan, queues: Sequence[str], before_id: int
+    ) -> tuple[list[Job], Position | None]:
+        return await self._reads.run(Mode.READ, search.search_jobs, scan, queues, before_id)
+
+    async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:
+        return await self._reads.run(Mode.READ, search.sample_payloads, queues)
 
     async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
         return await self._reads.run(Mode.READ, inspection.dead_errors, queue, limit, after_id)

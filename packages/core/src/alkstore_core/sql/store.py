@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, TypeVar, overload
 
 from alkstore_core.errors import AlkstoreError, DatabaseError
+from alkstore_core.spi.compat.adapter import unadapted
 from alkstore_core.sql.drivers.faults import refused
 from alkstore_core.sql.join import JoinedSyncTx, JoinedTx
 from alkstore_core.sql.joining.owners import owner_of
@@ -47,7 +48,7 @@ class SqlTxHandle(TxHandle):
 
         """
         self._tx.check()
-        session = self._tx.session
+        session = unadapted(self._tx.session)
         if not isinstance(session, SqlTxSession):
             raise DatabaseError("this engine's transactions have no SQLAlchemy connection")
         connection: AsyncConnection = session.connection

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 from attrs import frozen
 from starlette.exceptions import HTTPException
 
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.web._filters import duration
 
@@ -45,10 +45,9 @@ async def history(store: Store, queue: str | JobSource | None, period: str) -> H
     if period not in _PERIODS:
         raise HTTPException(400, "The period must be hour or day.")
     seconds, step = _PERIODS[period]
-    try:
-        points = await Fleet(store).history(queue, period=seconds, step=step)
-    except NotSupported:
+    if not await Records(store).are_supported():
         return None
+    points = await Fleet(store).history(queue, period=seconds, step=step)
 
     def chart(
         title: str, values: Sequence[float | None], label: Callable[[float], str], total: str = ""

@@ -4,6 +4,7 @@ import pytest
 
 from alkstore_core import CopyRefused, EnqueueOpts, ManualClock, NotSupported, copy_store
 from alkstore_core.spi import RecordWrite
+from alkstore_core.spi.compat.adapter import SessionAdapter
 from alkstore_mem import MemStore
 from alkstore_postgres import PostgresStore
 from alkstore_sqlite import SqliteStore
@@ -114,6 +115,7 @@ async def test_target_without_records(source, target, monkeypatch):
     async def unsupported(*_):
         raise NotSupported("upgrade the engine")
 
+    target._runtime._auto = SessionAdapter(session(target))
     monkeypatch.setattr(session(target), "scan_previews", unsupported)
     with pytest.raises(CopyRefused, match=r"would lose.*upgrade the engine"):
         await copy_store(source, target)

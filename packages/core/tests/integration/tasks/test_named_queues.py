@@ -208,8 +208,8 @@ class TestNamedQueues(OnEveryEngine):
         log, session, calls = Log(app), Records(store).reader(), []
         claim_many, settle = session.claim_many, session.settle
 
-        async def claiming(*args):
-            claimed = await claim_many(*args)
+        async def claiming(*args, **options):
+            claimed = await claim_many(*args, **options)
             calls.extend(claimed.jobs[:1])
             return claimed
 

@@ -340,7 +340,7 @@ async def test_wakes_do_not_multiply_failed_claims(monkeypatch):
         app, failures = App(store), []
         task = app.task(lambda: None)
 
-        async def fail(*_):
+        async def fail(*_, **__):
             failures.append(1)
             raise DatabaseError("the disk is full")
 

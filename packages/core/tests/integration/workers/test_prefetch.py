@@ -264,9 +264,9 @@ async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
     session = store._runtime.session()
     claim_ahead = session.claim_ahead
 
-    async def across_a_network(*arguments):
+    async def across_a_network(*arguments, **options):
         await asyncio.sleep(0.02)
-        return await claim_ahead(*arguments)
+        return await claim_ahead(*arguments, **options)
 
     monkeypatch.setattr(session, "claim_ahead", across_a_network)
     monkeypatch.setattr(pool, "SHORTEST_S", 1000)

@@ -12,7 +12,7 @@ import time
 from collections import Counter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from alkstore_core.spi import CLAIM_BYTES, Claimed
+from alkstore_core.spi import Claimed
 from alkstore_core.sql.expressions import as_json
 from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED
 from alkstore_core.sql.rows import claimed_from_row
@@ -78,12 +78,17 @@ class Cursors(ClaimCursors):
 class Progress:
     """The jobs that one call has claimed so far, which stay claimed if a later statement fails."""
 
-    def __init__(self, shares: Sequence[Share], excluded: Collection[str] | None = None) -> None:
+    def __init__(
+        self,
+        shares: Sequence[Share],
+        excluded: Collection[str] | None = None,
+        max_bytes: int | None = None,
+    ) -> None:
         self.shares = shares
         self.excluded = excluded
         """The argument of `claim_ahead`, or `None` if this call does not prefetch."""
         self.limit = sum([share.limit for share in shares])
-        self.max_bytes = CLAIM_BYTES.get()
+        self.max_bytes = max_bytes
         self.jobs: list[Job] = []
         self.empty: set[str] = set()
         self.to_wake: set[str] = set()

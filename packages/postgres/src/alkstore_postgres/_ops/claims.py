@@ -27,7 +27,6 @@ from sqlalchemy import (
 )
 
 from alkstore_core.integers import I64_MAX
-from alkstore_core.spi import CLAIM_BYTES
 from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
@@ -264,13 +263,14 @@ def claim(
     worker_id: str,
     limit: int,
     prefetch: bool = False,
+    max_bytes: int | None = None,
 ) -> Op[list[Job]]:
     """Claim up to `limit` jobs in claim order. No two callers get the same job.
 
     Jobs are appended to `found` at once, because each step commits even if a later one fails. A
     retry of the operation continues from `found`. With `prefetch`, work as `claim_ahead`.
     """
-    max_bytes = CLAIM_BYTES.get() if limit > 1 else None
+    max_bytes = max_bytes if limit > 1 else None
     if prefetch and max_bytes is None:
         max_bytes = I64_MAX
     given = {"queue": queue, "worker_id": worker_id, "prefetch": prefetch}

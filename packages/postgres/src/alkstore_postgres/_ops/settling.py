@@ -37,6 +37,7 @@ from sqlalchemy.dialects.postgresql import BYTEA
 from sqlalchemy.sql.expression import Grouping
 
 from alkstore_core.spi import FinishedJob
+from alkstore_core.spi.compat.spellings import named_settlements
 from alkstore_core.sql.dialect import NOW, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import finished, queues
@@ -286,7 +287,7 @@ def settle(
 
     Nothing is written for a claim that is no longer valid. Return the number of valid claims.
     """
-    ordered = sorted(settlements, key=itemgetter(1))
+    ordered = sorted(named_settlements(settlements), key=itemgetter(1))
     channels, defer = wake
     if not (channels or as_text) and (acks := plain_acks(ordered)) and acks.alike:
         return (yield from _ack_alike(acks, ordered[0]))

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 import click
 
-from alkstore_core import NotSupported, ScheduleOpts
+from alkstore_core import ScheduleOpts
 from alkstore_core._display.states import state_label
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.enqueue import destination
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
@@ -31,6 +31,7 @@ from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import ref_id
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._fleet import OptionalFleet
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -187,14 +188,10 @@ async def _list(
     limit = limit if as_json else limit or PAGE
     async with opened(url) as store:
         stored = [each for each in await store.schedules() if each.name.startswith(prefix)]
-        now, fleet, tasks, saved = await store.now(), Fleet(store), [], []
-        runs: dict[str, LastRun] = {}
-        with contextlib.suppress(NotSupported):
-            runs = await fleet.last_runs()
-            tasks = [each for each in await fleet.periodic() if each.name.startswith(prefix)]
-            saved = await fleet.task_schedules(
-                prefix=prefix, after=after, limit=limit and limit + 1
-            )
+        now, fleet = await store.now(), OptionalFleet(store)
+        runs = await fleet.last_runs()
+        tasks = [each for each in await fleet.periodic() if each.name.startswith(prefix)]
+        saved = await fleet.task_schedules(prefix=prefix, after=after, limit=limit and limit + 1)
         saved, has_more = saved[:limit], limit is not None and len(saved) > limit
         unknown = await (await TaskNames.read(store)).undeclared(each.task for each in saved)
     if as_json:
@@ -282,7 +279,7 @@ async def _add(
 async def _remove(url: str | None, name: str) -> None:
     async with opened(url) as store:
         if not await store.unschedule(name):
-            with contextlib.suppress(NotSupported):
+            if await Records(store).are_supported():
                 if await Fleet(store).delete_task_schedule(name):
                     click.echo("removed")
                     return
@@ -291,9 +288,8 @@ async def _remove(url: str | None, name: str) -> None:
                     say(f"workers that still declare the task {name!r} will keep running it")
                     return
             names = [schedule.name for schedule in await store.schedules()]
-            with contextlib.suppress(NotSupported):
-                if await Fleet(store).task_schedules(limit=1):
-                    raise Refused(f"there is no schedule {name!r}; see alkstore schedules")
+            if await OptionalFleet(store).task_schedules(limit=1):
+                raise Refused(f"there is no schedule {name!r}; see alkstore schedules")
             known = ", ".join(map(repr, names))
             raise Refused(f"there is no schedule {name!r}; existing schedules: {known or 'none'}")
     click.echo("removed")

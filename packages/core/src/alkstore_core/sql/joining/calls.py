@@ -48,7 +48,7 @@ class JoinedCall(Driver):
         if self._session is None:
             # Use a weak proxy: a reference cycle would keep an abandoned connection, and its locks,
             # alive until the next garbage collection.
-            self._session = self._runtime.tapped(self._engine.joined_session(weakref.proxy(self)))
+            self._session = self._runtime.prepare(self._engine.joined_session(weakref.proxy(self)))
         try:
             self._adapter = await self._owner.acquire()
         except AlkstoreError:

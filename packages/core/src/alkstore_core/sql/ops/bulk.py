@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import BigInteger, Text, bindparam, case, func, insert, select
 
-from alkstore_core.spi import WaitDelay
+from alkstore_core.spi.compat.spellings import named_jobs
 from alkstore_core.sql.dialect import NOW, Elements, later
 from alkstore_core.sql.expressions import ZERO, argument, as_json
 from alkstore_core.sql.ops.waits import as_waiting
@@ -37,7 +37,7 @@ _COPIED: Final = (
 _NUMBERS: Final = ("delay", "run_at", "expires", *_COPIED)
 _OPTIONS: Final = ("queue", *_NUMBERS)
 _options_of = attrgetter("queue", *(f"spec.{name}" for name in _NUMBERS))
-_delay_of = attrgetter("spec.delay")
+_wait_of = attrgetter("wait")
 
 _rows = Elements("jobs")
 
@@ -101,16 +101,13 @@ def shared_options(new: Sequence[FollowUp]) -> dict[str, Any] | None:
     return dict(zip(_OPTIONS, first, strict=True)) if alike else None
 
 
-def has_waits(new: Sequence[FollowUp]) -> bool:
-    """Return whether any of these jobs begins by waiting."""
-    return WaitDelay in map(type, map(_delay_of, new))
-
-
 def insert_many(new: Sequence[FollowUp], stores_waits: bool = False) -> Op[list[int]]:
     """Store the jobs, and return their ids in input order."""
     ids: list[int] = []
-    for part in parts(new):
-        waits = [_wait_of(job) for job in part] if stores_waits and has_waits(part) else []
+    for part in parts(named_jobs(new)):
+        waits = []
+        if stores_waits and any(map(_wait_of, part)):
+            waits = [job.wait or (None, None) for job in part]
         if len(set(waits)) <= 1 and (row := shared_options(part)):
             statement = INSERT_ALIKE_WAITING if waits else INSERT_ALIKE
             row["jobs"] = as_json((payload.decode(), spec.headers) for _, payload, spec in part)
@@ -121,8 +118,3 @@ def insert_many(new: Sequence[FollowUp], stores_waits: bool = False) -> Op[list[
             row = {"jobs": as_json(map(add, rows, waits) if waits else rows)}
         ids += ascending((yield statement, row), len(part))
     return ids
-
-
-def _wait_of(job: FollowUp) -> tuple[str | None, int | None]:
-    delay = job.spec.delay
-    return (delay.reason, delay.since) if isinstance(delay, WaitDelay) else (None, None)

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from operator import attrgetter
+from types import NoneType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sqlalchemy import (
@@ -19,7 +21,8 @@ from sqlalchemy import (
     update,
 )
 
-from alkstore_core.spi import KeepingClaim, WaitDelay
+from alkstore_core.spi import PlainFinish
+from alkstore_core.spi.compat.spellings import named_settlements
 from alkstore_core.sql.dialect import Elements, in_rows, later, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, argument, as_json, unclaimed, unlapsed
 from alkstore_core.sql.ops import dead_letters, finished, queues
@@ -154,10 +157,11 @@ def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
     times = {getattr(claim, "claimed_at", None) for claim in claims}
     alike = len(times) == 1 and attempts.count(attempts[0]) == len(attempts)
     acks = Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
-    if KeepingClaim not in map(type, claims):
+    plain = list(map(attrgetter("finished"), settlements))
+    kinds = set(map(type, plain))
+    if kinds == {NoneType}:
         return acks
-    plain: list[Any] = [getattr(claim, "plain", None) for claim in claims]
-    if not (alike and all(plain) and names.count(names[0]) == len(names)):
+    if not (alike and kinds == {PlainFinish} and names.count(names[0]) == len(names)):
         return None
     refs, _, started_at, finished_at, shared = zip(*plain, strict=True)
     if shared.count(shared[0]) < len(shared) or len(set(refs)) < len(refs):
@@ -168,16 +172,15 @@ def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
 
 def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
     """Return the reason and the start of the wait that an outcome begins. Both may be `None`."""
-    delay = settlement.delay
-    if settlement.action == "release" and isinstance(delay, WaitDelay):
-        return delay.reason, delay.since
+    if settlement.action == "release" and settlement.wait:
+        return settlement.wait
     return None, None
 
 
 def finished_of(settlements: Sequence[Settlement]) -> list[FinishedJob]:
     """Return the finished jobs that these outcomes keep, at most one for each ref."""
-    claims = [each.claim for each in settlements if each.action == "ack"]
-    return list({c.finished.ref: c.finished for c in claims if type(c) is KeepingClaim}.values())
+    kept = [each.finished_job for each in settlements if each.finished and each.action == "ack"]
+    return list({job.ref: job for job in kept if job}.values())
 
 
 def uses_records(settlements: Sequence[Settlement]) -> bool:
@@ -190,6 +193,7 @@ def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[
 
     An outcome is skipped if the job's claim is no longer live.
     """
+    settlements = named_settlements(settlements)
     if acks := plain_acks(settlements):
         names, chosen, alike, copied = acks
         if alike is None:

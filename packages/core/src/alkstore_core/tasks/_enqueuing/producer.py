@@ -17,7 +17,7 @@ from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_ref
-from alkstore_core.spi import FollowUp, Topic, WaitDelay
+from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._stores import stores
@@ -47,7 +47,7 @@ _NOT_COPIED: Final = layout.HEADERS | {
 }
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
 
-_IN_GROUP: Final = WaitDelay(PLACEHOLDERS["group"], "group")
+_IN_GROUP: Final = NewWait("group")
 
 
 class KeyDigest(str):
@@ -200,8 +200,8 @@ class NewJob:
     def _row(self) -> FollowUp:
         if self._group is None:
             return self.follow_up()
-        spec = evolve(self._spec, delay=_IN_GROUP, run_at=None)
-        return FollowUp(self._queue, self._payload, spec)
+        spec = evolve(self._spec, delay=PLACEHOLDERS["group"], run_at=None)
+        return FollowUp(self._queue, self._payload, spec, wait=_IN_GROUP)
 
     async def reserve_key(self, session: Session) -> bool:
         """Lock the job's unique key, if any. Return false if another transaction holds it."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
@@ -10,7 +9,7 @@ from starlette.exceptions import HTTPException
 from alkstore_core._display.states import state_label
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import abridged
 from alkstore_core.fleet._reasons import explain
@@ -64,7 +63,7 @@ class JobPages:
             jobs = await selection.jobs(state, PAGE + 1, after)
             ids = [job.id for job in jobs]
         paused = None
-        with contextlib.suppress(NotSupported):
+        if await Records(self._store).are_supported():
             paused = await Fleet(self._store).paused()
         stats = total(counts.values())
         if len(counts) > 1 and counts[selection.name] == total(()):
@@ -96,10 +95,8 @@ class JobPages:
         fleet, query = Fleet(self._store), request.query_params
         source, details = await self._details(request)
         after = reading.number("after", query.get("after")) or 0
-        flow, timeline = None, []
-        with contextlib.suppress(NotSupported):
-            flow = await fleet.workflow(details.ref or "", offset=after)
-            timeline = await fleet.timeline(details.ref) if details.ref else []
+        flow = await fleet.workflow(details.ref or "", offset=after)
+        timeline = await fleet.timeline(details.ref) if details.ref else []
         payload, has_all_rows = _payload_of(details), query.get("rows") == "all"
         return self._pages.page(
             "job.html",

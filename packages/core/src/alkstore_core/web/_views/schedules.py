@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
@@ -10,8 +9,8 @@ from starlette.exceptions import HTTPException
 from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
-from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
 from alkstore_core.web._rendering import see_other
@@ -61,10 +60,8 @@ class SchedulePages:
     async def schedules(self, request: Request, visit: Visit) -> Response:
         """List one page of the schedules whose names start with the filter."""
         prefix, after = (request.query_params.get(name, "") for name in ("prefix", "after"))
-        found = []
-        with contextlib.suppress(NotSupported):
-            fleet = Fleet(self._store)
-            found = await fleet.task_schedules(prefix=prefix, after=after, limit=PAGE + 1)
+        fleet = OptionalFleet(self._store)
+        found = await fleet.task_schedules(prefix=prefix, after=after, limit=PAGE + 1)
         return self._pages.page(
             "schedules.html",
             visit,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 from typing import TYPE_CHECKING, Any, Final
@@ -13,8 +12,8 @@ from starlette.exceptions import HTTPException
 from alkstore_core._display.states import STATES, SYNONYMS
 from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import Records, record, segment
-from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
+from alkstore_core._store.records import OptionalRecords, Records, record, segment
+from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._reasons import explain
@@ -76,7 +75,7 @@ class SearchPages:
             ]
             kept = None if by_id else await find_kept(Records(store), int(text), None)
         queues = {source.jobs.name for source in sources}
-        with contextlib.suppress(NotSupported):
+        if await Records(store).are_supported():
             by_ref = await self._fleet.task_job(kept or text)
             queues |= {queue.name for each in await self._fleet.workers() for queue in each.queues}
         name = "ref" if by_ref and not kept else "text"
@@ -170,18 +169,15 @@ class SearchPages:
 
     async def _is_keeping(self) -> bool:
         """Return whether a worker has declared a task that keeps finished jobs."""
-        with contextlib.suppress(NotSupported):
-            options = [each.value async for each in Records(self._store).scan(keys.OPTIONS)]
-            return any(json.loads(each).get("keep") for each in options)
-        return False
+        options = [each.value async for each in OptionalRecords(self._store).scan(keys.OPTIONS)]
+        return any(json.loads(each).get("keep") for each in options)
 
     async def _use_once(self, form: Form) -> None:
         """Reject a form that was sent before, so that a double click does not rerun jobs twice."""
         if once := reading.field(form, "once"):
             used = record(f"web/form/{segment(once)}", None, _FORM_TTL)
-            with contextlib.suppress(NotSupported):
-                if not await Records(self._store).replace(None, used):
-                    raise HTTPException(409, "This form was already sent, and was not repeated.")
+            if not await OptionalRecords(self._store).replace(None, used):
+                raise HTTPException(409, "This form was already sent, and was not repeated.")
 
 
 def _action(query: QueryParams) -> Action:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
@@ -12,6 +11,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
+from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.overview import overview, stream_overview
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
@@ -56,11 +56,10 @@ class StorePages:
         charts = await self._single_flight.run(
             ("history", period), lambda: history(self._store, None, period)
         )
-        periodic, saved, runs = [], [], {}
-        with contextlib.suppress(NotSupported):
-            periodic = await Fleet(self._store).periodic()
-            saved = await Fleet(self._store).task_schedules(limit=_FIRST_SCHEDULES)
-            runs = await Fleet(self._store).last_runs()
+        fleet = OptionalFleet(self._store)
+        periodic = await fleet.periodic()
+        saved = await fleet.task_schedules(limit=_FIRST_SCHEDULES)
+        runs = await fleet.last_runs()
         last = [*runs.values(), *(t.last_run for t in periodic), *(s.last_run for s in saved)]
         busy = [q for q in seen.queues if q.stats != total(()) or q.paused_by]
         idle = [q for q in seen.queues if q.stats == total(()) and not q.paused_by]

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from alkstore_core._attempts.outcomes import Ending
     from alkstore_core.jobs import JobHandle
     from alkstore_core.queues import JobSource
-    from alkstore_core.spi import FollowUp, RecordWrite, Settlement, Topic
+    from alkstore_core.spi import FinishedJob, FollowUp, PlainFinish, RecordWrite, Settlement, Topic
     from alkstore_core.values import Job
 
 MARGIN_S: Final = 1.0
@@ -280,6 +280,7 @@ class Run:
             "excused",
             "handle",
             "job",
+            "kept",
             "ref",
             "lock",
             "lost_at",
@@ -305,6 +306,8 @@ class Run:
         """The error that dead-lettered the job, kept until the death is committed and logged."""
         self.excused: Settlement | None = None
         """The release to store instead of this attempt's failure, which does not count."""
+        self.kept: FinishedJob | PlainFinish | None = None
+        """The finished job that a plain acknowledgement keeps."""
         self.route: Route = route
         self.task: asyncio.Task[None] | None = None
         self.cause: Cause | None = None

@@ -16,12 +16,7 @@ from alkstore_core.spi import Settlement, Topic
 from alkstore_core.spi._claims import has_writes
 from alkstore_core.support.lock_timeouts import timed_out_on_lock
 from alkstore_core.support.logs import job_event
-from alkstore_core.worker._loop.jobs.deaths import (
-    has_records,
-    log_death,
-    was_committed,
-    with_report,
-)
+from alkstore_core.worker._loop.jobs.deaths import log_death, was_committed, with_report
 from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks, settlement_of
 
 if TYPE_CHECKING:
@@ -308,7 +303,7 @@ class Completer:
         for run, each in batch.items():
             if each.records and run.route.executor.task_name is None:
                 if self._has_records is None:
-                    self._has_records = await has_records(self._records)
+                    self._has_records = await self._records.are_supported()
                 if not self._has_records:
                     batch[run] = each._replace(records=())
 

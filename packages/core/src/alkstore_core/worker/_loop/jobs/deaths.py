@@ -14,10 +14,9 @@ import logging
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.schedule_runs import end_record, save_endings
-from alkstore_core._state.deaths import MARKERS, PLAIN_TTL, Horizons, marker
+from alkstore_core._state.deaths import PLAIN_TTL, Horizons, marker
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, ref_of
-from alkstore_core.errors import NotSupported
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
@@ -48,15 +47,6 @@ def with_report(run: Run, settlement: Settlement) -> Settlement:
     if run.is_scheduled:
         records = (end_record(run.job, state="failed", error=settlement.error), *records)
     return settlement._replace(records=records, jobs=(*settlement.jobs, *alerts))
-
-
-async def has_records(records: Records) -> bool:
-    """Return whether the engine supports key-value records, which track the reported deaths."""
-    try:
-        await records.get(MARKERS)
-    except NotSupported:
-        return False
-    return True
 
 
 async def was_committed(records: Records, run: Run, settlement: Settlement) -> bool:

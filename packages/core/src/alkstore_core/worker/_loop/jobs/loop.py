@@ -224,10 +224,9 @@ class Loop(Runner):
 
         :meta private:
         """
-        try:
-            return await report_deaths(self._records, self._intake.routes, self._horizons)
-        except NotSupported:
+        if not await self._records.are_supported():
             return 0
+        return await report_deaths(self._records, self._intake.routes, self._horizons)
 
     async def _watch_deaths(self) -> None:
         """Report dead jobs at start-up, in case an earlier worker crashed, and then regularly."""

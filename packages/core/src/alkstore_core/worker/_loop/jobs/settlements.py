@@ -6,14 +6,14 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core.queues import CHUNK
-from alkstore_core.spi import KeepingClaim, Settlement
+from alkstore_core.spi import Settlement
 from alkstore_core.worker._loop.jobs.suspects import cleared_error, was_interrupted
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from alkstore_core._attempts.decision import Decision
-    from alkstore_core.spi._claims import Action
+    from alkstore_core.spi._settlements import Action
     from alkstore_core.worker._loop.state import Run
 
 BATCH_BYTES: Final = 4 * 2**20
@@ -48,9 +48,13 @@ def settlement_of(run: Run, decision: Decision) -> Settlement:
 
 
 def plain_acks(runs: list[Run]) -> list[Settlement]:
-    """Build, for each job, a settlement that only acknowledges it and writes nothing else."""
+    """Build, for each job, a settlement that only acknowledges it and perhaps keeps it."""
     # `tuple.__new__` is faster than the named tuple's own constructor.
-    return [tuple.__new__(Settlement, (r.route.queue, r.handle.claim, *_PLAIN_ACK)) for r in runs]
+    acks = [tuple.__new__(Settlement, (r.route.queue, r.handle.claim, *_PLAIN_ACK)) for r in runs]
+    for run, ack in zip(runs, acks, strict=True):
+        if run.kept:
+            ack.finished = run.kept
+    return acks
 
 
 def in_batches(waiting: Batch) -> Iterator[Batch]:
@@ -61,8 +65,8 @@ def in_batches(waiting: Batch) -> Iterator[Batch]:
     for run in list(waiting):
         each = waiting[run]
         length = _size(each) if each.records or each.jobs else 0
-        if type(each.claim) is KeepingClaim:
-            length += len(each.claim.finished.arguments) + len(each.claim.finished.details or "")
+        if each.finished and (kept := each.finished_job):
+            length += len(kept.arguments) + len(kept.details or "")
         if batch and (size + length > BATCH_BYTES or len(batch) == CHUNK or each.claim.id in ids):
             yield batch
             batch, size, ids = {}, 0, set()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import platform
 from collections import defaultdict
@@ -11,8 +10,7 @@ from typing import TYPE_CHECKING
 from alkstore_core._state.statistics.history import Totals, contribution
 from alkstore_core._state.statistics.minutes import MINUTE
 from alkstore_core._state.task_names import WORKERS
-from alkstore_core._store.records import Records, new_id
-from alkstore_core.errors import NotSupported
+from alkstore_core._store.records import OptionalRecords, new_id
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -23,16 +21,15 @@ if TYPE_CHECKING:
 
 async def report_crash(store: Store, pid: int, jobs: Iterable[Job]) -> None:
     """Remove a dead local process from the worker list, and count its attempts as failed."""
-    records = Records(store)
+    records = OptionalRecords(store)
     queues: dict[str, Totals] = defaultdict(Totals)
     for job in jobs:
         queues[job.queue].add(Totals(failed=1, dead=int(job.attempts >= job.max_attempts)))
-    with contextlib.suppress(NotSupported):
-        async for stored in records.scan(WORKERS):
-            value = json.loads(stored.value)
-            if (value["host"], value["pid"]) == (platform.node(), pid):
-                await (await records.writer()).delete_record(stored.key, None)
-        if queues:
-            now = await store.now()
-            write = contribution(now - now % MINUTE, new_id(), queues)
-            await (await records.writer()).put_records((write,))
+    async for stored in records.scan(WORKERS):
+        value = json.loads(stored.value)
+        if (value["host"], value["pid"]) == (platform.node(), pid):
+            await (await records.writer()).delete_record(stored.key, None)
+    if queues:
+        now = await store.now()
+        write = contribution(now - now % MINUTE, new_id(), queues)
+        await (await records.writer()).put_records((write,))

@@ -11,7 +11,7 @@ from alkstore_core._attempts.exceptions import ClaimLost, Retry, Snooze
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import Records
 from alkstore_core.errors import DatabaseError
-from alkstore_core.spi import Settlement, WaitDelay
+from alkstore_core.spi import NewWait, Settlement
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
 from alkstore_core.worker._tasks.workflows.deploy_checks import check_in, may_be_check, rewritten
@@ -64,8 +64,8 @@ async def excuse(run: Run, error: BaseException | None, task: Definition, store:
             listing(job.queue, version, run.ref),
             layout.watch(layout.JOB + run.ref),
         )
-        delay = left and WaitDelay(left, wait.reason, wait.since)
-        run.excused = release._replace(delay=delay, records=records)
+        rest = NewWait(wait.reason, wait.since) if left else None
+        run.excused = release._replace(delay=left, wait=rest, records=records)
 
 
 async def excuse_thread(run: Run, task: Definition, store: Store) -> None:

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, finished_job, plain_finish
 from alkstore_core.errors import NotSupported
-from alkstore_core.spi import KeepingClaim
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.worker._tasks.execution.attempt import attempt_of
@@ -17,7 +16,7 @@ from alkstore_core.worker._tasks.execution.history import timeline_of
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from alkstore_core.spi import Claim
+    from alkstore_core.spi import FinishedJob, PlainFinish
     from alkstore_core.store import Store
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._loop.state import Run
@@ -56,7 +55,7 @@ class Keeper:
     async def _call(self, call: Callable[[Run], Awaitable[object]], run: Run) -> object:
         if self._host.clock_due <= run.began_at:
             await self._host.read_clock()
-        run.handle._keeping = partial(self.claim, run)
+        run.handle._keeping = partial(self.describe, run)
         try:
             return await call(run)
         finally:
@@ -66,33 +65,29 @@ class Keeper:
         """Make a plain acknowledgement keep the job. Return false if that is not possible."""
         if run.size > SMALL or not self._runtime.engine.auto.settles_atomically:
             return False
-        run.handle._claim = self.claim(run, is_plain=run.context is not None)
+        run.kept = self.describe(run, is_plain=run.context is not None)
         return True
 
-    def claim(self, run: Run, *, is_plain: bool = False) -> Claim:
-        """Return the claim with which to acknowledge a job now.
+    def describe(self, run: Run, *, is_plain: bool = False) -> FinishedJob | PlainFinish | None:
+        """Return what to keep of a job that is acknowledged now, if anything.
 
         Pass `is_plain` if the task's function has returned, and the job has no history to keep.
         """
         job, task, host = run.job, self._task, self._host
         is_secret = not run.ref or (job.headers or {}).get(KEEP_HEADER) == NEVER
         if is_secret or not self._runtime.engine.keeps_finished:
-            return run.handle.claim
+            return None
         name, queue = self._names.get(job.queue) or self._name(job.queue)
         now = host.now()
         began = now - (self._runtime.mark() - run.began_at)
-        claim = tuple.__new__(KeepingClaim, (job.id, job.attempts))
-        claim.claimed_at = job.claimed_at
-        call = task.hooks.call_of(job)
-        if is_plain and call is None:
-            claim.plain = plain_finish(job, name, queue, self._retention, began, now)
-        if claim.plain is None:
-            context = attempt_of(run)
-            state: Final = "cancelled" if context and context.cancel_seen else "succeeded"
-            claim.finished = finished_job(
-                job, state, name, queue, self._retention, began, now, call, timeline_of(context)
-            )
-        return claim
+        call, retention = task.hooks.call_of(job), self._retention
+        is_plain = is_plain and call is None
+        if is_plain and (plain := plain_finish(job, name, queue, retention, began, now)):
+            return plain
+        context = attempt_of(run)
+        state: Final = "cancelled" if context and context.cancel_seen else "succeeded"
+        timeline = timeline_of(context)
+        return finished_job(job, state, name, queue, retention, began, now, call, timeline)
 
     def _name(self, stored: str) -> tuple[str, str | None]:
         """Return the task and the named queue to record for the jobs of a stored queue."""

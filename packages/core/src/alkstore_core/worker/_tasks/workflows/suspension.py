@@ -12,7 +12,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import with_failed_branches
 from alkstore_core._state.waits import identity, workflow_reason
 from alkstore_core._store.records import Records, record
-from alkstore_core.spi import WaitDelay
+from alkstore_core.spi import NewWait
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploys import listing
 from alkstore_core.worker._tasks.workflows.versions import version_of
@@ -85,8 +85,8 @@ class Waits:
         records.append(listing(context.job.queue, version, context.ref))
         if self._signals or self._children:
             records.append(layout.watch(layout.JOB + context.ref))
-        delay = delay and WaitDelay(delay, workflow_reason(wait))
-        return settlement._replace(delay=delay, records=(*settlement.records, *records))
+        why = NewWait(workflow_reason(wait)) if delay else None
+        return settlement._replace(delay=delay, wait=why, records=(*settlement.records, *records))
 
     def _report_failures(self, run: Run, known: dict[str, str]) -> dict[str, str | None]:
         """Log the failures that are not yet `known`, and return what to store of all."""

@@ -1,0 +1,94 @@
+"""Current engines bypass the adapter, and older ones that build on them get the forms of 0.4."""
+
+from attrs import evolve
+
+from alkstore_core import EnqueueOpts, Store, open_store
+from alkstore_core._policy.options import PLAIN
+from alkstore_core._runtime.timed_claim import claim_of
+from alkstore_core.spi import CLAIM_BYTES, FollowUp, NewWait, PlainFinish, Settlement, Share
+from alkstore_core.spi.compat.adapter import optional
+from alkstore_mem._engine import MemEngine
+
+REFS = [digit * 32 for digit in "0123"]
+
+
+class Forwarding:
+    """Forwards every attribute, including `reads_named_fields`."""
+
+    def __init__(self, inner):
+        self.inner = inner
+
+    def __getattr__(self, name):
+        return getattr(self.inner, name)
+
+
+class OlderSession(Forwarding):
+    """Has the signatures of 0.4, and passes on only the fields of 0.4."""
+
+    async def claim_many(self, shares, worker_id):
+        assert 1 == CLAIM_BYTES.get()
+        return await self.inner.claim_many(shares, worker_id)
+
+    async def insert_many(self, jobs, *, wake=()):
+        return await self.inner.insert_many([FollowUp(*job) for job in jobs], wake=wake)
+
+    async def settle(self, settlements, *, wake=()):
+        return await self.inner.settle([Settlement(*each) for each in settlements], wake=wake)
+
+
+class WrappingEngine(Forwarding):
+    """An engine that wraps a bundled one."""
+
+    @property
+    def auto(self):
+        return OlderSession(self.inner.auto)
+
+
+class InheritingEngine(MemEngine):
+    """An engine that extends a bundled one."""
+
+    async def open(self):
+        await super().open()
+        self.auto = OlderSession(self.auto)
+
+
+async def check_fields(store):
+    """Check the effect of `max_bytes`, `wait` and both kinds of `finished`."""
+    session, jobs = store._runtime.session(), []
+    for ref in REFS[:3]:
+        await store.queue("q").enqueue({}, EnqueueOpts(headers={"alkstore-ref": ref}))
+    for _ in range(3):
+        (job,) = (await session.claim_many([Share({"q": 9}, 9)], "w", max_bytes=1)).jobs
+        jobs.append(job)
+    assert CLAIM_BYTES.get() is None
+
+    plain = [PlainFinish(REFS[n], jobs[n], 1.0, 2.0, ("q", None, 2**40, "[]")) for n in (0, 1)]
+    for job, finished in zip(jobs, (plain[0], plain[1].row()), strict=False):
+        await session.settle([Settlement("q", claim_of(job), "ack", finished=finished)])
+    assert [each.row() for each in plain] == sorted(await session.get_finished(REFS))
+
+    waits = [NewWait("group", 5), NewWait("lock", 7)]
+    spec = evolve(PLAIN.resolve(EnqueueOpts(headers={"alkstore-ref": REFS[3]})), delay=999)
+    await session.insert_many([FollowUp("q", b"1", spec, wait=waits[0])])
+    release = Settlement("q", claim_of(jobs[2]), "release", wait=waits[1])
+    await session.settle([release._replace(delay=999)])
+    assert waits == sorted(wait[:2] for _, wait in await session.locate_waits(REFS))
+
+
+async def test_current_engine(store):
+    """The store holds the engine's own sessions."""
+    assert optional(store._runtime.session()) is store._runtime.engine.auto
+    assert store._runtime.adapter is None
+    await check_fields(store)
+
+
+async def test_wrapping_engine(url):
+    """The old forms keep their effect when an older engine passes them to a bundled one."""
+    async with Store(WrappingEngine(open_store(url)._runtime.engine)) as store:
+        await check_fields(store)
+
+
+async def test_inheriting_engine():
+    """A subclass does not inherit `reads_named_fields`."""
+    async with Store(InheritingEngine(None, None)) as store:
+        await check_fields(store)
