@@ -21,9 +21,16 @@ if TYPE_CHECKING:
 Action = Literal["ack", "retry", "dead", "release", "refund"]
 
 
-def _replace(self: Any, /, **changes: Any) -> Any:
-    """Copy a value with some fields changed. A named tuple's own method drops the later fields."""
-    return type(self)(**dict(zip(self._fields, self, strict=True)) | self.__dict__ | changes)
+class _LaterFields:
+    __slots__ = ()
+
+    def _replace(self, /, **changes: Any) -> Self:
+        """Copy the value with changes. A named tuple's own method would drop the later fields."""
+        old: Any = self
+        return type(self)(**dict(zip(old._fields, old, strict=True)) | old.__dict__ | changes)
+
+    def __replace__(self, /, **changes: Any) -> Self:
+        return self._replace(**changes)
 
 
 class _FollowUp(NamedTuple):
@@ -32,14 +39,11 @@ class _FollowUp(NamedTuple):
     spec: JobSpec
 
 
-class FollowUp(_FollowUp):
+class FollowUp(_LaterFields, _FollowUp):
     """A job to enqueue, either while another job's outcome is saved or with `insert_many`."""
 
     wait: NewWait | None = None
     """What the job waits for during `spec.delay` (> 0). Only `insert_many` stores it."""
-
-    if not TYPE_CHECKING:
-        _replace = __replace__ = _replace
 
     def __new__(
         cls, queue: str, payload: bytes, spec: JobSpec, *, wait: NewWait | None = None
@@ -75,7 +79,7 @@ class _Settlement(NamedTuple):
     jobs: Sequence[FollowUp] = ()
 
 
-class Settlement(_Settlement):
+class Settlement(_LaterFields, _Settlement):
     """The outcome to save for one claimed job, and the writes that must commit with it."""
 
     wait: NewWait | None = None
@@ -83,9 +87,6 @@ class Settlement(_Settlement):
 
     finished: FinishedJob | PlainFinish | None = None
     """The job that an `ack` keeps. Core sets it only if the engine sets `keeps_finished`."""
-
-    if not TYPE_CHECKING:
-        _replace = __replace__ = _replace
 
     def __new__(
         cls,
