@@ -24,13 +24,13 @@ from .source import source_of
 
 def _arguments():
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
-    add = parser.add_argument
+    add, features = parser.add_argument, [*FEATURES, "unsaved_races"]
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
     add("--seconds", type=float, help="how long to run (default: 60 without --seed or --count)")
-    add("--always", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
-    add("--without", nargs="+", default=[], choices=FEATURES, metavar="FEATURE")
+    add("--always", nargs="+", default=[], choices=features, metavar="FEATURE")
+    add("--without", nargs="+", default=[], choices=features, metavar="FEATURE")
     add("--branches", action="store_true", help="small workflows with branches; keeps going")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")

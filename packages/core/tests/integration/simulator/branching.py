@@ -20,7 +20,10 @@ def generate_branching(seed, without=(), always=()):
     """Return the scenario of a seed. A quarter of them use asyncio's branches instead of forks."""
     rng = random.Random(seed)
     features = {name for name, share in _SHARES.items() if rng.random() < share}
-    features |= {"parallel", "asyncio"} if rng.random() < 0.25 else {"forks"}
+    if rng.random() < 0.25 or "unsaved_races" in always:
+        features |= {"parallel", "asyncio", *["unsaved_races"] * (seed % 2 == 0)}
+    else:
+        features.add("forks")
     if seed % 4 == 1:  # Make waits end while a sibling runs.
         features |= {"long_jobs", "sleeps"}
     generator = _Branching(rng, {*features, *always, "traps"} - set(without), set(always))

@@ -123,6 +123,7 @@ def _isolation(history, job, claim):
         for each in history.all_claims
         if each.worker is claim.worker and each is not claim and each.run and each.is_saved
         if each.started < run.ended and run.began < each.run.ended
+        if run.began - each.started < 30 - history.margin  # It waits no longer for running jobs.
     ]
     return history.is_sound(claim) and others and f"was a crash suspect, but ran beside {others}"
 

@@ -170,7 +170,7 @@ def _winners(workflow):
     for name, pairs in workflow.seen.items():
         node, (seen, run) = workflow.node(name), pairs[-1]
         if node.get("style") in TIMERS and seen.value != TIMED_OUT and run.ending == "returned":
-            limit = node.get("limit", 1)
+            limit = max(node.get("limit", 1), node.get("later", 0))
         elif node["do"] == "fork" and node["style"] == "race" and not seen.failed:
             began = min(each.entered[name][1] for each in job.runs if name in each.entered)
             ends = (_latest_end(workflow, began, *each) for each in branches_of(node, name))

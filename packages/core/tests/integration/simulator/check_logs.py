@@ -7,7 +7,7 @@ from collections import Counter
 
 from .check_limits import LIMITS
 from .loop import PROCESS
-from .model import COORDINATED, ancestors, is_opaque, stored_name
+from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name
 
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
@@ -16,6 +16,7 @@ _OF_CLAIMS = {
     "job.isolated": lambda history, claim: history.may_be_suspect(claim),
     "branch.failed": lambda _, claim: claim.run and claim.run.branches and claim.run.parked,
     "branch.left": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
+    "branch.paced": lambda history, claim: claim.run and is_opaque(history.body(claim.run.job)),
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
 """For each of these events, whether a claim of its job explains it."""
@@ -155,7 +156,9 @@ def _shutdown(history, worker, claims):
         run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
     )
     has_failed |= any(_mixes_branches(history, run) for run in runs)
-    spared = COORDINATED if has_failed else "as_completed"
+    # Limitation: a branch that polls or awaits I/O outlives its run until that await ends.
+    has_race = any(has_unsaved_race(history.body(run.job)) for run in runs)
+    spared = COORDINATED if has_failed or has_race else "as_completed"
     left = [name for name in worker.left_tasks if not name.startswith(spared)]
     if worker.has_left and left and all(run.claim.is_saved for run in runs):
         yield "shutdown tasks", f"{worker} left {left} running"

@@ -4,7 +4,16 @@ import itertools
 import math
 
 from .check_outcomes import outcomes
-from .model import TIMERS, Model, ancestors, enclosing, forks_around, stored_name, walk
+from .model import (
+    TIMERS,
+    UNSAVED_RACES,
+    Model,
+    ancestors,
+    enclosing,
+    forks_around,
+    stored_name,
+    walk,
+)
 from .workflow import Workflow, has_failure
 
 _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
@@ -13,7 +22,7 @@ _FAILURES = ("TaskFailed", "TaskCancelled", "TimeoutError")
 def check_workflows(history):
     """Run this module's checks."""
     checks = (_agreement, _effects, _abandoned_branches, _lost_races, outcomes, _meaning)
-    checks += (_endings, _redrives, _needless_runs, _signals)
+    checks += (_endings, _redrives, _needless_runs, _signals, _exclusive_paths)
     for job in history.jobs.values():
         workflow = Workflow(history, job)
         for check in checks:
@@ -26,6 +35,8 @@ def _agreement(workflow):
     for name, pairs in workflow.seen.items():
         node = workflow.node(name)
         kept = pairs
+        if node.get("style") in UNSAVED_RACES:
+            continue  # See `_exclusive_paths`.
         if workflow.is_opaque and node["do"] in {"try", "parallel"}:
             # These are not checkpoints, so an outcome binds only once its run has been saved.
             kept = [
@@ -124,6 +135,28 @@ def _lost_races(workflow):
                     yield "abandoned branch", f"{call.name} of {workflow.job} ran after {name}"
 
 
+def _exclusive_paths(workflow):
+    """After an effect on one path of an unsaved race, a run on the other one achieves nothing."""
+    taken = {}
+    for call in workflow.calls:
+        for node, name, block in ancestors(workflow.body, call.name):
+            if node.get("style") in UNSAVED_RACES and block != 0:
+                taken.setdefault(name, call)
+    for name, first in taken.items():
+        for seen, run in workflow.seen[name]:
+            is_new = run.worker.version != first.run.worker.version
+            may_differ = is_new and _changes_branches(workflow.node(name))
+            if may_differ or seen.value == first.run.seen[name].value:
+                continue
+            later = [
+                call.name
+                for call in run.calls
+                if call.began > seen.at and not workflow.is_beside(name, call.name)
+            ]
+            if later or (run.ending == "returned" and run.claim.action == "ack"):
+                yield "both paths", f"{workflow.job} ran {first.name}, and {later or 'returned'}"
+
+
 def _meaning(workflow):
     """The job's result and effects are those of the function run once, without suspension."""
     job = workflow.job
@@ -135,6 +168,9 @@ def _meaning(workflow):
     # A redrive or a deploy can change the path, so also follow it up to the start of each run.
     versions, reached = {run.worker.version for run in job.runs}, set()
     ends = [run.began for run in job.runs if len(versions) > 1 or job.was_redriven(0, run.began)]
+    # So can an unsaved race, which `_exclusive_paths` checks.
+    races = (name for name in workflow.seen if workflow.node(name).get("style") in UNSAVED_RACES)
+    ends += [seen.at for name in races for seen, _ in workflow.seen[name]]
     for end, version in itertools.product([*ends, math.inf], versions):
         (model := Model(_known(workflow, end), version)).run(workflow.body)
         reached |= model.reached

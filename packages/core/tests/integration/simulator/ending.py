@@ -9,7 +9,7 @@ from alkstore_core.worker import ResultUnavailable
 from .check_finished import check_not_kept_early
 from .check_logs import is_rejected_check
 from .check_reports import check_statistics, check_workers
-from .model import LONG_S, find, signal_of
+from .model import LONG_S, TIMERS, ancestors, enclosing, find, signal_of
 from .probe import LEDGER
 
 PATIENCE_S = 150
@@ -123,7 +123,8 @@ class _Operator:
             must_wait |= (is_orphan := await self._is_orphan(job))
             for name in () if is_orphan else waits:
                 node = find(body, name)
-                if node.get("only", world.version) != world.version:
+                is_removed = node.get("only", world.version) != world.version
+                if is_removed or _is_timed(body, run, name):
                     must_wait = True
                 elif LONG_S in {node.get("seconds"), node.get("timeout")}:
                     deadlines.append(run.entered[name][1] + LONG_S)
@@ -141,6 +142,13 @@ class _Operator:
         if not (parents and any(each.answer for each in parents[-1].cancels)):
             return False
         return (await self._world.client.app.ref(parents[-1].id).status()).state == "cancelled"
+
+
+def _is_timed(body, run, name):
+    """Return whether an asyncio timer ends a wait, so that any help would hide a hang."""
+    styles = {node.get("style") for node, _, _ in enclosing(body, name, 0)}
+    is_over = any(outer in run.seen for _, outer, _ in ancestors(body, name) if "wait" not in outer)
+    return not is_over and not styles.isdisjoint({*TIMERS} - {"poll_to_end"})
 
 
 async def _wait_for_alerts(world):

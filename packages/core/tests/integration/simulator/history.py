@@ -4,10 +4,11 @@ import math
 import re
 from collections import defaultdict
 
+from alkstore_core._state.flows import layout
 from alkstore_core.headers import REF_HEADER
 
 from .facts import Claim, Trouble
-from .model import find, is_opaque, walk
+from .model import find, has_unsaved_race, is_opaque, walk
 
 VISIBILITY_S = 30
 SNAPSHOT_S = 0.25
@@ -93,6 +94,9 @@ class History:
             if claim := worker.claims.pop(each.claim[:2], None):
                 claim.settled, claim.settlement = self.now(), each
                 claim.is_saved = answer == len(args[0])
+                waits = any(write.key == layout.wait(claim.ref) for write in each.records)
+                if waits and claim.run and has_unsaved_race(self.body(claim.run.job)):
+                    claim.run.ending = "suspended"  # A busy function is cancelled to suspend it.
 
     def transaction_ended(self, began, *, blocks_all):
         """Record that a long transaction may have held up the workers."""
@@ -193,7 +197,7 @@ class History:
             for run in job.runs:
                 run.is_disturbed = self._is_disturbed(run, self.options(job))
                 error = run.claim.action == "dead" and run.claim.settlement.error
-                if self.may_reject(job, error):
+                if self.may_reject(job, error) or _is_repeated_with_pacing(run):
                     run.ending = "rejected"
 
     def _is_disturbed(self, run, options):
@@ -215,3 +219,12 @@ class History:
         return delay > claim / 2 - 1 or any(
             each.is_fatal and began - 1 - delay < each.began < ended + 1 + delay for each in near
         )
+
+
+def _is_repeated_with_pacing(run):
+    """Return whether the worker has dropped a run, because a race had another winner in it."""
+    return any(
+        each.event == "branch.paced" and each.job_id == run.claim.row.id
+        for each in run.worker.records
+        if run.began < each.at < run.claim.settled
+    )

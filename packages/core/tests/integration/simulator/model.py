@@ -11,7 +11,10 @@ LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
 RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
-TIMERS = ("wait_timeout", "timeout")
+TIMEOUTS = ("wait_timeout", "timeout")
+UNSAVED_RACES = ("poll", "poll_to_end", "against_io", "against_sleep")
+"""The timers that nothing saves. The path is `then` if the branch wins, or else `otherwise`."""
+TIMERS = TIMEOUTS + UNSAVED_RACES
 """The styles of `parallel` nodes that run one branch against an asyncio timer."""
 TIMED_OUT = -1
 COORDINATED = ("semaphore", "queue", "pipeline", "as_completed")
@@ -115,6 +118,11 @@ def is_opaque(nodes):
     )
 
 
+def has_unsaved_race(nodes):
+    """Return whether a body races a branch against a polling loop, I/O or `asyncio.sleep`."""
+    return any(node.get("style") in UNSAVED_RACES for node, _ in walk(nodes))
+
+
 def signal_of(node, name):
     """Return the name of the signal that a wait takes."""
     return node.get("signal", name)
@@ -190,7 +198,11 @@ class Model:
             winner = self._outcomes.get(node["name"] + at)
             if winner is not None and winner.value == TIMED_OUT:
                 return self.run(node.get("otherwise", []), at)
-            return Verdict("waiting") if winner is None else verdicts[winner.value]
+            first = Verdict("waiting") if winner is None else verdicts[winner.value]
+            if first.ending != "returned":
+                return first
+            rest = self.run(node.get("then", []), at)
+            return rest._replace(values=first.values + rest.values)
         for ending in ("raised", "waiting"):
             if any(verdict.ending == ending for verdict in verdicts):
                 return Verdict(ending)

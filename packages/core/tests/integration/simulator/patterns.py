@@ -2,6 +2,9 @@
 
 import asyncio
 import itertools
+import math
+
+_POLL_S = 0.13
 
 
 def _joined(lists):
@@ -64,10 +67,7 @@ async def wait_timeout(probe, name, part, seconds):
     """Return the part's values, or cancel it after `seconds` and return `None`."""
     task = asyncio.create_task(part())
     await asyncio.wait([task], timeout=seconds)
-    if task.cancel():
-        return None
-    probe.won(name, 0, task)
-    return task.result()
+    return _unless_cancelled(probe, name, task)
 
 
 async def timeout(probe, name, part, seconds):
@@ -82,3 +82,55 @@ async def timeout(probe, name, part, seconds):
         raise
     probe.got(name, 0)
     return values
+
+
+async def poll(probe, name, part, seconds):
+    """Do the same as `wait_timeout`, with a polling loop."""
+    task = asyncio.create_task(part())
+    await _count_polls(task, seconds)
+    return _unless_cancelled(probe, name, task)
+
+
+async def poll_to_end(probe, name, part, seconds):
+    """Poll until the part ends. Return its values, or `None` if it took too many polls."""
+    task = asyncio.create_task(part())
+    if await _count_polls(task, math.inf) * _POLL_S < seconds or task.exception():
+        return _unless_cancelled(probe, name, task)
+    return None
+
+
+async def against_io(probe, name, part, seconds):
+    """Race the part against a future that the event loop resolves."""
+    loop = asyncio.get_running_loop()
+    answer = loop.create_future()
+    loop.call_later(probe.latency(name, seconds), lambda: answer.done() or answer.set_result(None))
+    return await _against(probe, name, part, answer)
+
+
+async def against_sleep(probe, name, part, seconds):
+    """Race the part against a task that sleeps."""
+    return await _against(probe, name, part, asyncio.create_task(asyncio.sleep(seconds)))
+
+
+async def _against(probe, name, part, rival):
+    task = asyncio.create_task(part())
+    try:
+        await asyncio.wait([task, rival], return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        rival.cancel()
+    return _unless_cancelled(probe, name, task)
+
+
+async def _count_polls(task, seconds):
+    polls = 0
+    while not task.done() and polls * _POLL_S < seconds:
+        await asyncio.sleep(_POLL_S)
+        polls += 1
+    return polls
+
+
+def _unless_cancelled(probe, name, task):
+    if task.cancel():
+        return None
+    probe.won(name, 0, task)
+    return task.result()

@@ -232,6 +232,10 @@ class Probe:
         if not task.cancelled() and isinstance(task.exception(), Exception | None):
             self.got(name, index)
 
+    def latency(self, name, first):
+        """Return the seconds that I/O outside a step takes, which can change after a run."""
+        return first if self._run is self._runs[0] else find(self._body, name).get("later", first)
+
     def children(self, name):
         """Return the calls of a `gather`."""
         node, tasks = find(self._body, name), self._worker.tasks

@@ -2,7 +2,7 @@
 
 import itertools
 
-from .model import COORDINATED, LONG_S, TIMERS
+from .model import COORDINATED, LONG_S, TIMEOUTS, UNSAVED_RACES, is_opaque
 
 _NODES = {
     "transaction": "transactions",
@@ -176,12 +176,29 @@ class Programs:
     def _loop_fields(self, block, _risk):
         return {"times": 2, "body": block()}
 
+    def _unsaved_race_fields(self, block):
+        rng = self.rng
+        style, limits = rng.choice(UNSAVED_RACES), [0.05, 0.35, 1.2, 6]
+        fields = {"style": style, "branches": [block()]}
+        fields["limit"] = rng.choice(limits + [40, 40] * (style == "against_sleep"))
+        if style == "against_io" and self.coin():
+            later = rng.choice(limits)
+            # Nothing can repeat a race in which neither side is at a checkpoint.
+            fields |= {} if is_opaque(fields["branches"][0]) else {"later": later}
+        # Limitation: another winner is noticed only if it leads to other checkpoints.
+        for path in rng.choice([["then"], ["otherwise"], *[["then", "otherwise"]] * 3]):
+            fields[path] = [self._any(3, 0.25, "step"), *block(0)]
+            rng.shuffle(fields[path])
+        return fields
+
     def _parallel_fields(self, block, risk):
+        if self.has("unsaved_races", 0.7):
+            return self._unsaved_race_fields(block)
         branches = [block(risk=max(risk, 0.4)) for _ in range(self.rng.choice([2, 2, 3]))]
         style = "race" if self.has("races", 0.5) else self.rng.choice(["gather", "group"])
         if self.has("asyncio", 0.8):
-            style = self.rng.choice(TIMERS + COORDINATED)
-        if style in TIMERS:
+            style = self.rng.choice(TIMEOUTS + COORDINATED)
+        if style in TIMEOUTS:
             timer = {"limit": self.rng.choice([0.35, 1.2, 6]), "otherwise": block(0)}
             return {"style": style, "branches": branches[:1], **timer}
         return {"style": style, "branches": branches}

@@ -181,6 +181,7 @@ class _Writer:
                 "if values is None:",
                 f"    probe.got({_own(node)}, {TIMED_OUT})",
                 f"    {self._run(node.get('otherwise', []), in_loop)}",
+                *(["else:", f"    {self._run(node['then'], in_loop)}"] if "then" in node else []),
             ]
         if style == "race" and calls:
             return [
