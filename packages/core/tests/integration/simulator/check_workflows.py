@@ -153,7 +153,7 @@ def _exclusive_paths(workflow):
                 for call in run.calls
                 if call.began > seen.at and not workflow.is_beside(name, call.name)
             ]
-            if later or (run.ending == "returned" and run.claim.action == "ack"):
+            if later or (run.ending == "returned" and run.claim.is_saved):
                 yield "both paths", f"{workflow.job} ran {first.name}, and {later or 'returned'}"
 
 

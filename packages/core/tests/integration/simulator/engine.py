@@ -71,6 +71,7 @@ class Database:
 class FaultyEngine(Engine):
     """Gives a process access to a `Database`."""
 
+    reads_named_fields = True
     busy_timeout = 5.0
     notify_limit = None
     clock = None
