@@ -5,7 +5,15 @@ from attrs import evolve
 from alkstore_core import EnqueueOpts, Store, open_store
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._runtime.timed_claim import claim_of
-from alkstore_core.spi import CLAIM_BYTES, FollowUp, NewWait, PlainFinish, Settlement, Share
+from alkstore_core.spi import (
+    CLAIM_BYTES,
+    FollowUp,
+    NewWait,
+    PlainFinish,
+    Session,
+    Settlement,
+    Share,
+)
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_mem._engine import MemEngine
 
@@ -92,3 +100,13 @@ async def test_inheriting_engine():
     """A subclass does not inherit `reads_named_fields`."""
     async with Store(InheritingEngine(None, None)) as store:
         await check_fields(store)
+
+
+async def test_default_claim_many_limits_bytes(store):
+    """An engine that has only `claim` does not load more than `max_bytes`."""
+    for _ in range(3):
+        await store.queue("q").enqueue({})
+    shares = [Share({"q": 9}, 9)]
+    claimed = await Session.claim_many(store._runtime.session(), shares, "w", max_bytes=1)
+    assert (1, []) == (len(claimed.jobs), claimed.empty)
+    assert CLAIM_BYTES.get() is None

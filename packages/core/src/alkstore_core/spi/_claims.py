@@ -13,7 +13,7 @@ from alkstore_core.spi._jobs import JobSession
 from alkstore_core.spi._records import RecordSession
 from alkstore_core.spi._signals import SignalSession, Topic
 from alkstore_core.spi._waits import WaitSession
-from alkstore_core.spi.compat.spellings import ambient_max_bytes, named_settlements
+from alkstore_core.spi.compat.spellings import ambient_max_bytes, limiting_claims, named_settlements
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
@@ -65,7 +65,7 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         A claim adds one to `attempts` and lasts `visibility_timeout_s` (saturating). It is live
         while now <= `claim_expires_at`.
 
-        The cost must not grow with the backlog.
+        The cost must not grow with the backlog. See also `CLAIM_BYTES`.
         """
 
     @abstractmethod
@@ -143,7 +143,8 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
             found: list[Job] = []
             drained: list[str] = []
             for queue, most in share.queues.items():
-                some = await self.claim(queue, worker_id, most)
+                with limiting_claims(max_bytes):
+                    some = await self.claim(queue, worker_id, most)
                 if len(some) < most and not _reaches(some, max_bytes):
                     drained.append(queue)
                 found += some

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core.errors import NotSupported
-from alkstore_core.spi.compat.spellings import CLAIM_BYTES, older_job, older_settlement
+from alkstore_core.spi.compat.spellings import limiting_claims, older_job, older_settlement
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -51,20 +51,12 @@ class _OlderEngine(SessionAdapter):
         return await self.adapted.insert_many(list(map(older_job, jobs)), **options)
 
     async def claim_many(self, *args: Any, max_bytes: int | None = None) -> Any:
-        return await _claim(self.adapted.claim_many, args, max_bytes)
+        with limiting_claims(max_bytes):
+            return await self.adapted.claim_many(*args)
 
     async def claim_ahead(self, *args: Any, max_bytes: int | None = None) -> Any:
-        return await _claim(self.adapted.claim_ahead, args, max_bytes)
-
-
-async def _claim(method: Callable[..., Any], args: Sequence[Any], max_bytes: int | None) -> Any:
-    outer = CLAIM_BYTES.get()
-    CLAIM_BYTES.set(max_bytes or outer)
-    try:
-        return await method(*args)
-    finally:
-        # `reset` would raise if an abandoned call is collected in another context.
-        CLAIM_BYTES.set(outer)
+        with limiting_claims(max_bytes):
+            return await self.adapted.claim_ahead(*args)
 
 
 class _Optional(SessionAdapter):

@@ -5,6 +5,7 @@ An older engine receives the old forms, and may pass them on to a current engine
 
 from __future__ import annotations
 
+import contextlib
 import functools
 from contextvars import ContextVar
 from operator import attrgetter
@@ -17,7 +18,7 @@ from alkstore_core.spi._job_control import Claim
 from alkstore_core.spi._waits import NewWait
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Generator, Sequence
 
     from alkstore_core.spi._settlements import FollowUp, Settlement
 
@@ -25,6 +26,18 @@ CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", 
 """The older form of the `max_bytes` of `Session.claim_many`. It also applies to `claim`."""
 
 ambient_max_bytes: Final = CLAIM_BYTES.get
+
+
+@contextlib.contextmanager
+def limiting_claims(max_bytes: int | None) -> Generator[None]:
+    """Pass `max_bytes` to the methods in the block that have no such parameter."""
+    outer = CLAIM_BYTES.get()
+    CLAIM_BYTES.set(max_bytes or outer)
+    try:
+        yield
+    finally:
+        # `reset` would raise if an abandoned call is collected in another context.
+        CLAIM_BYTES.set(outer)
 
 
 class WaitDelay(int):
