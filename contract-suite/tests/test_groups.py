@@ -5,8 +5,8 @@ import inspect
 import pytest
 
 from alkstore_contract._runner.groups import find_groups
-from alkstore_core.spi import OPTIONAL_GROUPS, Session
-from alkstore_mem._engine import MemSession
+from alkstore_core.spi import OPTIONAL_GROUPS, Engine, Session
+from alkstore_mem._engine import MemEngine, MemSession
 from alkstore_mem.contract import MemHarness
 
 PARTIAL = """
@@ -29,7 +29,7 @@ def test_every_optional_method_has_a_group():
 async def test_whole_groups():
     """The memory engine has each group whole or not at all."""
     found = await find_groups(MemHarness())
-    others = {"concurrent writers": "not needed", "failover": "no"}
+    others = {"concurrent writers": "not needed", "failover": "no", "named fields": "yes"}
     expected = dict.fromkeys(OPTIONAL_GROUPS, "yes") | others
     assert expected == {name: group["implemented"] for name, group in found.items()}
 
@@ -42,6 +42,26 @@ async def test_partial_group(monkeypatch, group):
         monkeypatch.setattr(MemSession, name, getattr(Session, name))
     found = await find_groups(MemHarness())
     assert {"implemented": "partial", "missing": missing} == found[group]
+
+
+@pytest.mark.parametrize("method", ["settle", "insert_many"])
+async def test_waits_need_their_writers(monkeypatch, method):
+    """Stored waits need the methods that receive `wait`, unless the engine is an older one."""
+    monkeypatch.setattr(MemSession, method, getattr(Session, method))
+    found = await find_groups(MemHarness())
+    assert {"implemented": "partial", "missing": [method]} == found["stored waits"]
+    monkeypatch.delattr(MemEngine, "reads_named_fields")
+    found = await find_groups(MemHarness())
+    assert "yes" == found["stored waits"]["implemented"]
+
+
+async def test_inherited_named_fields(monkeypatch):
+    """An inherited `reads_named_fields` does not count, and the report names the class."""
+    monkeypatch.delattr(MemEngine, "reads_named_fields")
+    monkeypatch.setattr(Engine, "reads_named_fields", True)
+    found = await find_groups(MemHarness())
+    missing = ["MemEngine.reads_named_fields"]
+    assert {"implemented": "no", "missing": missing} == found["named fields"]
 
 
 async def test_store_does_not_open(monkeypatch):

@@ -205,6 +205,7 @@ def test_selected(place):
     _, said, report = place.run("--select", "fake", check=3)
     assert ALL_HELD | {"other.last": "missing"} == states(report)
     assert "only these were selected: fake" in said
+    assert " other " not in said
     place.engine(NAMED.format(then="raise ValueError"))
     place.run("--select", "fake.second", check=1)
 

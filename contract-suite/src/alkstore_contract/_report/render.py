@@ -48,12 +48,15 @@ def heading(report: Report) -> str:
 
 
 def summary_table(report: Report) -> Table:
-    """Return a table that counts passed, failed and missing properties per feature (mechanism)."""
+    """Return a table that counts passed, failed and missing properties per selected mechanism."""
+    outcomes, whys = report.canonical["outcomes"], report.run["whys"]
+    shown = {"all"} | {id_.partition(".")[0] for id_ in outcomes if whys.get(id_) != UNSELECTED}
     table = Table("mechanism", title=heading(report), title_justify="left")
     for column in ("held", "failed", "missing"):
         table.add_column(column, justify="right")
     for mechanism, *counts in _counts(report):
-        table.add_row(mechanism, *(str(count or "") for count in counts))
+        if mechanism in shown:
+            table.add_row(mechanism, *(str(count or "") for count in counts))
     return table
 
 
