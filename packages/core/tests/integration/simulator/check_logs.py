@@ -139,7 +139,7 @@ def _deaths(history):
 
 def _shutdown(history, worker, claims):
     """A worker that is told to stop starts nothing, and exits as soon as its jobs have ended."""
-    if not history.is_calm(worker.ended, min(worker.exited, worker.grace_ends), worker):
+    if not history.is_calm(worker.ended, min(worker.exited, worker.grace_ends + 1), worker):
         return
     runs = [claim.run for claim in claims if claim.run]
     idle = max([worker.ended, *(run.busy_until for run in runs)])
