@@ -7,6 +7,7 @@ from alkstore_core._policy.options import PLAIN
 from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core.spi import (
     CLAIM_BYTES,
+    Claim,
     FollowUp,
     NewWait,
     PlainFinish,
@@ -42,6 +43,21 @@ class OlderSession(Forwarding):
 
     async def settle(self, settlements, *, wake=()):
         return await self.inner.settle([Settlement(*each) for each in settlements], wake=wake)
+
+
+class NewerSession(Forwarding):
+    """Reads only the named fields, as an engine that was written after 0.4 does."""
+
+    async def insert_many(self, jobs):
+        (job,) = jobs
+        spec = evolve(job.spec, delay=int(job.spec.delay))
+        return await self.inner.insert_many([FollowUp(*job[:2], spec, wait=job.wait)])
+
+    async def settle(self, settlements):
+        (each,) = settlements
+        fields = (each.queue, Claim(*each.claim), each.action, int(each.delay))
+        copy = Settlement(*fields, wait=each.wait, finished=each.finished)
+        return await self.inner.settle([copy])
 
 
 class WrappingEngine(Forwarding):
@@ -99,6 +115,18 @@ async def test_wrapping_engine(url):
 async def test_inheriting_engine():
     """A subclass does not inherit `reads_named_fields`."""
     async with Store(InheritingEngine(None, None)) as store:
+        await check_fields(store)
+
+
+async def test_subclass_of_a_newer_engine():
+    """A subclass that does not repeat the flag still gives its base the named fields."""
+
+    class Subclass(MemEngine):
+        async def open(self):
+            await super().open()
+            self.auto = NewerSession(self.auto)
+
+    async with Store(Subclass(None, None)) as store:
         await check_fields(store)
 
 

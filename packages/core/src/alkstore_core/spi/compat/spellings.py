@@ -1,6 +1,7 @@
 """Convert between named fields and the forms in which releases up to 0.4 passed the same data.
 
-An older engine receives the old forms, and may pass them on to a current engine that it wraps.
+An older engine receives the old forms. It may change them, and pass them on to a current engine
+that it wraps or extends, so the named fields of its values are read from the old forms.
 """
 
 from __future__ import annotations
@@ -15,12 +16,11 @@ from attrs import evolve
 
 from alkstore_core.spi._finished import FinishedJob, PlainFinish
 from alkstore_core.spi._job_control import Claim
+from alkstore_core.spi._settlements import FollowUp, Settlement
 from alkstore_core.spi._waits import NewWait
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Sequence
-
-    from alkstore_core.spi._settlements import FollowUp, Settlement
 
 CLAIM_BYTES: Final[ContextVar[int | None]] = ContextVar("alkstore_claim_bytes", default=None)
 """The older form of the `max_bytes` of `Session.claim_many`. It also applies to `claim`."""
@@ -66,10 +66,28 @@ class KeepingClaim(Claim):
         return cast("PlainFinish", self.plain).row()
 
 
+class _OlderSettlement(Settlement):
+    @functools.cached_property
+    def wait(self) -> NewWait | None:  # type: ignore[override]
+        return _wait_in(self.delay)
+
+    @functools.cached_property
+    def finished(self) -> FinishedJob | PlainFinish | None:  # type: ignore[override]
+        if type(self.claim) is KeepingClaim:
+            return vars(self.claim).get("finished") or self.claim.plain
+        return None
+
+
+class _OlderFollowUp(FollowUp):
+    @functools.cached_property
+    def wait(self) -> NewWait | None:  # type: ignore[override]
+        return _wait_in(self.spec.delay)
+
+
 def older_settlement(each: Settlement) -> Settlement:
-    """Move a settlement's `wait` into its delay, and its `finished` into its claim."""
+    """Move a release's `wait` into its delay, or an ack's `finished` into its claim."""
     if each.wait:
-        each = each._replace(delay=WaitDelay(each.delay, *each.wait), wait=None)
+        return _OlderSettlement(*each._replace(delay=WaitDelay(each.delay, *each.wait)))
     if each.finished:
         claim = KeepingClaim(*each.claim)
         claim.claimed_at = getattr(each.claim, "claimed_at", None)
@@ -77,7 +95,7 @@ def older_settlement(each: Settlement) -> Settlement:
             claim.plain = each.finished
         else:
             claim.finished = each.finished
-        each = each._replace(claim=claim, finished=None)
+        return _OlderSettlement(*each._replace(claim=claim))
     return each
 
 
@@ -85,7 +103,7 @@ def older_job(job: FollowUp) -> FollowUp:
     """Move a job's `wait` into its delay."""
     if job.wait and job.spec.delay:
         spec = evolve(job.spec, delay=WaitDelay(job.spec.delay, *job.wait))
-        job = job._replace(spec=spec, wait=None)
+        return _OlderFollowUp(job.queue, job.payload, spec)
     return job
 
 
@@ -93,7 +111,7 @@ def named_settlements(settlements: Sequence[Settlement]) -> Sequence[Settlement]
     """Fill in the `wait` and `finished` of the settlements that have them in the older form."""
     for each in settlements:
         if type(each.claim) is KeepingClaim or type(each.delay) is not int:
-            return list(map(_named_settlement, settlements))
+            return [s if s.wait or s.finished else _OlderSettlement(*s) for s in settlements]
     return settlements
 
 
@@ -101,14 +119,7 @@ def named_jobs(jobs: Sequence[FollowUp]) -> Sequence[FollowUp]:
     """Fill in the `wait` of the jobs that have it in the older form."""
     if WaitDelay not in map(type, map(attrgetter("spec.delay"), jobs)):
         return jobs
-    return [job._replace(wait=job.wait or _wait_in(job.spec.delay)) for job in jobs]
-
-
-def _named_settlement(each: Settlement) -> Settlement:
-    finished = each.finished
-    if type(each.claim) is KeepingClaim:
-        finished = vars(each.claim).get("finished") or each.claim.plain
-    return each._replace(wait=each.wait or _wait_in(each.delay), finished=finished)
+    return [job if job.wait else _OlderFollowUp(*job) for job in jobs]
 
 
 def _wait_in(delay: int | None) -> NewWait | None:
