@@ -65,6 +65,32 @@ def test_a_losing_step_keeps_the_limit(takes, tmp_path):
 
 
 @pytest.mark.slow
+def test_awaits_that_beat_a_checkpoint(tmp_path):
+    """Polls, I/O and sleeps win on time, and stay the winner after a suspension or a lost claim."""
+    wait, sleep = {"do": "wait", "name": "wait1"}, {"do": "sleep", "name": "sleep1", "seconds": 10}
+    step = {"do": "step", "name": "step1", "takes": 5}
+    cases = [
+        ("against_io", 2, [wait], []),
+        ("against_sleep", 6, [wait], []),
+        ("against_sleep", 100, [wait], []),
+        ("against_sleep", 13, [sleep, step], []),
+        ("poll", 6, [sleep], []),
+        ("poll_to_end", 6, [sleep], []),
+        ("against_io", 0.05, [step], [{"do": "freeze", "after": 0.3, "seconds": 9}]),
+    ]
+    for n, (style, limit, branch, faults) in enumerate(cases):
+        race = {"do": "parallel", "name": "parallel1", "style": style, "limit": limit}
+        race |= {"branches": [branch], "otherwise": [step | {"name": "step2"}]}
+        task = {"options": {"visibility_timeout": 6}, "body": [race, sleep | {"name": "sleep2"}]}
+        events = [{"do": "enqueue", "job": "j0", "task": "t0"}, *faults]
+        scenario = {"seed": n, "brief": True, "tasks": {"t0": task}, "events": events}
+        (tmp_path / f"{n}.py").write_text(repr(scenario))
+    log = simulate("--replay", *tmp_path.glob("*.py"), "--no-shrink", "--verbose")
+    assert log.count("gets step2") == len(cases)
+    assert "job.dead" not in log
+
+
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
     """Two processes give the same log for the same seeds."""

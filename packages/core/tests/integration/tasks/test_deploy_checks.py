@@ -285,3 +285,28 @@ async def test_middleware_calls_again(store):
     ref = await suspended(store)
     await deploy(store, new, middlewares=[again])
     assert (await ref.status()).state == "succeeded"
+
+
+@in_memory
+async def test_typo_after_a_progress_loop(store, caplog):
+    """The failure is not taken for another path, which would make later runs repeat the loop."""
+
+    async def progress():
+        count, enough = 0, asyncio.Event()
+        task = asyncio.create_task(current_job().step("work", enough.wait))
+        while not task.done():
+            await asyncio.sleep(0.02)
+            if (count := count + 1) == 3:
+                enough.set()
+
+    async def before(user: str) -> None:
+        await progress()
+        await old(user)
+
+    async def after(user: str) -> None:
+        await progress()
+        typo(user)
+
+    await suspended(store, before)
+    assert await deploy(store, after) == 1
+    assert "original speed" not in caplog.text

@@ -1,6 +1,7 @@
 """A checkpoint that races an `await` outside a step has the same winner in every run."""
 
 import asyncio
+import time
 
 import pytest
 from flow_rig import error_of, redrive, settle, start
@@ -8,6 +9,8 @@ from task_rig import OnEveryEngine
 
 from alkstore_core.worker import Fail, Retry, current_job
 from alkstore_core.worker._tasks.workflows import asyncio_run, branches, pacing
+from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+from alkstore_mem.testing import drain
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
@@ -19,12 +22,12 @@ def _limits(monkeypatch):
     monkeypatch.setattr(pacing, "MARGIN_S", 30)
 
 
-async def polls(job):
+async def polls(job, pause=lambda: asyncio.sleep(0.02)):
     """Return whether a step has outlasted three polls, as it does unless its value is saved."""
     count, enough = 0, asyncio.Event()
     task = asyncio.create_task(job.step("work", enough.wait))
     while not task.done():
-        await asyncio.sleep(0.02)
+        await pause()
         if (count := count + 1) == 3:
             enough.set()
     return enough.is_set()
@@ -76,6 +79,7 @@ def first(*futures):
 RACES = {
     "polls": polls,
     "polls in a branch": polls_in_a_branch,
+    "polls without a sleep": lambda job: polls(job, read),
     "await": against(lambda _: read()),
     "wait_for": against(lambda _: asyncio.wait_for(read(), 60)),
     "future": against(lambda task: first(task, answer())),
@@ -166,10 +170,77 @@ class TestSavedSteps(OnEveryEngine):
 
         assert (await (await start(app, flow)).result(0), unpaid) == (None, [])
 
+    async def test_loser_outlasts_a_failed_attempt(self, app, monkeypatch):
+        """It has had no turn, and its rival takes longer than a replay waits for a busy branch."""
+        monkeypatch.setattr(branches, "MAX_GRACE_S", 0)
+        effects, errors, decided = [], [Retry("", 1)], asyncio.Event()
 
-async def is_answered(job):
-    """Return whether a signal beats an `asyncio.sleep` of an hour."""
-    tasks = asyncio.create_task(job.wait_for("go")), asyncio.create_task(asyncio.sleep(3600))
+        async def flow(job):
+            await job.step("load", int)
+            task = asyncio.create_task(job.step("work", decided.wait))
+            await first(task, answer())
+            await job.step(name := "charge" if task.done() else "refund", effects.append, name)
+            decided.set()
+            if errors:
+                raise errors.pop()
+
+        assert (await (await start(app, flow)).result(0), effects) == (None, ["refund"])
+
+    async def test_busy_event_loop(self, app):
+        """The rival ends while other code blocks the loop, just after the step was entered."""
+        stalls, decided = [0, 0.06], asyncio.Event()
+
+        async def flow(job):
+            task = asyncio.create_task(job.step("work", decided.wait))
+            asyncio.get_running_loop().call_soon(time.sleep, stalls.pop())
+            await read()
+            is_late = not task.done()
+            decided.set()
+            await task
+            await job.sleep("pause", 5)
+            return is_late
+
+        assert await (await start(app, flow)).result(0) is True
+
+    async def test_new_sleep_keeps_its_time(self, app):
+        """The step had lost to I/O, so a rate limiter's pause in a replay is not cut short."""
+        pauses, were_whole = [0.1, 0], []
+
+        async def request(_task):
+            if seconds := pauses.pop():
+                shorter = answer()
+                await asyncio.sleep(seconds)
+                were_whole.append(shorter.done())
+            await read()
+
+        async def flow(job):
+            await against(request)(job)
+            await job.sleep("pause", 5)
+
+        await (await start(app, flow)).result(0)
+        assert were_whole == [True]
+
+    async def test_race_is_stored_once(self, app, monkeypatch):
+        """Steps that begin together do not each store the pending records."""
+        keys, put = [], Checkpoint.put
+
+        async def slow_put(point, writes):
+            keys.extend(each.key for each in writes)
+            await asyncio.sleep(0)
+            await put(point, writes)
+
+        async def flow(job):
+            await polls(job)
+            await asyncio.gather(*(job.step(name, int) for name in "abc"))
+
+        monkeypatch.setattr(Checkpoint, "put", slow_put)
+        await (await start(app, flow)).result(0)
+        assert len(keys) == 1
+
+
+async def is_answered(job, seconds=3600):
+    """Return whether a signal beats an `asyncio.sleep`."""
+    tasks = asyncio.create_task(job.wait_for("go")), asyncio.create_task(asyncio.sleep(seconds))
     done, rest = await first(*tasks)
     for task in rest:
         task.cancel()
@@ -195,6 +266,62 @@ class TestSleeps(OnEveryEngine):
             await clock.advance(2000)
         await settle(app)
         assert await ref.result(0) is (sent_after == 3000)
+
+    async def test_other_sleep_takes_its_place(self, app, monkeypatch):
+        """A query omits the reminder that was sent, and the next one keeps its own time."""
+        monkeypatch.setattr(branches, "MAX_GRACE_S", 0.01)
+        unsent = [600, 7200]
+
+        async def flow(job):
+            async def remind(seconds):
+                await asyncio.sleep(seconds)
+                await job.step(f"remind-{seconds}", unsent.remove, seconds)
+
+            calls = job.sleep("pause", 3600), *map(remind, unsent)
+            pause, *rest = map(asyncio.create_task, calls)
+            await first(pause, reminders := asyncio.gather(*rest, return_exceptions=True))
+            reminders.cancel()
+
+        assert (await (await start(app, flow)).result(0), unsent) == (None, [7200])
+
+    async def test_deploy_changes_an_ended_sleep(self, app):
+        """It has still won."""
+        lengths = [3600]
+
+        async def flow(job):
+            answered = await is_answered(job, lengths[-1])
+            await job.wait_for("end")
+            return answered
+
+        ref = await start(app, flow)
+        lengths.append(7200)
+        await ref.signal("go")
+        await ref.signal("end")
+        await settle(app)
+        assert await ref.result(0) is False
+
+    async def test_deadline_during_a_step(self, app, clock):
+        """The sleep ends while a later run is busy."""
+
+        async def flow(job):
+            deadline = asyncio.create_task(asyncio.sleep(3600))
+
+            async def work():
+                await clock.advance(2)
+                await asyncio.wait([deadline], timeout=20)
+
+            async def main():
+                await job.wait_for("go")
+                await job.step("work", work)
+
+            await first(asyncio.create_task(main()), deadline)
+            return not deadline.cancel()
+
+        ref = await start(app, flow, advance=False)
+        await clock.advance(3599)
+        await ref.signal("go")
+        await drain(app)
+        assert await ref.result(0) is True
 
     async def test_redrive_starts_it_again(self, app, store, clock):
         """A signal soon after the redrive is in time."""

@@ -21,7 +21,6 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 _UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
-_PERMISSIONS: Final[tuple[layout.Part, ...]] = ("turn", "begun")
 
 
 def with_records(
@@ -34,7 +33,10 @@ def with_records(
         records = list(workflow.times.values()) if workflow.task.keep_result else []
         deletions += _attached_children(workflow)
     elif decision.outcome is Outcome.DEAD:
-        keys = {each.key(part) for each in resets for part in (*each.resets, *_PERMISSIONS)}
+        keys = {each.key(part) for each in resets for part in each.resets}
+        keys.update(each.key("turn") for each in resets)
+        # Outside strands, this record shows the path that followed a race; see `pacing.py`.
+        keys.update(each.key("begun") for each in resets if each.strand)
         records = [write for write in records if write.key not in keys]
         records += _for_redrive(workflow, resets)
         deletions += _versions(workflow, sorted(keys))

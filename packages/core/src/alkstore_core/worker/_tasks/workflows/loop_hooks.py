@@ -149,6 +149,7 @@ def _noting_timeouts(schedule: Callable[..., Any]) -> Callable[..., Any]:
                 # asyncio's `call_later` calls `call_at`, so one sleep comes here twice.
                 if tracked.sleeps.setdefault(given[2], sleep) is sleep:
                     given[2].add_done_callback(tracked.sleeps.pop)
+                tracked.sleeps[given[2]].seconds = given[0]  # `call_later` returns last.
                 return sleep.handle
         if module not in _TIMEOUTS:
             return schedule(*given, **options)

@@ -12,13 +12,14 @@ import asyncio
 import bisect
 import contextvars
 import functools
+import math
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.worker._tasks.workflows import branches
 from alkstore_core.worker._tasks.workflows.branches import tick
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from alkstore_core.worker._tasks.workflows.branches import Branch, Branches
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
@@ -36,10 +37,17 @@ class Pacing:
         self._began = self._woke_at = _time()
         self._woke = self._cancelled = 0
         """The `tick` at which such an await last ended, and at which one was last cancelled."""
+        self._slept = 0
+        """The `tick` at which a sleep last ended."""
+        self._reads: list[int] = []
+        """The `tick` at the end of each await of a loop that may poll without sleeping."""
         self._polls: list[int] = []
         """The `tick` at the end of each poll, and of each task whose last await was outside."""
+        self._left_at: dict[Branch, float] = {}
+        """When each branch left its last such await, in order, unless it sleeps again."""
         self._held_since: float | None = None
         self._held: set[str] = set()
+        self._noted: set[str] = set()
         self._extension = 0.0
         """The seconds that have been added to the task's timeout."""
 
@@ -49,9 +57,11 @@ class Pacing:
             return
         if self._branches.is_outside(branch):
             self._outside.add(branch)
+        if is_sleep := branch.is_sleeping():
+            self._left_at.pop(branch, None)
         # A heartbeat has no checkpoints, so it cannot choose between any.
-        is_poll = bool(branch.latest) and branch.is_sleeping()
-        callback = functools.partial(self._woken, branch, is_poll, notify)
+        ends = (self._polls if is_sleep else self._reads) if branch.latest else []
+        callback = functools.partial(self._woken, branch, is_sleep, ends, notify)
         self._watched[branch] = awaited, callback
         awaited.add_done_callback(callback, context=contextvars.Context())
 
@@ -63,48 +73,89 @@ class Pacing:
 
     def delay(self, point: Checkpoint) -> bool:
         """Return whether to put off a checkpoint's turn."""
-        if point.kind not in {"step", "transaction"} or not point.has("value"):
-            return False
+        if not point.has("value") and (point.cancels or point.token.startswith("+")):
+            return False  # This turn is not that of an outcome.
         workflow, saved = point.workflow, point.get("turn")
-        left = {"sleeps": len(self._branches.sleeps), "awaits": len(self._outside)}
-        polls = len(self._polls) - bisect.bisect(self._polls, point.entered)
-        if saved is None:
-            if self._woke > point.entered:
-                seconds, cancelled = self._woke_at - self._began, self._cancelled > point.entered
-                fields = {**left, "polls": polls, "seconds": seconds, "cancelled": cancelled}
-                point.defer(point.write("turn", None, **fields))
-                workflow.has_raced = True
+        if saved is None or point.name in self._noted:
+            self._note(point)
             return False
-        workflow.has_raced = True
-        has_rivals = any(count > saved.get(kind, count) for kind, count in left.items())
-        lacks_polls = bool(self._outside) and polls < saved.get("polls", 0)
-        if (has_rivals or (lacks_polls and workflow.is_paced)) and self._hold(point, saved):
+        workflow.has_raced, now = True, self._counts(point)
+        has_rivals = any(now[kind] > saved.get(kind, math.inf) for kind in ("sleeps", "awaits"))
+        # The number of awaits in one request varies, so sleeps are the better measure.
+        measure = "polls" if saved.get("polls") else "reads"
+        lacks_polls = bool(self._outside) and now[measure] < saved.get(measure, 0)
+        is_paced = workflow.is_paced or bool(saved.get("lost"))
+        if (has_rivals or (lacks_polls and is_paced)) and self._hold(point, saved, is_paced):
             return True
         workflow.has_overtaken |= has_rivals or lacks_polls
         return False
 
+    async def note_losers(self, point: Checkpoint, others: Iterable[Checkpoint]) -> None:
+        """Note the steps that a new checkpoint leaves behind, because their turn may never come."""
+        losers = [
+            each
+            for each in (others if self._woke or self._outside else ())
+            if each.cancels or (each is not point and point.branch in each.branch.lineage())
+            if each.kind in {"step", "transaction"} and not each.has("turn")
+        ]
+        if losers:
+            await asyncio.sleep(0)  # `_woken` runs after the branch that has woken.
+        for each in losers:
+            self._note(each)
+
+    def _note(self, point: Checkpoint) -> None:
+        """Save what a checkpoint has lost to, up to its turn or its cancellation."""
+        if self._woke < point.entered or (point.cancels and point.name in self._noted):
+            return
+        fields = {
+            "seconds": self._woke_at - self._began,
+            "settled": next(reversed(self._left_at.values()), self._began) - self._began,
+            "slept": self._slept > point.entered > self._cancelled,
+            "lost": bool(point.cancels),
+        }
+        point.defer(point.write("turn", None, **self._counts(point), **fields))
+        point.workflow.has_raced = True
+        self._noted.add(point.name)
+
+    def _counts(self, point: Checkpoint) -> dict[str, int]:
+        """Return how many awaits are left, and how many have ended beside a checkpoint."""
+        return {
+            "sleeps": len(self._branches.sleeps),
+            "awaits": len(self._outside),
+            "polls": len(self._polls) - bisect.bisect(self._polls, point.entered),
+            "reads": len(self._reads) - bisect.bisect(self._reads, point.entered),
+        }
+
     def _woken(
-        self, branch: Branch, is_poll: bool, notify: Callable[[], None], awaited: Any
+        self,
+        branch: Branch,
+        is_sleep: bool,
+        ends: list[int],
+        notify: Callable[[], None],
+        awaited: Any,
     ) -> None:
         if self._watched.pop(branch, None) is None:
             return
         if branch in self._outside:
             self._outside.remove(branch)
             self._woke, self._woke_at, task = tick(), _time(), branch.task()
+            self._left_at.pop(branch, None)
+            self._left_at[branch] = self._woke_at
             if awaited.cancelled():
                 self._cancelled = self._woke
-            elif is_poll or task is None or task.done():
-                self._polls.append(self._woke)
+            else:
+                (self._polls if task is None or task.done() else ends).append(self._woke)
+                self._slept = self._woke if is_sleep else self._slept
         self._branches.note_moved(branch)
         notify()
 
-    def _hold(self, point: Checkpoint, saved: dict[str, Any]) -> bool:
+    def _hold(self, point: Checkpoint, saved: dict[str, Any], is_paced: bool) -> bool:
         """Wait, but not much longer than the earlier run did: a new await may never end."""
         workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
-        seconds: float = saved["seconds"] + MARGIN_S
+        seconds: float = saved.get("seconds" if is_paced else "settled", 0) + MARGIN_S
         if point.name not in self._held and len(sleeps) == 1 == len(self._outside):
             is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
-            has_ended = not (saved["sleeps"] or saved.get("cancelled") or is_timed)
+            has_ended = saved.get("slept") and not (saved["sleeps"] or is_timed)
             if has_ended and sleeps[0].due < _time() + seconds:
                 sleeps[0].expire()  # There is no doubt which sleep it was, so do not wait again.
         self._held.add(point.name)

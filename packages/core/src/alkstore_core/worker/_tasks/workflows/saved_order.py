@@ -51,7 +51,8 @@ class SavedOrder:
             self._passed.clear()  # They were only late, so follow the order again.
         # Skip the saved beginnings of the attempts that are over.
         history, start = self._workflow.history, start_of(point)
-        retries = [each for each in history if each.startswith(start)] if point.has("tries") else []
+        has_tried = point.has("tries") or self._workflow.void  # A redrive deletes that record.
+        retries = [each for each in history if each.startswith(start)] if has_tried else []
         for token in {start, *retries} - {point.token}:
             history.pop(token, None)
 

@@ -40,8 +40,16 @@ class Sleeps:
             return
         self._seen.add((branch, branch.latest))
         latest = next((each.latest for each in branch.lineage() if each.latest), "")
-        self._counts[place := f"{latest} {branch.function_name()}"] += 1
-        sleep.name = digest(f"{place} {self._counts[place]}")
+        place = digest(f"{latest} {branch.function_name()}")
+        # Another run may start other sleeps here, and a long one must not get a short one's time.
+        self._counts[kind := f"{place}:{sleep.seconds:.0f}"] += 1
+        sleep.name = f"{kind}:{self._counts[kind]}"
+
+    def seconds_left(self) -> float | None:
+        """Return the time until the next sleep is due, among those that end during this run."""
+        workflow = self._workflow
+        dues = [due for _, _, due in self._named() if due is not None and due > workflow.began_at]
+        return max(min(dues) - workflow.host.now(), 0) if dues else None
 
     def overdue(self, ready: Iterable[Checkpoint]) -> list[Timeout]:
         """Return the sleeps whose saved time has come, and before that of the `ready` outcomes."""

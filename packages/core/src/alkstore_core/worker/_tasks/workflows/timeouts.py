@@ -71,7 +71,7 @@ class Timeouts:
             return None
         _, name, place, _ = token.split(" ")
         if place == "sleep":
-            return next((s for s in self._branches.sleeps.values() if s.name == name), None)
+            return self._find_sleep(name)
         if name:
             branches = [self._named[name]] if name in self._named else []
         else:
@@ -84,6 +84,13 @@ class Timeouts:
         point = Checkpoint(self._workflow, timeout.branch, "timeout", token, blocks=False)
         point.token, point.resets = token, ("turn",)
         return point
+
+    def _find_sleep(self, name: str) -> Sleep | None:
+        place, saved = name.partition(":")[0], self._workflow.saved
+        sleeps = {s.name: s for s in self._branches.sleeps.values() if s.name.startswith(place)}
+        # A deploy may have changed its length. Then no earlier run has saved the new name.
+        new = (s for s in sleeps.values() if not any(key.endswith(s.name) for key in saved))
+        return sleeps.get(name) or next(new, None)
 
     def _place(self, timeout: Timeout) -> str:
         branch = timeout.branch
