@@ -198,7 +198,9 @@ class DjangoApp(App):
                 raise ImproperlyConfigured(
                     "ALKSTORE['EAGER'] needs alkstore-mem; install it"
                 ) from error
-            self._eager = cast("RunMode", testing.eager(self))
+            eager = cast("RunMode", testing.eager(self))
+            eager.install()
+            self._eager = eager
         return self._eager
 
     @property
@@ -207,7 +209,12 @@ class DjangoApp(App):
 
     def _setting_changed(self, **change: object) -> None:
         if change["setting"] == "ALKSTORE":
+            if self._eager is not None:
+                self._eager.uninstall()
             self._eager = None  # Each `override_settings` is a block of its own.
+            # Install the new mode now, because `with session.begin()` looks up `__exit__` early.
+            with contextlib.suppress(Exception):  # The next enqueue reports a bad setting.
+                self._mode  # noqa: B018
 
     def _current_source(self) -> DjangoSource:
         return cast("DjangoSource", self._source.current())

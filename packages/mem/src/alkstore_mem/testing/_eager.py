@@ -51,7 +51,7 @@ class Eager(RunMode):
 
     def __enter__(self) -> None:
         self._scope, self._runs_at_exit = Scope(), False
-        watch_commits(self)
+        self.install()
         self._app._modes.append(self)
 
     def __exit__(self, kind: object, *_: object) -> None:
@@ -60,7 +60,7 @@ class Eager(RunMode):
                 self._run_sync()
         finally:
             self._app._modes.remove(self)
-            forget(self)
+            self.uninstall()
 
     async def __aenter__(self) -> None:
         self.__enter__()
@@ -71,7 +71,15 @@ class Eager(RunMode):
                 await self._run()
         finally:
             self._app._modes.remove(self)
-            forget(self)
+            self.uninstall()
+
+    def install(self) -> None:
+        """Watch commits. Django's `EAGER` setting calls this instead of entering the block."""
+        watch_commits(self)
+
+    def uninstall(self) -> None:
+        """Stop watching commits."""
+        forget(self)
 
     @contextlib.contextmanager
     def writing_sync(self, source: Any, target: object, refs: list[str]) -> Generator[None]:

@@ -13,6 +13,12 @@ if TYPE_CHECKING:
 class RunMode:
     """The default mode, which leaves all jobs to workers."""
 
+    def install(self) -> None:
+        """Patch what the mode must observe, before an App uses it."""
+
+    def uninstall(self) -> None:
+        """Undo `install`."""
+
     def writing(
         self, source: StoreSource, target: object, refs: list[str]
     ) -> AbstractAsyncContextManager[None]:

@@ -1,9 +1,13 @@
 """`EAGER` runs each job as it is enqueued."""
 
+import asyncio
+
 import pytest
+from asgiref.sync import sync_to_async
 from django.core import checks
-from django.db import IntegrityError, transaction
+from django.db import IntegrityError, connection, connections, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
+from sqlalchemy import RootTransaction
 
 from alkstore_core.django import app
 from alkstore_core.worker import current_job
@@ -111,3 +115,18 @@ class RolledBack(Cases, TestCase):
 
 class Committed(Cases, TransactionTestCase):
     """Runs in autocommit mode."""
+
+    def test_transaction_of_the_store(self):
+        """A job runs after a commit that is not Django's, which is watched only while set."""
+        if connection.vendor == "sqlite" and connection.is_in_memory_db():
+            self.skipTest("the store has no connection of its own")
+        # The job runs in asgiref's thread, whose connection would keep the database in use.
+        self.addCleanup(asyncio.run, sync_to_async(connections.close_all)())
+        unpatched = RootTransaction.commit
+        with eagerly:
+            assert RootTransaction.commit is not unpatched
+            with app.store.transaction() as tx:
+                tasks.write.using(tx=tx).enqueue_sync("tea")
+                assert notes() == []
+            assert notes() == ["tea"]
+        assert RootTransaction.commit is unpatched
