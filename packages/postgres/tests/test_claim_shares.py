@@ -11,7 +11,7 @@ from sqlalchemy import text
 from sqlalchemy.dialects.postgresql import asyncpg as dialect
 
 from alkstore_core import DatabaseError, EnqueueOpts, ManualClock
-from alkstore_core.spi import CLAIM_BYTES, Share, Topic
+from alkstore_core.spi import Share, Topic
 from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_postgres import PostgresOpts, PostgresStore
 from alkstore_postgres._notify.channels import channel_of
@@ -50,10 +50,10 @@ def cursors(monkeypatch):
     monkeypatch.setattr(claim_cursor, "LIFE_SECONDS", 1e9)
 
 
-async def claim(store, shares):
+async def claim(store, shares, max_bytes=None):
     """Return the claimed payloads and the queues reported as empty."""
     async with asyncio.timeout(20):
-        jobs, empty = await store._runtime.session().claim_many(shares, "w")
+        jobs, empty = await store._runtime.session().claim_many(shares, "w", max_bytes=max_bytes)
     return [job.payload_as(str) for job in jobs], set(empty)
 
 
@@ -152,9 +152,7 @@ async def test_the_byte_limit_wakes_other_workers(store, monkeypatch, shares):
     await store.queue("a").enqueue_many(["xxxx"] * 2)
     deferred = []
     monkeypatch.setattr(store._runtime.session(), "defer", lambda _, some: deferred.extend(some))
-    token = CLAIM_BYTES.set(1)
-    found, empty = await claim(store, shares)
-    CLAIM_BYTES.reset(token)
+    found, empty = await claim(store, shares, max_bytes=1)
     assert (found, "a" in empty) == (["xxxx"], False)
     assert deferred == [channel_of("alkstore", Topic("queue", "a"))]
 

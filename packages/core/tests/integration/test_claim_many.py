@@ -6,7 +6,7 @@ from collections import Counter
 import pytest
 
 from alkstore_core import EnqueueOpts, QueueOpts
-from alkstore_core.spi import CLAIM_BYTES, Claim, Share
+from alkstore_core.spi import Claim, Share
 from alkstore_core.sql.ops import claims as shared_claims
 from alkstore_postgres._ops import claim_cursor, claims
 
@@ -22,11 +22,7 @@ def cursors(request, monkeypatch):
 
 async def claim_many(store, shares, max_bytes=None):
     """Claim as a worker does."""
-    token = CLAIM_BYTES.set(max_bytes)
-    try:
-        return await store._runtime.session().claim_many(shares, "w")
-    finally:
-        CLAIM_BYTES.reset(token)
+    return await store._runtime.session().claim_many(shares, "w", max_bytes=max_bytes)
 
 
 async def claimable(store, now):
