@@ -76,6 +76,7 @@ def test_awaits_that_beat_a_checkpoint(tmp_path):
         ("against_sleep", 13, [sleep, step], []),
         ("poll", 6, [sleep], []),
         ("poll_to_end", 6, [sleep], []),
+        ("poll_to_end", 12, [sleep], [{"do": "outage", "after": 10, "seconds": 2}]),
         ("against_io", 0.05, [step], [{"do": "freeze", "after": 0.3, "seconds": 9}]),
     ]
     for n, (style, limit, branch, faults) in enumerate(cases):

@@ -115,6 +115,19 @@ class TestSavedSteps(OnEveryEngine):
         ref = await start(app, flow, max_attempts=1)
         assert (await ref.result(0), effects) == ("refund", ["refund"])
 
+    async def test_wait_that_ends_during_a_suspension(self, app, monkeypatch):
+        """It had lost before the job was suspended."""
+        monkeypatch.setattr(branches, "GRACE_S", 30)
+
+        async def flow(job):
+            task = asyncio.create_task(job.sleep("answer", 5))
+            await read()
+            is_late = not task.done()
+            await task
+            return is_late
+
+        assert await (await start(app, flow)).result(0) is True
+
     async def test_plain_task(self, app):
         """The loop that polls has begun before the first checkpoint."""
         effects = []
@@ -348,3 +361,21 @@ class TestSleeps(OnEveryEngine):
 
         await (await start(app, flow)).result(0)
         assert {task.cancel() for task in tasks} == {True}
+
+    @pytest.mark.parametrize("delay", [100, 900])
+    async def test_timeout_runs_during_a_retry_delay(self, app, delay):
+        """`asyncio.wait` expires if the step's next attempt is too late."""
+        errors = [Retry("", delay)]
+
+        async def work():
+            if errors:
+                raise errors.pop()
+
+        async def flow(job):
+            task = asyncio.create_task(job.step("work", work))
+            done, _ = await asyncio.wait([task], timeout=600)
+            await task
+            await job.sleep("pause", "1d")
+            return bool(done)
+
+        assert await (await start(app, flow)).result(0) is (delay < 600)

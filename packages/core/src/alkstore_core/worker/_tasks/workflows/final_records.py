@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.run_state import RunState
 
 _UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
+_ORDER: Final[tuple[layout.Part, ...]] = ("turn", "rivals")
 
 
 def with_records(
@@ -33,8 +34,7 @@ def with_records(
         records = list(workflow.times.values()) if workflow.task.keep_result else []
         deletions += _attached_children(workflow)
     elif decision.outcome is Outcome.DEAD:
-        keys = {each.key(part) for each in resets for part in each.resets}
-        keys.update(each.key("turn") for each in resets)
+        keys = {each.key(part) for each in resets for part in (*each.resets, *_ORDER)}
         # Outside strands, this record shows the path that followed a race; see `pacing.py`.
         keys.update(each.key("begun") for each in resets if each.strand)
         records = [write for write in records if write.key not in keys]

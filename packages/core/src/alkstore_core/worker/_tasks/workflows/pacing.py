@@ -12,7 +12,6 @@ import asyncio
 import bisect
 import contextvars
 import functools
-import math
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.worker._tasks.workflows import branches
@@ -55,6 +54,9 @@ class Pacing:
         """Call `notify` when the `await` of a blocked branch ends."""
         if (awaited := branch.awaited()) is None or branch in self._watched:
             return
+        if awaited.done():
+            self._branches.note_moved(branch)  # It is about to run.
+            return
         if self._branches.is_outside(branch):
             self._outside.add(branch)
         if is_sleep := branch.is_sleeping():
@@ -75,35 +77,42 @@ class Pacing:
         """Return whether to put off a checkpoint's turn."""
         if not point.has("value") and (point.cancels or point.token.startswith("+")):
             return False  # This turn is not that of an outcome.
-        workflow, saved = point.workflow, point.get("turn")
+        workflow, saved = point.workflow, point.get("rivals")
         if saved is None or point.name in self._noted:
-            self._note(point)
+            self._note(point, is_final=True)
             return False
         workflow.has_raced, now = True, self._counts(point)
-        has_rivals = any(now[kind] > saved.get(kind, math.inf) for kind in ("sleeps", "awaits"))
+        has_rivals = any(now[kind] > saved[kind] for kind in ("sleeps", "awaits"))
         # The number of awaits in one request varies, so sleeps are the better measure.
-        measure = "polls" if saved.get("polls") else "reads"
-        lacks_polls = bool(self._outside) and now[measure] < saved.get(measure, 0)
-        is_paced = workflow.is_paced or bool(saved.get("lost"))
+        measure = "polls" if saved["polls"] else "reads"
+        lacks_polls = bool(self._outside) and now[measure] < saved[measure]
+        is_paced = workflow.is_paced or saved["lost"]
         if (has_rivals or (lacks_polls and is_paced)) and self._hold(point, saved, is_paced):
             return True
         workflow.has_overtaken |= has_rivals or lacks_polls
+        if not (saved["final"] or has_rivals or lacks_polls):
+            self._note(point, is_final=True)
         return False
 
     async def note_losers(self, point: Checkpoint, others: Iterable[Checkpoint]) -> None:
-        """Note the steps that a new checkpoint leaves behind, because their turn may never come."""
+        """Note the checkpoints that a new one leaves behind, because their turn may never come."""
         losers = [
             each
             for each in (others if self._woke or self._outside else ())
             if each.cancels or (each is not point and point.branch in each.branch.lineage())
-            if each.kind in {"step", "transaction"} and not each.has("turn")
+            if not each.has("rivals")
         ]
         if losers:
             await asyncio.sleep(0)  # `_woken` runs after the branch that has woken.
-        for each in losers:
-            self._note(each)
+        self.note_unfinished(losers)
 
-    def _note(self, point: Checkpoint) -> None:
+    def note_unfinished(self, points: Iterable[Checkpoint]) -> None:
+        """Save what checkpoints have lost to so far, in case their turn comes in a later run."""
+        for point in points:
+            if not point.has("rivals"):
+                self._note(point, is_final=bool(point.cancels))
+
+    def _note(self, point: Checkpoint, *, is_final: bool) -> None:
         """Save what a checkpoint has lost to, up to its turn or its cancellation."""
         if self._woke < point.entered or (point.cancels and point.name in self._noted):
             return
@@ -111,9 +120,10 @@ class Pacing:
             "seconds": self._woke_at - self._began,
             "settled": next(reversed(self._left_at.values()), self._began) - self._began,
             "slept": self._slept > point.entered > self._cancelled,
+            "final": is_final,
             "lost": bool(point.cancels),
         }
-        point.defer(point.write("turn", None, **self._counts(point), **fields))
+        point.defer(point.write("rivals", None, **self._counts(point), **fields))
         point.workflow.has_raced = True
         self._noted.add(point.name)
 
@@ -146,16 +156,18 @@ class Pacing:
             else:
                 (self._polls if task is None or task.done() else ends).append(self._woke)
                 self._slept = self._woke if is_sleep else self._slept
+            if branch.latest:
+                self.watch(branch, notify)  # The sequencer may be waiting for the database.
         self._branches.note_moved(branch)
         notify()
 
     def _hold(self, point: Checkpoint, saved: dict[str, Any], is_paced: bool) -> bool:
         """Wait, but not much longer than the earlier run did: a new await may never end."""
         workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
-        seconds: float = saved.get("seconds" if is_paced else "settled", 0) + MARGIN_S
+        seconds: float = saved["seconds" if is_paced else "settled"] + MARGIN_S
         if point.name not in self._held and len(sleeps) == 1 == len(self._outside):
             is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
-            has_ended = saved.get("slept") and not (saved["sleeps"] or is_timed)
+            has_ended = saved["slept"] and not (saved["sleeps"] or is_timed)
             if has_ended and sleeps[0].due < _time() + seconds:
                 sleeps[0].expire()  # There is no doubt which sleep it was, so do not wait again.
         self._held.add(point.name)

@@ -3,6 +3,7 @@
 Each run starts the sleep again, so a long one would never end. A suspension saves when it is due,
 and a later run ends it then, in a turn like that of a timeout. This applies only to the first sleep
 of a branch after a checkpoint. Further ones are polls, which would keep the job from resting.
+The timeout of an `asyncio.wait` for steps is kept in the same way over their retry delays.
 """
 
 from __future__ import annotations
@@ -19,23 +20,28 @@ from alkstore_core._store.records import record
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Sleep, Timeout
+    from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Timeout
     from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.run_state import RunState
+    from alkstore_core.worker._tasks.workflows.timeouts import Timeouts
 
 
 class Sleeps:
     """The sleeps of one run that outlast a suspension."""
 
-    def __init__(self, workflow: RunState, branches: Branches) -> None:
+    def __init__(self, workflow: RunState, branches: Branches, timeouts: Timeouts) -> None:
         self._workflow = workflow
         self._branches = branches
+        self._limits_branches = timeouts.limits_branches
+        self._timers: list[Timeout] = []
         self._seen: set[tuple[Branch, str]] = set()
         self._counts: Counter[str] = Counter()
 
     def name(self, branch: Branch) -> None:
         """Name the sleep of a blocked branch, if it is in one that qualifies."""
-        sleep = self._branches.sleeps.get(branch.awaited())
+        sleep: Timeout | None = self._branches.sleeps.get(branch.awaited())
+        if sleep is None and (live := branch.live_timeouts()) and self._limits_branches(live[-1]):
+            sleep = live[-1]
         if sleep is None or (branch, branch.latest) in self._seen or not branch.is_joined():
             return
         self._seen.add((branch, branch.latest))
@@ -44,6 +50,7 @@ class Sleeps:
         # Another run may start other sleeps here, and a long one must not get a short one's time.
         self._counts[kind := f"{place}:{sleep.seconds:.0f}"] += 1
         sleep.name = f"{kind}:{self._counts[kind]}"
+        self._timers.append(sleep)
 
     def seconds_left(self) -> float | None:
         """Return the time until the next sleep is due, among those that end during this run."""
@@ -66,11 +73,11 @@ class Sleeps:
                 point.defer(record(key, due or now + left, workflow.task.status_ttl, point.ref))
                 workflow.waits.end_by(point.store.mark() + left)
 
-    def _named(self) -> Iterator[tuple[Sleep, str, float | None]]:
+    def _named(self) -> Iterator[tuple[Timeout, str, float | None]]:
         workflow = self._workflow
         # A retry or a redrive that has undone a turn starts the sleeps afresh.
         prefix = f"{layout.steps(workflow.context.ref)}sleep-{len(workflow.void)}-"
-        for sleep in self._branches.sleeps.values():
-            if sleep.name and not sleep.cancelled():
-                stored = workflow.saved.get(key := prefix + sleep.name)
-                yield sleep, key, json.loads(stored.value) if stored else None
+        self._timers = [each for each in self._timers if not each.cancelled()]
+        for sleep in self._timers:
+            stored = workflow.saved.get(key := prefix + sleep.name)
+            yield sleep, key, json.loads(stored.value) if stored else None
