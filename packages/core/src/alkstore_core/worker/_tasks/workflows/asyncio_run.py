@@ -136,7 +136,7 @@ class AsyncioRun:
                 f"it waits after an asyncio timeout around {workflow.timed_out}, which a later run "
                 "would not repeat; use job.using(timeout=...), or job.race with job.sleep"
             )
-        self.sequencer.pacing.note_unfinished(points)
+        self.sequencer.pacing.note_suspended(points)
         self.sequencer.sleeps.suspend(points[0])
         for point in points:
             if point.kind not in {"step", "transaction"}:

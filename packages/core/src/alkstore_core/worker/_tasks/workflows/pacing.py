@@ -104,13 +104,16 @@ class Pacing:
         ]
         if losers:
             await asyncio.sleep(0)  # `_woken` runs after the branch that has woken.
-        self.note_unfinished(losers)
+        for each in losers:
+            self._note(each, is_final=bool(each.cancels))
 
-    def note_unfinished(self, points: Iterable[Checkpoint]) -> None:
-        """Save what checkpoints have lost to so far, in case their turn comes in a later run."""
+    def note_suspended(self, points: Iterable[Checkpoint]) -> None:
+        """Save what waits have lost to so far. Polls start again in the next run."""
+        self._polls.clear()
+        self._reads.clear()
         for point in points:
             if not point.has("rivals"):
-                self._note(point, is_final=bool(point.cancels))
+                self._note(point, is_final=False)
 
     def _note(self, point: Checkpoint, *, is_final: bool) -> None:
         """Save what a checkpoint has lost to, up to its turn or its cancellation."""
