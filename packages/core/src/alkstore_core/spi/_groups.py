@@ -28,4 +28,4 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
         *("locate_delayed", "search_jobs", "search_retries", "dead_errors", "sample_payloads"),
     ),
 }
-"""Implement a group whole or not at all. A method that an older engine lacks keeps its default."""
+"""Implement each group whole, except for batches. A missing method keeps its default."""
