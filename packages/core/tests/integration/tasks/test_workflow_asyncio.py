@@ -58,6 +58,29 @@ class TestOrder(OnEveryEngine):
         else:
             assert await ref.result(0) is None
 
+    async def test_redrive_delays_a_step_without_a_turn(self, app, store):
+        """It began as the failure ended the function. Now it follows that step's success."""
+        texts = ["x"]
+
+        async def flow(job):
+            limit, done = asyncio.Semaphore(1), []
+
+            async def parse():
+                async with limit:
+                    done.append(await job.step("parse", lambda: int(texts[0])))
+
+            async def report():
+                async with limit:
+                    await job.step("report", ignore, list(done))
+
+            await asyncio.gather(parse(), report())
+
+        ref = await start(app, flow, max_attempts=1)
+        texts[0] = "1"
+        await redrive(store, ref)
+        await settle(app)
+        assert "arguments differ" in await error_of(store, ref)
+
     async def test_redrive_delays_a_saved_step(self, app, store):
         """A failure had made room for it. Now a sibling does, after changing its argument."""
         errors, done, began = [Fail()], [], asyncio.Event()

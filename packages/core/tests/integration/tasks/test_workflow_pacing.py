@@ -291,11 +291,47 @@ class TestSleeps(OnEveryEngine):
                 await job.step(f"remind-{seconds}", unsent.remove, seconds)
 
             calls = job.sleep("pause", 3600), *map(remind, unsent)
-            pause, *rest = map(asyncio.create_task, calls)
-            await first(pause, reminders := asyncio.gather(*rest, return_exceptions=True))
-            reminders.cancel()
+            pause, *_ = rest = list(map(asyncio.create_task, calls))
+            while not pause.done():
+                _, rest = await first(*rest)
+            for task in rest:
+                task.cancel()
 
         assert (await (await start(app, flow)).result(0), unsent) == (None, [7200])
+
+    @pytest.mark.parametrize(
+        ("before", "after", "wait"),
+        [
+            (599.9, 599.8, lambda *calls: asyncio.wait(map(asyncio.create_task, calls))),
+            (600, 600, asyncio.gather),
+        ],
+    )
+    async def test_computed_lengths(self, app, clock, before, after, wait):
+        """What is left of a later sleep is about as long as an earlier one was."""
+        lengths, ended = [before, before + 600], []
+
+        async def remind(seconds):
+            await asyncio.sleep(seconds)
+            ended.append(seconds)
+
+        async def flow(job):
+            await wait(job.wait_for("end"), *map(remind, lengths))
+
+        await start(app, flow, advance=False)
+        lengths[:] = 0, after
+        await clock.advance(600)
+        await drain(app)
+        assert ended == [0]
+
+    async def test_random_pause_lets_the_job_rest(self, app):
+        """A heartbeat has another length in every run."""
+        lengths = [600.5 + n for n in range(30)]
+
+        async def flow(job):
+            calls = job.sleep("pause", "1d"), asyncio.sleep(lengths.pop())
+            await first(*map(asyncio.create_task, calls))
+
+        assert await (await start(app, flow)).result(0) is None
 
     async def test_deploy_changes_an_ended_sleep(self, app):
         """It has still won."""

@@ -25,8 +25,10 @@ def has_time(
     if run.timeout and workflow.context.store.mark() > run.ends_at - run.timeout / 4:
         return False
     # The polls or I/O of a waiting branch's parent would start again, and lose their race.
-    above = {each for point in blocked for each in point.branch.lineage()}
-    is_racing = is_real and any(each in above and tasks.is_outside(each) for each in busy)
+    # A child job may need this job's slot, so a wait for children does not count.
+    waits = (point for point in blocked if not point.has("children"))
+    parents = {each for point in waits for each in point.branch.lineage()}.intersection(busy)
+    is_racing = is_real and any(tasks.is_outside(each) and not each.is_idle() for each in parents)
     grace = branches.MAX_GRACE_S
     # If saved outcomes are left, an earlier run got further, so the branch will probably come.
     if not (order.head() or is_racing):

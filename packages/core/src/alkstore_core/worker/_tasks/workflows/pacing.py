@@ -86,7 +86,7 @@ class Pacing:
         # The number of awaits in one request varies, so sleeps are the better measure.
         measure = "polls" if saved["polls"] else "reads"
         lacks_polls = bool(self._outside) and now[measure] < saved[measure]
-        is_paced = workflow.is_paced or saved["lost"]
+        is_paced = workflow.is_paced or (saved["lost"] and not point.cancels)
         if (has_rivals or (lacks_polls and is_paced)) and self._hold(point, saved, is_paced):
             return True
         workflow.has_overtaken |= has_rivals or lacks_polls

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import math
 from collections import Counter
 from typing import TYPE_CHECKING
 
@@ -42,13 +43,13 @@ class Sleeps:
         sleep: Timeout | None = self._branches.sleeps.get(branch.awaited())
         if sleep is None and (live := branch.live_timeouts()) and self._limits_branches(live[-1]):
             sleep = live[-1]
-        if sleep is None or (branch, branch.latest) in self._seen or not branch.is_joined():
+        if sleep is None or (branch, branch.latest) in self._seen or not branch.may_set_deadline():
             return
         self._seen.add((branch, branch.latest))
         latest = next((each.latest for each in branch.lineage() if each.latest), "")
         place = digest(f"{latest} {branch.function_name()}")
         # Another run may start other sleeps here, and a long one must not get a short one's time.
-        self._counts[kind := f"{place}:{sleep.seconds:.0f}"] += 1
+        self._counts[kind := f"{place}:{digest(str(float(sleep.seconds)))}"] += 1
         sleep.name = f"{kind}:{self._counts[kind]}"
         self._timers.append(sleep)
 
@@ -69,9 +70,18 @@ class Sleeps:
         workflow, now = self._workflow, self._workflow.host.now()
         for sleep, key, due in self._named():
             left = sleep.due - asyncio.get_running_loop().time() if due is None else due - now
+            # A random pause has a new name in every run, and must not resume the job for ever.
+            if due is None and sleep.seconds % 1 and now + left > self._last_due(key) + 1:
+                continue
             if left < layout.FOREVER_S:
                 point.defer(record(key, due or now + left, workflow.task.status_ttl, point.ref))
                 workflow.waits.end_by(point.store.mark() + left)
+
+    def _last_due(self, key: str) -> float:
+        """Return the latest time that earlier runs have saved for a sleep in the same place."""
+        place, saved = key.rsplit(":", 2)[0], self._workflow.saved.values()
+        dues = (float(each.value) for each in saved if each.key.startswith(place))
+        return max(dues, default=math.inf)
 
     def _named(self) -> Iterator[tuple[Timeout, str, float | None]]:
         workflow = self._workflow

@@ -90,7 +90,8 @@ class Timeouts:
         sleeps = {s.name: s for s in self._branches.sleeps.values() if s.name.startswith(place)}
         # A deploy may have changed its length. Then no earlier run has saved the new name.
         new = (s for s in sleeps.values() if not any(key.endswith(s.name) for key in saved))
-        return sleeps.get(name) or next(new, None)
+        # One of several may belong to a new item instead.
+        return sleeps.get(name) or (next(new, None) if len(sleeps) == 1 else None)
 
     def _place(self, timeout: Timeout) -> str:
         branch = timeout.branch
