@@ -128,6 +128,23 @@ class TestSavedSteps(OnEveryEngine):
 
         assert await (await start(app, flow)).result(0) is True
 
+    async def test_deploy_removes_steps_of_the_winner(self, app):
+        """Its other steps do not wait for their turns until the rival has ended."""
+        versions = ["ad", "abcd"]
+
+        async def flow(job):
+            async def work():
+                for name in versions.pop():
+                    await job.step(name, int)
+
+            rival = asyncio.create_task(asyncio.sleep(20))
+            await first(asyncio.create_task(work()), rival)
+            has_won = rival.cancel()
+            await job.sleep("pause", 5)
+            return has_won
+
+        assert await (await start(app, flow)).result(0) is True
+
     async def test_plain_task(self, app):
         """The loop that polls has begun before the first checkpoint."""
         effects = []

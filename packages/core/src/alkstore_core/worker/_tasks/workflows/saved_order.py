@@ -9,6 +9,7 @@ import zlib
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._state.flows import layout
 from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows import timeouts
 
@@ -57,6 +58,25 @@ class SavedOrder:
         retries = [each for each in history if each.startswith(start)] if has_tried else []
         for token in {start, *retries} - {point.token}:
             history.pop(token, None)
+        self._pass_omitted(point)
+
+    def _pass_omitted(self, point: Checkpoint) -> None:
+        """Stop waiting for the steps that came just before a saved one, and that its branch omits.
+
+        Holding it back for them would let a rival outside steps win after a deploy.
+        """
+        workflow, tokens = self._workflow, set[str]()
+        prefix, previous = layout.steps(point.ref), point.fields["after"]
+        digest = (point.get("value") or {}).get("after", previous)
+        while digest != previous:
+            stored = workflow.saved.get(f"{prefix}{digest}.value")
+            if stored is None or stored.version in tokens:
+                return
+            if (fields := json.loads(stored.value))["name"] in workflow.entered:
+                return
+            tokens |= {stored.version, *(t for t in workflow.history if t.startswith(f"+{digest}"))}
+            digest = fields.get("after")
+        self._passed |= tokens
 
     def take(self, token: str) -> None:
         """Note that a turn begins. That of a checkpoint without any rival is not listed."""
