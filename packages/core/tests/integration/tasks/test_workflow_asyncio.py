@@ -81,6 +81,28 @@ class TestOrder(OnEveryEngine):
         await settle(app)
         assert "arguments differ" in await error_of(store, ref)
 
+    async def test_retry_delays_a_step_without_a_turn(self, app):
+        """An error outside steps had made room for it, and its argument is new in every run."""
+        errors, numbers = [ConnectionError()], itertools.count()
+
+        async def flow(job):
+            limit = asyncio.Semaphore(1)
+
+            async def first():
+                async with limit:
+                    await job.step("a", int)
+                    if errors:
+                        raise errors.pop()
+                    await job.step("b", int)
+
+            async def second():
+                async with limit:
+                    await job.step("c", ignore, next(numbers))
+
+            await asyncio.gather(first(), second())
+
+        assert await (await start(app, flow)).result(0) is None
+
     async def test_redrive_delays_a_saved_step(self, app, store):
         """A failure had made room for it. Now a sibling does, after changing its argument."""
         errors, done, began = [Fail()], [], asyncio.Event()

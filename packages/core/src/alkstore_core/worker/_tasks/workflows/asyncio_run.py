@@ -125,7 +125,6 @@ class AsyncioRun:
         self._tracked.close()
         self.branches.hold = None
         self.sequencer.pacing.close()
-        self.sequencer.order.close()
         del self.sequencer
 
     def _suspend(self, points: Sequence[Checkpoint]) -> None:

@@ -82,6 +82,10 @@ def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[R
         if point.has("children"):
             yield point.write("again")
     yield from _void(workflow, resets)
+    if resets and workflow.left_over:
+        # These steps may have begun only because of a failure; see `SavedOrder.is_late`.
+        ttl, ref = workflow.task.status_ttl, workflow.context.ref
+        yield record(workflow.next_order_key(), workflow.left_over, ttl, ref)
 
 
 def _void(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:

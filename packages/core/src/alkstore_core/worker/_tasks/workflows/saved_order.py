@@ -36,8 +36,6 @@ class SavedOrder:
         """The saved turns that this run went on without, and no longer waits for."""
         self._overtaken: set[str] = set()
         """The saved turns that a later outcome has come before."""
-        self.left_over: list[str] = []
-        """The unsaved beginnings of the steps that the end of the run has left without a turn."""
         self._has_departed = False
         self._is_partial = False
         """Whether a branch has awaited something else, which may end in another order."""
@@ -125,13 +123,6 @@ class SavedOrder:
             for signature, arguments in calls
             for n, value in enumerate(arguments.split())
         )
-
-    def close(self) -> None:
-        """Save `left_over` with the attempt's outcome, so that `is_late` knows those steps."""
-        workflow, key = self._workflow, self._workflow.next_order_key()
-        if self.left_over:
-            write = record(key, self.left_over, workflow.task.status_ttl, workflow.context.ref)
-            workflow.deferred.setdefault(key, write)
 
     async def append(self, point: Checkpoint, begun: list[str], tokens: list[str]) -> None:
         """Save the turns that have already `begun`, and those that come next."""
