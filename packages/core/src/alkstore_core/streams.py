@@ -15,6 +15,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
 from alkstore_core.spi import Fired, Topic
 from alkstore_core.support.names import check_label
+from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -285,7 +286,7 @@ class EventReceiver(Receiver):
         """Return whether the subscription has closed, in which case retrying a read is futile."""
         if self._ended:
             return True
-        waiting = asyncio.ensure_future(self._subscription.wait())
+        waiting = as_future(self._subscription.wait())
         try:
             await asyncio.sleep(0)
             # Waiting may have consumed a notification of new events. That is harmless, because the

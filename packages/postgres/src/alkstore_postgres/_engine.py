@@ -14,6 +14,7 @@ from alkstore_core.sql.drivers.compile import Compiler
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.op import Mode, Op
 from alkstore_core.sql.tables import FINISHED_REVISION, WAITS_REVISION
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._adapters import adapt
 from alkstore_postgres._connection.dedicated import connect_like
@@ -283,7 +284,7 @@ class PostgresEngine(SqlEngine):
             engine = self._connections.engine
             connect = partial(connect_like, engine) if lease.bare else self._connect_unpooled
             building = build_or_warn(connect, self.schema, revision)
-            self._index_build = asyncio.create_task(building, name="alkstore index build")
+            self._index_build = start_task(building, name="alkstore index build")
             await asyncio.wait([self._index_build], timeout=OPEN_WAIT_S)
 
     async def _stop_index_build(self) -> None:

@@ -18,6 +18,7 @@ from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op
+from alkstore_core.support.spawning import as_future
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.driver import TRIES, execute
 from alkstore_postgres._connection.lease import GRACE
@@ -283,7 +284,7 @@ class RawDriver(Driver):
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:  # noqa: ARG002
         """Run an operation to completion, even if the caller is cancelled. `mode` is ignored."""
         with untraced():
-            return await to_the_end(asyncio.ensure_future(self._run(op, *args)))
+            return await to_the_end(as_future(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         self._watch.check()

@@ -22,6 +22,7 @@ import asyncpg
 from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.sql.ops import records
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._ops import dead_rows, hot_records
@@ -118,7 +119,7 @@ class Vacuum:
         ):
             self._rows = 0
             context = untraced_context()
-            self._task = asyncio.create_task(self._check(), name="alkstore vacuum", context=context)
+            self._task = start_task(self._check(), name="alkstore vacuum", context=context)
 
     async def close(self) -> None:
         """Cancel a running vacuum, and let another process take over."""
@@ -199,7 +200,7 @@ class Vacuum:
         vacuum. A migration would wait for this vacuum, and every claim would wait behind the
         migration.
         """
-        vacuum = asyncio.create_task(self._vacuum(table))
+        vacuum = start_task(self._vacuum(table))
         try:
             while not (await asyncio.wait([vacuum], timeout=WATCH_S))[0]:
                 if time.monotonic() > deadline:

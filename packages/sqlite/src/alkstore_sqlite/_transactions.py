@@ -18,6 +18,7 @@ from alkstore_core.sql.drivers.fairness import LockFairness
 from alkstore_core.sql.drivers.faults import commit_failed, locked, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
 from alkstore_core.sql.session import SqlTxSession
+from alkstore_core.support.spawning import as_future
 from alkstore_sqlite._connections import BusyRetry, classify
 from alkstore_sqlite._prepare import BEGIN, in_transaction, no_transaction, watch_connections
 
@@ -236,7 +237,7 @@ class AiosqliteDriver(Driver):
 
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:  # noqa: ARG002
         """Run an operation to completion, even if the caller is cancelled. `mode` is ignored."""
-        return await to_the_end(asyncio.ensure_future(self._run(op, *args)))
+        return await to_the_end(as_future(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         if not in_transaction(self._connection):

@@ -23,6 +23,7 @@ from alkstore_core.registry import open_store
 from alkstore_core.support.durations import optional_seconds, to_seconds
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import check_caller_keeps_context, in_shard
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._api.registry import TaskRegistry
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import Hooks
@@ -405,7 +406,7 @@ class App(TaskRegistry):
         with shutdown.listening(asyncio.get_running_loop(), signals=signals):
             async with contextlib.AsyncExitStack() as stack:
                 if stop is not None:
-                    stack.callback(asyncio.create_task(pass_on(stop, shutdown.stop)).cancel)
+                    stack.callback(start_task(pass_on(stop, shutdown.stop)).cancel)
                 if store is not None:
                     await serve(store)
                     return
@@ -417,7 +418,7 @@ class App(TaskRegistry):
                 if stop is not None and not is_here:
                     # When a signal stops the worker, also set the caller's `stop` token, so that
                     # other threads see the shutdown. `SyncStore.run` does the same.
-                    stack.callback(asyncio.create_task(pass_on(shutdown.stop, stop)).cancel)
+                    stack.callback(start_task(pass_on(shutdown.stop, stop)).cancel)
                 await (serve(own) if is_here else call(own, lambda r: serve(r.store)))
 
     async def _worker_store(self, stack: contextlib.AsyncExitStack) -> Store:

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from alkstore_core._process.timers import Retrier
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.logs import event
+from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -95,7 +96,7 @@ def is_unavailable(error: BaseException) -> bool:
 
 async def close_soon(store: Store) -> None:
     """Close a store, waiting at most `CLOSE_S` in case its database has stopped responding."""
-    closing = asyncio.ensure_future(store.close())
+    closing = as_future(store.close())
     await asyncio.wait((closing,), timeout=CLOSE_S)
     if closing.done():
         closing.result()

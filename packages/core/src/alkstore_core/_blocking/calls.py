@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Generic, Protocol, TypeVar
 from alkstore_core.errors import Closed
 from alkstore_core.slot import Thread, act_for
 from alkstore_core.support.native_threads import Latch, is_patched
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -117,7 +118,7 @@ class Call(Generic[T]):
             del error
 
     def _start(self) -> None:
-        self._task = asyncio.get_running_loop().create_task(self._run())
+        self._task = start_task(self._run())
         self._task.set_name(self._thread.get_name())
 
     async def _run(self) -> None:
@@ -157,7 +158,7 @@ class Call(Generic[T]):
         self._work = None
         if self._task is not None:
             self._task.cancel()
-        ending = asyncio.get_running_loop().create_task(self._end())
+        ending = start_task(self._end())
         _endings.add(ending)
         ending.add_done_callback(_endings.discard)
         ending.add_done_callback(lambda _: over.release())

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.native_threads import native, new_event_loop, start_native_thread
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     import contextvars
@@ -104,7 +105,7 @@ class Portal:
         self.end(within)
 
     def _start(self, work: Callable[[], Awaitable[object]]) -> None:
-        task = self._loop.create_task(_await(work))
+        task = start_task(_await(work), self._loop)
         self._spawned.add(task)
         task.add_done_callback(self._spawned.discard)
 

@@ -15,6 +15,7 @@ from alkstore_core._process.os_signals import ENDS, StopRequests, on_signals, pa
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import native
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Generator, Iterable
@@ -135,7 +136,7 @@ async def cancelled_at(*tokens: StopToken) -> AsyncGenerator[None]:
     limit = asyncio.timeout(None)
     try:
         async with limit:
-            waiting = asyncio.create_task(cancel())
+            waiting = start_task(cancel())
             try:
                 yield
             finally:

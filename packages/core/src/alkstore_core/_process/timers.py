@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import OutageLog
+from alkstore_core.support.spawning import as_future, start_task
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -38,7 +39,7 @@ class Alarm:
             bell = self._bell = loop.create_future()
             sleeper = None
             if until is not None:
-                sleeper = loop.create_task(self._store.sleep_until(until))
+                sleeper = start_task(self._store.sleep_until(until))
                 sleeper.add_done_callback(self._wake)
             try:
                 await bell
@@ -59,8 +60,8 @@ class Alarm:
 
 async def until_stopped_or(stop: StopToken, what: Coroutine[Any, Any, None]) -> None:
     """Await `what`, but cancel it and return if `stop` is set first."""
-    waiting = asyncio.ensure_future(what)
-    stopping = asyncio.ensure_future(stop.wait())
+    waiting = as_future(what)
+    stopping = as_future(stop.wait())
     try:
         await asyncio.wait((waiting, stopping), return_when=asyncio.FIRST_COMPLETED)
         if waiting.done():

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core.spi import Claimed, Topic
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Collection, Sequence
@@ -63,7 +64,7 @@ async def _guarded(runtime: Runtime, call: Callable[[], Awaitable[Claimed]]) -> 
     """
     loop = asyncio.get_running_loop()
     answer: asyncio.Future[Claimed] = loop.create_future()
-    claiming = loop.create_task(_claim(runtime, call, answer))
+    claiming = start_task(_claim(runtime, call, answer))
     try:
         return await answer
     except asyncio.CancelledError:

@@ -16,6 +16,7 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.spi.compat.adapter import adapter_for, unadapted
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -155,7 +156,7 @@ class Runtime:
                 self._state = "closed"
                 self._loop = None
                 _opened.discard(self)
-                self._closing = asyncio.get_running_loop().create_task(self._close())
+                self._closing = start_task(self._close())
         await to_the_end(self._closing)
 
     def tap(self, tap: Callable[[Session], None]) -> None:
@@ -178,7 +179,7 @@ class Runtime:
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         """Start a task that `close` waits for."""
-        task = asyncio.get_running_loop().create_task(work)
+        task = start_task(work)
         self.adopt(task)
         return task
 

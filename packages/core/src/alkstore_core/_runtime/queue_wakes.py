@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final, Protocol
 from alkstore_core.errors import AlkstoreError, Closed
 from alkstore_core.hub import Hub
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection
@@ -133,8 +134,7 @@ class QueueWakes(Hub):
         if topic in self._forwarders or topic not in self._topics:
             source.close()
             return
-        loop = asyncio.get_running_loop()
-        forwarder = self._forwarders[topic] = loop.create_task(self._run_forwarder(topic, source))
+        forwarder = self._forwarders[topic] = start_task(self._run_forwarder(topic, source))
 
         def forwarded(_: asyncio.Task[None]) -> None:
             source.close()
@@ -154,7 +154,7 @@ class QueueWakes(Hub):
             self._ask_now()
 
     def _begin_timer(self) -> None:
-        timer = self._timer = asyncio.get_running_loop().create_task(self._run_timer())
+        timer = self._timer = start_task(self._run_timer())
 
         def ended(_: asyncio.Task[None]) -> None:
             if self._timer is timer:
@@ -231,7 +231,7 @@ class QueueWakes(Hub):
         alarm = loop.call_later(ASK_AGAIN, _set, nudge)
         sleeper = None
         if seconds is not None:
-            sleeper = loop.create_task(self._runtime.sleep_since(mark, seconds))
+            sleeper = start_task(self._runtime.sleep_since(mark, seconds))
             sleeper.add_done_callback(lambda _: _set(nudge))
         try:
             await nudge

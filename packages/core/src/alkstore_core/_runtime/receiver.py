@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Self
 from alkstore_core.errors import DatabaseError
 from alkstore_core.integers import check_class
 from alkstore_core.stop import StopToken
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from types import TracebackType
@@ -45,7 +46,7 @@ class Receiver:
         runtime.receivers.add(self)
         if stop is not None:
             loop = asyncio.get_running_loop()
-            task = loop.create_task(_end_on(stop, weakref.ref(self)))
+            task = start_task(_end_on(stop, weakref.ref(self)))
             self._lost = weakref.finalize(self, _cancel, loop, task)
             self._lost.atexit = False
 

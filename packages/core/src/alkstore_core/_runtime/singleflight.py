@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
+from alkstore_core.support.spawning import start_task
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Hashable
 
@@ -28,7 +30,7 @@ class SingleFlight:
         """
         task = self._running.get(key)
         if task is None:
-            task = self._running[key] = asyncio.create_task(query())
+            task = self._running[key] = start_task(query())
 
             def on_done(done: asyncio.Task[Any]) -> None:
                 del self._running[key]

@@ -23,6 +23,7 @@ from alkstore_core.spi import APART, Fired, Topic
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.support.current_lease import CURRENT_LEASE, LeaseId
 from alkstore_core.support.names import SCHEDULER_LOCK, check_name
+from alkstore_core.support.spawning import start_task
 from alkstore_core.values import ScheduleOpts
 
 if TYPE_CHECKING:
@@ -73,8 +74,7 @@ class _Wakeup:
         self._runtime = runtime
         self._subscription = subscription
         self._rung = asyncio.Event()
-        loop = asyncio.get_running_loop()
-        self._tasks = (loop.create_task(self._forward()), loop.create_task(self._end_on(stop)))
+        self._tasks = (start_task(self._forward()), start_task(self._end_on(stop)))
         self.closed = False
         runtime.receivers.add(self)
 
@@ -90,7 +90,7 @@ class _Wakeup:
     async def wait(self, mark: float, seconds: int) -> None:
         """Wait until woken, or until `seconds` have passed since `mark`, a `Runtime.mark` time."""
         sleeping = self._runtime.sleep_since(mark, seconds)
-        sleeper = asyncio.get_running_loop().create_task(sleeping)
+        sleeper = start_task(sleeping)
         sleeper.add_done_callback(self._ring)
         try:
             await self._rung.wait()

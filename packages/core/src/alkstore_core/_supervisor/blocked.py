@@ -12,6 +12,7 @@ from alkstore_core._supervisor.process import CHECK_S, DUMP_STACKS
 from alkstore_core._supervisor.recovery import claimed_jobs
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import event
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
@@ -49,7 +50,7 @@ async def kill_if_blocked(
         await asyncio.sleep(CHECK_S)
         if process.silent_s < max(silence, process.report.lease):
             continue
-        checks = [asyncio.create_task(_claimed_for(each, process.report)) for each in stores]
+        checks = [start_task(_claimed_for(each, process.report)) for each in stores]
         try:
             await asyncio.wait(checks, timeout=database_s)
         finally:

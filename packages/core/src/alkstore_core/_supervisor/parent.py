@@ -27,6 +27,7 @@ from alkstore_core.errors import DatabaseError
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import in_shard
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.jobs.suspects import CRASHED
 
@@ -330,7 +331,7 @@ class Supervisor:
                 _log.error("supervision failed", exc_info=error, extra=event("supervisor.failed"))
                 self._shut_down(1)
 
-        task = asyncio.create_task(work)
+        task = start_task(work)
         self._background.add(task)
         task.add_done_callback(finished)
         return task

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core._process.shutdown import cancelled_at
 from alkstore_core._supervisor.activity import Activity
 from alkstore_core._supervisor.application import lifespan
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.service import run_together
 
@@ -48,11 +49,11 @@ async def serve(
                 await stack.enter_async_context(lifespan(app, store))
             if stop.stopped:
                 return
-            monitors = [asyncio.create_task(_end_burst(activity, child))] if settings.burst else []
+            monitors = [start_task(_end_burst(activity, child))] if settings.burst else []
             if child:
                 ids = activity.worker_ids()
                 child.report(ready=True, grace=activity.grace, lease=activity.lease, worker_ids=ids)
-                monitors.append(asyncio.create_task(child.monitor(activity)))
+                monitors.append(start_task(child.monitor(activity)))
             for task in monitors:
                 task.add_done_callback(lambda _: stop.stop())
             try:
@@ -80,7 +81,7 @@ def run_loop(work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine in an event loop that survives a `SystemExit` in any other task."""
     with asyncio.Runner() as runner:
         loop = runner.get_loop()
-        working = loop.create_task(work)
+        working = start_task(work)
         while True:
             try:
                 return loop.run_until_complete(working)

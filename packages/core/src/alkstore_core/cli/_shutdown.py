@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 from alkstore_core import StopToken
 from alkstore_core._process.os_signals import StopRequests, on_signals
 from alkstore_core.cli._open_store import run
+from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     import signal
@@ -62,8 +63,8 @@ def _keep_waking() -> None:
 
 async def _race(work: Coroutine[Any, Any, None], stop: StopToken) -> None:
     _keep_waking()
-    working = asyncio.ensure_future(work)
-    stopped = asyncio.ensure_future(stop.wait())
+    working = as_future(work)
+    stopped = as_future(stop.wait())
     await asyncio.wait((working, stopped), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
     if not working.done():

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Generic, Self, TypeVar, final
 from alkstore_core.support.durations import (
     optional_seconds,
 )
+from alkstore_core.support.spawning import start_task
 from alkstore_core.values import StreamEvent, Wake
 
 if TYPE_CHECKING:
@@ -43,7 +44,7 @@ class _Pending(Generic[T]):
         """Start a `recv` if none is pending, and return whether it finishes within `seconds`."""
         self._loop = asyncio.get_running_loop()
         if self._task is None:
-            self._task = self._loop.create_task(self._receive())
+            self._task = start_task(self._receive(), self._loop)
         done, _ = await asyncio.wait((self._task,), timeout=seconds)
         return bool(done)
 

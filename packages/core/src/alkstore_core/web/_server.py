@@ -15,6 +15,7 @@ from starlette.responses import PlainTextResponse
 from alkstore_core.clock import SystemClock
 from alkstore_core.completion import to_the_end
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.spawning import as_future, start_task
 from alkstore_core.web._access import Access
 from alkstore_core.web._app import status_app
 from alkstore_core.web._rendering import HEADERS
@@ -116,7 +117,7 @@ async def serve_app(
     server = _Server(config)
     with _listening(host, port) as listener:
         started(_address(listener))
-        serving = asyncio.create_task(server.serve(sockets=[listener]))
+        serving = start_task(server.serve(sockets=[listener]))
         try:
             await asyncio.shield(serving)
         except asyncio.CancelledError:
@@ -151,8 +152,8 @@ class _DropStalledRequests:
         await self._app(scope, functools.partial(self._received, receive), send)
 
     async def _received(self, receive: Receive) -> Message:
-        receiving = asyncio.ensure_future(receive())
-        ended = asyncio.ensure_future(self._ending.wait())
+        receiving = as_future(receive())
+        ended = as_future(self._ending.wait())
         try:
             await asyncio.wait((receiving, ended), return_when=asyncio.FIRST_COMPLETED)
             await asyncio.wait((receiving,), timeout=UNSENT_S)

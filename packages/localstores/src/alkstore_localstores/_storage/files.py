@@ -12,6 +12,7 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_core.sql.op import Mode
+from alkstore_core.support.spawning import start_task
 from alkstore_localstores._storage.drivers import BUSY_SECONDS
 from alkstore_localstores._storage.formats import COMPILER
 from alkstore_localstores._storage.opening import Opener
@@ -90,7 +91,7 @@ class StoreFile:
         self._is_open = True
         self._loop = asyncio.get_running_loop()
         self._opener.forget()
-        self._opening = asyncio.create_task(self._start())
+        self._opening = start_task(self._start())
         try:
             await to_the_end(self._opening)
         except BaseException as error:
@@ -107,7 +108,7 @@ class StoreFile:
         if not self._is_open:
             return
         if self._closing is None:
-            self._closing = asyncio.create_task(self._end())
+            self._closing = start_task(self._end())
         await to_the_end(self._closing)
 
     async def __aenter__(self) -> Self:

@@ -8,6 +8,7 @@ import logging
 from typing import TYPE_CHECKING, Self
 
 from alkstore_core.completion import to_the_end
+from alkstore_core.support.spawning import start_task
 from alkstore_localstores._queue.local import LocalQueue
 from alkstore_localstores.errors import (
     INVALID_INPUT,
@@ -98,7 +99,7 @@ class QueueOwner:
     async def close(self) -> None:
         """Wait for running operations, close the queues and unlock the directory. Idempotent."""
         self._is_started = False
-        await to_the_end(asyncio.create_task(self._close()))
+        await to_the_end(start_task(self._close()))
 
     async def _close(self) -> None:
         async with self._changing:
@@ -131,7 +132,7 @@ class QueueOwner:
 
         """
         check_resource(resource)
-        return await to_the_end(asyncio.create_task(self._create(resource)))
+        return await to_the_end(start_task(self._create(resource)))
 
     async def _create(self, resource: str) -> str:
         async with self._changing:
@@ -163,7 +164,7 @@ class QueueOwner:
 
         """
         check_resource(resource)
-        await to_the_end(asyncio.create_task(self._delete(resource)))
+        await to_the_end(start_task(self._delete(resource)))
 
     async def _delete(self, resource: str) -> None:
         async with self._changing:

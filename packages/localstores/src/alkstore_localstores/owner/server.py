@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Final
 import uvicorn
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResponseCycle
 
+from alkstore_core.support.spawning import start_task
 from alkstore_localstores.errors import INVALID_INPUT, LOCAL_FILESYSTEM_ERROR, LocalStoreError
 from alkstore_localstores.owner._admin import AdminServer
 from alkstore_localstores.owner._app import create_app, error_response
@@ -108,8 +109,8 @@ async def serving(
         server = _Server(config)
         address = _address(listener) if url is None else url.rstrip("/")
         async with AdminServer(owner, address):
-            ended = asyncio.create_task(server.serve(sockets=[listener]))
-            sweeping = asyncio.create_task(_sweep(server, request_seconds))
+            ended = start_task(server.serve(sockets=[listener]))
+            sweeping = start_task(_sweep(server, request_seconds))
             try:
                 yield address
             finally:

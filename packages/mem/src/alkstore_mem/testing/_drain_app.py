@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Final, cast
 
 from alkstore_core import ManualClock, Store, open_store
 from alkstore_core.support.native_threads import SPAWN
+from alkstore_core.support.spawning import as_future, start_task
 from alkstore_core.testing_support import (
     Drain,
     Host,
@@ -126,7 +127,7 @@ class AppDrain:
         calls: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
 
         async def start(work: Callable[[], Coroutine[Any, Any, Report]]) -> asyncio.Task[Report]:
-            task = asyncio.create_task(work())
+            task = start_task(work())
             task.add_done_callback(lambda _: calls.put(None))
             return task
 
@@ -174,7 +175,7 @@ class AppDrain:
         hops: list[asyncio.Task[object]] = []
 
         def spawn(function: Callable[[], object]) -> None:
-            hops.append(asyncio.create_task(store.hop(function)))
+            hops.append(start_task(store.hop(function)))
 
         report = await self._run(store, spawn if store.blocks else None)
         await asyncio.gather(*hops)
@@ -207,7 +208,7 @@ class AppDrain:
                     (own,) = worker._intake.routes.values()
                     routes.append(handler_route(source, own.executor.label, own.executor.call))
             jobs = await stack.enter_async_context(self._jobs(store, routes))
-            draining = Draining(store, jobs, self._options, attempt=asyncio.ensure_future)
+            draining = Draining(store, jobs, self._options, attempt=as_future)
             clock = store._runtime.engine.clock
             if self.fires_schedules and isinstance(clock, ManualClock):
                 # Start the schedules at the clock's initial time. Periodic tasks then come due even

@@ -7,6 +7,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core.support.native_threads import SPAWN
+from alkstore_core.support.spawning import start_task
 from alkstore_core.testing_support import fail_waiters
 
 if TYPE_CHECKING:
@@ -30,7 +31,7 @@ class Waits:
 
     async def drain(self, draining: Draining) -> Report:
         """Run jobs, and start one more concurrently whenever all running jobs wait for results."""
-        loops = {asyncio.create_task(draining.run())}
+        loops = {start_task(draining.run())}
         # A synchronous task that waits for a result blocks the test's thread. So the loops started
         # after the first must run synchronous tasks in other threads.
         SPAWN.set(None)
@@ -42,7 +43,7 @@ class Waits:
                 if done or len(+self._counts) < len(loops):
                     continue
                 if draining.error is None:
-                    loops.add(asyncio.create_task(draining.run()))
+                    loops.add(start_task(draining.run()))
                 else:
                     fail_waiters(draining.store, RuntimeError("drain has stopped at an error"))
         finally:

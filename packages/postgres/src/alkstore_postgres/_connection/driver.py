@@ -15,6 +15,7 @@ from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.batching import Coalescer, RefusedError
 from alkstore_postgres._connection.lease import GRACE
@@ -117,7 +118,7 @@ class AutoDriver(Driver):
 
     def _start(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         with untraced():
-            task = asyncio.get_running_loop().create_task(work)
+            task = start_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task

@@ -7,6 +7,7 @@ import logging
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.overflow import WAIT_SECONDS
 
@@ -193,7 +194,7 @@ class OwnPool:
             wanted = 1
         for _ in range(min(wanted - len(self._opening), room)):
             # The task must not inherit the caller's trace.
-            self._opening.add(asyncio.create_task(self._add(), context=untraced_context()))
+            self._opening.add(start_task(self._add(), context=untraced_context()))
 
     async def _add(self) -> None:
         try:

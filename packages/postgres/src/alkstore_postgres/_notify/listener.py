@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core import Closed, DatabaseError, NotSupported
 from alkstore_core.sql.drivers.faults import reason
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
 from alkstore_postgres._notify.probe import DeafError, Probe, UnsentError
@@ -131,7 +132,7 @@ class Listener:
         self._bell.set()
         if self._task is None and (self._requests or any(self._wanted())):
             # The task must not inherit the first subscriber's trace or connection pool.
-            self._task = asyncio.create_task(self._run(), context=untraced_context())
+            self._task = start_task(self._run(), context=untraced_context())
             self._task.add_done_callback(self._on_task_done)
 
     async def close(self) -> None:

@@ -25,6 +25,7 @@ from sqlalchemy import (
     select,
 )
 
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.gate import NO_PAYLOAD
 
@@ -116,7 +117,7 @@ class Notifier:
     def _start(self) -> None:
         self._arrived.set()
         if not self._closed and (self._task is None or self._task.done()):
-            self._task = self._loop.create_task(self._run())
+            self._task = start_task(self._run(), self._loop)
 
     async def _run(self) -> None:
         while not self._closed:

@@ -17,6 +17,7 @@ from alkstore_core.spi import Topic
 from alkstore_core.sql.expressions import as_json
 from alkstore_core.sql.ops.signals import READY_QUEUES, SCHEDULES_STATE, STREAM_TAILS
 from alkstore_core.support.names import RESERVED_PREFIX, SCHEDULER_LOCK
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._notify.catch_up import SNAPSHOT
 
@@ -114,7 +115,7 @@ class Poller:
         needed = needed and any(map(can_poll, self._hub.topics))
         if self._task is None and needed:
             # The task must not inherit the first subscriber's trace or connection pool.
-            self._task = asyncio.create_task(self._run(), context=untraced_context())
+            self._task = start_task(self._run(), context=untraced_context())
         elif self._task is not None and not needed:
             self._task.cancel()
             self._task = None

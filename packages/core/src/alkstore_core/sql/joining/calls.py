@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import weakref
 from typing import TYPE_CHECKING, Any, TypeVar
@@ -16,6 +15,7 @@ from alkstore_core.sql.drivers.connections import compiler_for
 from alkstore_core.sql.drivers.faults import commit_failed, refused
 from alkstore_core.sql.op import Driver, Mode, Op
 from alkstore_core.support.coroutines import run_blocking
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Sequence
@@ -99,7 +99,7 @@ class JoinedCall(Driver):
             return await_only(work) if self._adapter.is_async else await work
         if not self._adapter.is_async:
             work = greenlet_spawn(run_blocking, work)
-        return await to_the_end(asyncio.create_task(work))
+        return await to_the_end(start_task(work))
 
     async def _run(self, mode: Mode, op: Callable[..., Op[T]], args: Sequence[Any]) -> T:
         adapter, engine = self._adapter, self._engine

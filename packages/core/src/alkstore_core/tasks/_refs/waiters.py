@@ -18,6 +18,7 @@ from alkstore_core._state.status import iter_outcomes
 from alkstore_core._store.records import PAGE
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -67,11 +68,11 @@ class _Watcher:
         self.waiting.add(waiter)
         self._new.add(waiter)
         if self._checking is None or self._checking.done():
-            self._checking = asyncio.create_task(self._check_new())
+            self._checking = start_task(self._check_new())
 
     def listen(self) -> None:
         if self._listening is None or self._listening.done():
-            self._listening = asyncio.create_task(self._listen())
+            self._listening = start_task(self._listen())
 
     def close(self) -> None:
         for task in (self._checking, self._listening):

@@ -9,6 +9,7 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterable
 from typing import Any, Literal, TypeAlias, TypeVar, overload
 
 from alkstore_core._attempts.validation import check_flag, check_options
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 A = TypeVar("A")
@@ -208,6 +209,6 @@ async def _call_directly(
             value = function()
             return await value if inspect.isawaitable(value) else value
 
-    tasks = [asyncio.create_task(run(each)) for each in calls]
+    tasks = [start_task(run(each)) for each in calls]
     outcomes = await asyncio.gather(*tasks, return_exceptions=True)
     return outcomes if return_exceptions else [task.result() for task in tasks]

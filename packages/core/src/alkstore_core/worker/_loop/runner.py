@@ -18,6 +18,7 @@ from alkstore_core.errors import Closed
 from alkstore_core.stop import StopToken
 from alkstore_core.support.durations import to_seconds
 from alkstore_core.support.logs import event
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine
@@ -86,9 +87,7 @@ class Runner(ABC):
             raise RuntimeError(f"a {type(self).__name__} runs once; create a new one")
         self._store.check()
         self._started = True
-        serving = asyncio.get_running_loop().create_task(
-            self._serve(stop or StopToken(), abort or StopToken())
-        )
+        serving = start_task(self._serve(stop or StopToken(), abort or StopToken()))
         try:
             await asyncio.shield(serving)
         except asyncio.CancelledError:
@@ -116,7 +115,7 @@ class Runner(ABC):
     async def _serve(self, stop: StopToken, abort: StopToken) -> None:
         self._start_helper(self._stop_on(stop))
         self._start_helper(self._abort_on(abort))
-        working = self._working = asyncio.get_running_loop().create_task(self._work())
+        working = self._working = start_task(self._work())
         try:
             await asyncio.wait((working,))
         finally:
@@ -142,7 +141,7 @@ class Runner(ABC):
 
     def _start_helper(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Start a background task that ends with the runner. If it fails, so does `run`."""
-        task = asyncio.get_running_loop().create_task(work)
+        task = start_task(work)
         self._helpers.add(task)
         task.add_done_callback(self._helped)
         return task

@@ -12,6 +12,7 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import Closed, LeadershipLost
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.runner import ANSWER_S, CLEANUP_S, Runner
 
 if TYPE_CHECKING:
@@ -67,18 +68,17 @@ async def run_together(
 
     When any runner exits, this sets `ending`, which shuts the others down.
     """
-    loop = asyncio.get_running_loop()
-    tasks = [loop.create_task(runner.run(ending, abort=abort)) for runner in runners]
+    tasks = [start_task(runner.run(ending, abort=abort)) for runner in runners]
     stores = [runner.store for runner in runners]
     scheduling = None
     if schedules is not None:
-        scheduling = loop.create_task(_run_schedules(schedules, ending))
+        scheduling = start_task(_run_schedules(schedules, ending))
         tasks.append(scheduling)
         stores.append(schedules)
-    passing_on = loop.create_task(pass_on(stop, ending))
+    passing_on = start_task(pass_on(stop, ending))
     for task in tasks:
         task.add_done_callback(lambda _: ending.stop())
-    waiting = loop.create_task(_until_ended(tasks, scheduling, schedules, ending))
+    waiting = start_task(_until_ended(tasks, scheduling, schedules, ending))
     try:
         await asyncio.shield(waiting)
     except asyncio.CancelledError:
@@ -139,7 +139,7 @@ async def _until_ended(
     # Start the scheduler's timeout at the stop request, so that it elapses while the runners shut
     # down instead of afterwards.
     until = schedules.mark() + CLEANUP_S + ANSWER_S
-    patience = asyncio.get_running_loop().create_task(schedules.sleep_until(until))
+    patience = start_task(schedules.sleep_until(until))
     if others := [task for task in tasks if task is not scheduling]:
         await asyncio.wait(others)
     await asyncio.wait((scheduling, patience), return_when=asyncio.FIRST_COMPLETED)

@@ -21,6 +21,7 @@ from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
 from alkstore_core.support.logs import LOOP_LOGGER, job_event
 from alkstore_core.support.shards import active_shard, labelled, public_id
+from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Mapping
@@ -123,7 +124,7 @@ async def _uninterrupted(report: Awaitable[bool]) -> bool:
 
     Otherwise a shutdown could record the death as reported without logging it.
     """
-    task = asyncio.ensure_future(report)
+    task = as_future(report)
     try:
         return await asyncio.shield(task)
     except asyncio.CancelledError:

@@ -6,6 +6,7 @@ import asyncio
 import contextvars
 from typing import TYPE_CHECKING
 
+from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.attempts import Attempts
 from alkstore_core.worker._loop.jobs.budget import JobBudget
 
@@ -145,7 +146,7 @@ class Dispatcher:
                 seat.end_claim()
 
     def _start(self, runs: list[Run]) -> None:
-        create_task, execute = asyncio.get_running_loop().create_task, self.attempts.execute
+        execute = self.attempts.execute
         extended = self._heartbeat.extended
         started: list[Run] = []
         most = self.budget.left
@@ -154,7 +155,7 @@ class Dispatcher:
             if is_wanted and not self.stopping and self._slots.take(run):
                 started.append(run)
                 run.handle.on_heartbeat(extended)
-                run.task = create_task(execute(run))
+                run.task = start_task(execute(run))
             else:
                 self._completer.release(run)
         if started:

@@ -12,6 +12,7 @@ from alkstore_core._attempts.decision import Cause
 from alkstore_core._process.timers import Alarm
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.queues import CHUNK
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -84,7 +85,7 @@ class Heartbeat:
                 now = self._store.mark()
                 self._interrupt_overdue(now)
                 if self._beating is None and any(run.beat_at <= now for run in self.runs):
-                    self._beating = asyncio.get_running_loop().create_task(self._beat(now))
+                    self._beating = start_task(self._beat(now))
                     self._beating.add_done_callback(self._beaten)
                 self._armed = self._next()
                 await self._alarm.wait(None if math.isinf(self._armed) else self._armed)

@@ -15,6 +15,7 @@ from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.support.logs import LOOP_LOGGER, Events
 from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled
+from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.jobs.completer import Completer
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.dispatcher import Dispatcher
@@ -321,7 +322,7 @@ class Loop(Runner):
         if not self._dispatcher.wants_jobs():
             await self._flush()
             return
-        flushing = asyncio.get_running_loop().create_task(self._flush())
+        flushing = start_task(self._flush())
         try:
             if self._completer.returns_jobs:
                 # Let the flush put retried and released jobs back in their queues before we claim.

@@ -28,6 +28,7 @@ from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -134,7 +135,7 @@ class Reporter:
                     async with retrier:
                         await step()
 
-        self._tasks.append(asyncio.create_task(repeat(), context=contextvars.Context()))
+        self._tasks.append(start_task(repeat(), context=contextvars.Context()))
 
     async def _apply_pauses(self) -> None:
         self._recheck.clear()

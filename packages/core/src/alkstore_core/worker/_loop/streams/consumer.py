@@ -28,6 +28,7 @@ from alkstore_core.support.durations import whole_seconds
 from alkstore_core.support.logs import Events, OutageLog
 from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled
+from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.handlers import is_cancelled
 from alkstore_core.worker._loop.runner import Runner, wakes_ended
 from alkstore_core.worker._loop.streams.dispatch import EventCalls
@@ -160,12 +161,11 @@ class Consumer(Runner):
 
     async def _lead(self) -> None:
         """Handle the stream's events for as long as this consumer holds the lease."""
-        tasks = asyncio.get_running_loop()
         self._cut = False
         self._ended = StopToken()
-        following = self._following = tasks.create_task(self._follow(self._ended))
-        keeping = tasks.create_task(self._lease.keep())
-        saving = tasks.create_task(self._offsets.save_in_time())
+        following = self._following = start_task(self._follow(self._ended))
+        keeping = start_task(self._lease.keep())
+        saving = start_task(self._offsets.save_in_time())
         if self._stopping:
             self._ended.stop()
         for task in (following, keeping):

@@ -12,6 +12,7 @@ from alkstore_core._process.timers import Retrier
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.support.current_lease import LeaseId
 from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.spawning import as_future
 from alkstore_core.worker._loop.runner import own_id
 from alkstore_core.worker._loop.state import MARGIN_S
 
@@ -64,9 +65,9 @@ class Lease:
         lock = self._lock
         while lock is not None:
             await self._store.sleep_until(self._renewed_at + self.seconds / 3)
-            renewing = asyncio.ensure_future(self._renew_in_time(lock))
+            renewing = as_future(self._renew_in_time(lock))
             left = self._store.sleep_until(self._renewed_at + self.seconds - MARGIN_S)
-            deadline = asyncio.ensure_future(left)
+            deadline = as_future(left)
             try:
                 await asyncio.wait((renewing, deadline), return_when=asyncio.FIRST_COMPLETED)
                 if not renewing.done():

@@ -21,6 +21,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired
 from alkstore_core.support.logs import event
 from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_core.support.spawning import as_future
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 from alkstore_core.tasks._schedules.stored import SMALL_CORRECTION_S, periodic_key, read_schedules
 from alkstore_core.worker._loop.runner import wakes_ended
@@ -269,8 +270,8 @@ class ScheduleRunner:
         return await self._records.reader().scan_records(keys.DUE, after, limit)
 
     async def _sleep(self, wakes: Subscription, mark: float) -> None:
-        wake = asyncio.ensure_future(wakes.wait())
-        timer = asyncio.ensure_future(self._records.store.sleep_until(mark))
+        wake = as_future(wakes.wait())
+        timer = as_future(self._records.store.sleep_until(mark))
         try:
             await asyncio.wait((wake, timer), return_when=asyncio.FIRST_COMPLETED)
         finally:

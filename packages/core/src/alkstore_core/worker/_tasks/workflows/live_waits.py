@@ -14,6 +14,7 @@ from alkstore_core._state.flows.resuming import unfinished
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.spi import Fired
+from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores import stores
 
 if TYPE_CHECKING:
@@ -118,7 +119,7 @@ class LiveWaits:
                 await stores.call(store, work)
 
         # The empty context keeps the task from being tracked as a branch.
-        return contextvars.Context().run(asyncio.create_task, run())
+        return contextvars.Context().run(start_task, run())
 
     async def _sleep(self, records: Records) -> None:
         await records.store.sleep_until(min(self._due, self._store.mark() + layout.FOREVER_S))

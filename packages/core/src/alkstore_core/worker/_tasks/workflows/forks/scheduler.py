@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.exceptions import Fail, Parked, Suspended
 from alkstore_core._policy.error_text import storable_error
+from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._tasks.workflows.forks import races
 from alkstore_core.worker._tasks.workflows.forks.functions import StrandFunction
 from alkstore_core.worker._tasks.workflows.forks.outcomes import save_outcome
@@ -238,7 +239,7 @@ def _start(fork: Fork) -> None:
     fork.strands[key] = strand = Strand(fork, key)
     fork.alive += 1
     work = StrandFunction(strand, function).run()
-    strand.runner = asyncio.create_task(work, context=fork.context.copy())
+    strand.runner = start_task(work, context=fork.context.copy())
 
 
 def _stop(strand: Strand) -> None:
