@@ -81,7 +81,7 @@ def run_loop(work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine in an event loop that survives a `SystemExit` in any other task."""
     with asyncio.Runner() as runner:
         loop = runner.get_loop()
-        working = start_task(work)
+        working = start_task(work, loop)
         while True:
             try:
                 return loop.run_until_complete(working)
