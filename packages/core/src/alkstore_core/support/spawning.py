@@ -1,23 +1,47 @@
-"""Create asyncio tasks that do not run before their creator has yielded to the event loop."""
+"""Create asyncio tasks that do not run before their creator has yielded to the event loop.
+
+With `asyncio.eager_task_factory`, a task starts inside `create_task`: before its creator has
+stored it or finished the state that it reads.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any, TypeVar
+import sys
+from contextvars import Context
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Coroutine
 
 T = TypeVar("T")
 
+_HAS_EAGER_TASKS: Final = sys.version_info >= (3, 12)
+
 
 def start_task(
     work: Coroutine[Any, Any, T], loop: asyncio.AbstractEventLoop | None = None, **options: Any
 ) -> asyncio.Task[T]:
-    """Replace `asyncio.create_task`."""
-    return (loop or asyncio.get_running_loop()).create_task(work, **options)
+    """Create a task, like `asyncio.create_task`, but never start it eagerly."""
+    loop = loop or asyncio.get_running_loop()
+    if not _HAS_EAGER_TASKS or loop.get_task_factory() is None:
+        return loop.create_task(work, **options)
+
+    # Tracing libraries need their factory to see every task, and it may wrap the eager one.
+    async def deferred() -> T:
+        if not is_created:
+            await asyncio.sleep(0)
+        return await work
+
+    wrapper, is_created = deferred(), False
+    wrapper.__qualname__ = getattr(work, "__qualname__", wrapper.__qualname__)
+    task = loop.create_task(wrapper, **options)
+    is_created = True
+    # Avoid the "never awaited" warning if the task is cancelled before it starts.
+    task.add_done_callback(lambda _: work.close(), context=Context())
+    return task
 
 
 def as_future(work: Awaitable[T]) -> asyncio.Future[T]:
-    """Replace `asyncio.ensure_future`."""
+    """Return a future, like `asyncio.ensure_future`, but never start a coroutine eagerly."""
     return start_task(work) if asyncio.iscoroutine(work) else asyncio.ensure_future(work)
