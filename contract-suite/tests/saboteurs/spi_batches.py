@@ -208,6 +208,7 @@ _PATCHES = {
     "spi.insert_many": arguments(
         "insert_many", lambda jobs: ([job._replace(spec=jobs[0].spec) for job in jobs],)
     ),
+    "spi.keys.add_or_lock": result("add_or_lock_records", lambda _: set()),
     "spi.keys.busy": primitive("peek_records", _peeks_under_the_write_lock),
     "spi.keys.discard_records": arguments(
         "discard_records", lambda pairs: ([(key, v) for key, _ in pairs for _, v in pairs],)

@@ -100,6 +100,23 @@ async def reserve_record(case: Case, mode: str) -> None:
     expect_equal(await session.get_records(keys), [kept, *created], "records")
 
 
+@_prop("spi.keys.add_or_lock", cases=EXTREME)
+async def add_or_lock(case: Case, mode: str) -> None:
+    """`add_or_lock_records` creates the absent or expired records, and returns their keys."""
+    on = await direct(case, mode)
+    session, keys = on.session, [on.text(letter, 1024) for letter in "abc"]
+    await session.put_records([_write(keys[0]), _write(keys[1], ttl=4)])
+    await case.advance(4)
+    now, value = case.clock.now(), f'"{"x" * 70_000}"'
+    writes = [RecordWrite(key, value, ref(0), WIDE, ref(1)) for key in reversed(keys)]
+    expect_equal(await session.add_or_lock_records(writes), set(keys[1:]), "created keys")
+    expect_equal(await session.add_or_lock_records(()), set(), "no records")
+    kept, *found = await session.get_records(keys)
+    expect_equal((kept.value, kept.version, kept.owner), ("0", "old", None), "the present record")
+    created = [StoredRecord(key, value, ref(0), now + WIDE, ref(1), now) for key in keys[1:]]
+    expect_equal(found, created, "created records")
+
+
 @_prop("spi.keys.peek_records", cases=EXTREME)
 async def peek_records(case: Case, mode: str) -> None:
     """With no transaction open, `peek_records` reads as `get_records` does and writes nothing."""
@@ -143,13 +160,16 @@ async def lock_waits(case: Case, ending: str) -> None:
     expect_equal(await locking, ending == "rollback", f"lock_record after the {ending}")
 
 
-@_prop("spi.keys.lock_holds", cases=("lock_record", "reserve_record"))
+@_prop("spi.keys.lock_holds", cases=("lock_record", "reserve_record", "add_or_lock_records"))
 async def lock_holds(case: Case, method: str) -> None:
     """No other client deletes a locked or reserved record before the transaction ends."""
     on, rival = await direct(case), await direct(case)
     await on.session.put_records([_write("a")])
     async with _transaction(on) as tx:
-        expect_equal(await getattr(tx, method)(_write("a")), True, method)
+        if method == "add_or_lock_records":
+            expect_equal(await tx.add_or_lock_records([_write("a")]), set(), method)
+        else:
+            expect_equal(await getattr(tx, method)(_write("a")), True, method)
         deleting = await _waiting(rival.session.delete_record("a", "old"), "delete_record")
         await tx.commit()
     expect_equal(await deleting, True, "delete_record after the commit")
@@ -208,6 +228,8 @@ async def locate_latest(case: Case, mode: str) -> None:
     async def check(number: int, stored: list[Any], what: str) -> None:
         found = await session.locate_latest(ref(number))
         expect_summaries([found] if found else [], stored, f"locate_latest of {what}")
+        several = await session.locate_latest_many([ref(9), ref(number)])
+        expect_summaries(several, stored, f"locate_latest_many of {what}")
         answer = await session.has_job(ref(number))
         unknown = answer is None and mode == EXTREME[1] and not case.facts.single_writer
         expect(unknown or answer is bool(stored), f"has_job of {what} returned {answer!r}")
@@ -243,7 +265,7 @@ async def up_to_date(case: Case) -> None:
 async def many(case: Case) -> None:
     """One call peeks at or discards over 1,000 records."""
     session, keys = (await direct(case)).session, [ref(number) for number in range(1_050)]
-    await session.put_records([_write(key) for key in keys])
+    await session.add_or_lock_records([_write(key) for key in keys])
     expect_equal(len((await session.peek_records(keys))[0]), len(keys), "peek_records")
     await session.discard_records([(key, "old") for key in keys])
     expect_equal(await session.scan_records("", "", 1), [], "records after discard_records")

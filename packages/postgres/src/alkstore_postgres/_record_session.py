@@ -68,6 +68,9 @@ class PostgresRecordSession(SqlSession):
             return await self._on_records(Mode.WRITE, key_records.add_record, writes[0])
         return await super().add_records(writes)
 
+    async def add_or_lock_records(self, writes: Sequence[RecordWrite]) -> set[str]:
+        return await super().add_or_lock_records(writes) if writes else set()
+
     async def scan_prefixes(self, prefixes: Sequence[str], limit: int) -> list[list[StoredRecord]]:
         arguments = (prefixes, limit, SCAN_PREFIXES)
         return await self._on_records(Mode.READ, records.scan_prefixes, *arguments)
@@ -91,7 +94,10 @@ class PostgresRecordSession(SqlSession):
         return await self._on_records(Mode.WRITE, key_records.discard_in_turn, key, version)
 
     async def locate_latest(self, ref: str) -> Job | None:
-        return await self._on_records(Mode.READ, latest_jobs.locate_latest, ref)
+        return next(iter(await self._on_records(Mode.READ, latest_jobs.locate_latest, [ref])), None)
+
+    async def locate_latest_many(self, refs: Sequence[str]) -> list[Job]:
+        return await self._on_records(Mode.READ, latest_jobs.locate_latest, refs)
 
     async def has_job(self, ref: str) -> bool | None:
         return await self._on_records(Mode.READ, latest_jobs.has_job, ref)

@@ -26,63 +26,53 @@ class KeyCheck(NamedTuple):
     """For each job whose unique key another job holds, the ref of that other job."""
 
 
-async def take_key(session: Session, key: str, ref: str, *, lock: bool = False) -> str:
-    """Give a unique key to the job `ref` if the key is free. Return the ref of the key's holder.
+async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -> dict[str, str]:
+    """Give each free unique key to the first job that wants it. Return each key's holder.
 
-    The key's record names a job, and the key counts as held only while that job is pending or
+    A key's record names a job, and the key counts as held only while that job is pending or
     running. The key is therefore freed without a write, however the job ends.
 
-    With `lock`, also lock the record if another job holds the key. That job then cannot start until
-    the caller commits, so it sees the caller's changes.
-    """
-    # Write first: SQLite cannot upgrade a transaction that began by reading.
-    while not await session.add_records((_held_by(key, ref),)):
-        if not (found := await session.get_records((key,))):
-            continue
-        # An old snapshot can show two records with this key: one that has since been deleted, and
-        # one that this transaction added. Take the newer.
-        stored = max(found, key=lambda each: each.version)
-        holder, now = stored.version, stored.read_at
-        job = await session.locate_latest(holder)
-        if _is_live(job, now):
-            if not lock or await session.lock_record(_held_by(key, holder)):
-                return holder
-        elif await session.swap_record(_held_by(key, ref), holder):
-            # Check the old holder again: if it was dead, it may have been redriven and started
-            # since we read it, and must then get the key back. One more check is enough: after our
-            # write the old holder cannot start, because `confirm_keys` finds the key locked.
-            if job is None or not _is_live(await session.locate_latest(holder), now):
-                return ref
-            await session.swap_record(_held_by(key, holder), ref)
-            return holder
-    return ref
+    One statement takes all the locks, in key order, so concurrent calls cannot deadlock.
 
+    Args:
+        session: A transaction.
+        wanted: Each key, the ref of a job, and whether to lock the record even if another job holds
+            the key. That job then cannot start until the caller commits, so it sees the caller's
+            changes.
 
-async def take_keys(session: Session, wanted: Sequence[tuple[str, str, bool]]) -> dict[str, str]:
-    """Call `take_key` with each key, ref and `lock`, and return the holder of each key.
-
-    If several refs want the same key, the first gets it. All keys that have no record yet are taken
-    in a single statement.
     """
     holders = {key: ref for key, ref, _ in reversed(wanted)}
-    locked = {key for key, _, lock in wanted if lock}
-    # Take the keys in sorted order, so that concurrent transactions cannot deadlock.
-    ordered = sorted(holders)
-    if await session.add_records([_held_by(key, holders[key]) for key in ordered]) < len(ordered):
-        stored = await session.get_records(ordered)
-        added = {each.key for each in stored if each.version == holders[each.key]}
-        for key in ordered:
-            if key not in added:
-                holders[key] = await take_key(session, key, holders[key], lock=key in locked)
+    writes = {key: held_by(key, ref) for key, ref in holders.items()}
+    if unlocked := writes.keys() - {key for key, _, lock in wanted if lock}:
+        # Write first, even if it is nothing: SQLite cannot upgrade a transaction that began by
+        # reading. A single key has no order to keep, so it can take shortcuts.
+        if len(holders) > 1:
+            await session.add_or_lock_records(())
+        elif await session.add_records([*writes.values()]):
+            return holders
+        live, gone = await _read_holders(session, unlocked)
+        holders |= live
+        writes = {key: write for key, write in writes.items() if key not in live}
+        if gone and len(holders) == 1:
+            key, previous = gone.popitem()
+            if await session.swap_record(writes[key], previous):
+                return holders
+    if writes and (found := writes.keys() - await session.add_or_lock_records([*writes.values()])):
+        # Read under the lock: until then, a dead holder can be redriven and start. Now it cannot,
+        # because `confirm_keys` finds the key busy.
+        live, _ = await _read_holders(session, found)
+        holders |= live
+        if free := found - live.keys():
+            await session.put_records([writes[key] for key in sorted(free)])
     return holders
 
 
 async def reserve_key(session: Session, key: str, ref: str) -> bool:
-    """Lock a unique key, so that `take_key` will not block on it.
+    """Lock a unique key, so that `take_keys` will not block on it.
 
     Return false, without waiting, if another transaction has locked the key.
     """
-    return await session.reserve_record(_held_by(key, ref))
+    return await session.reserve_record(held_by(key, ref))
 
 
 async def confirm_keys(records: Records, jobs: Sequence[tuple[str, Job]]) -> KeyCheck:
@@ -134,9 +124,23 @@ async def _take_back(records: Records, key: str, ref: str) -> str | None:
     Return `None`, without waiting, if an open transaction has locked the key.
     """
     async with records.transaction() as session:
-        if await session.reserve_record(_held_by(key, ref)):
-            return await take_key(session, key, ref)
+        if await session.reserve_record(held_by(key, ref)):
+            return (await take_keys(session, ((key, ref, True),)))[key]
     return None
+
+
+async def _read_holders(
+    session: Session, wanted: Collection[str]
+) -> tuple[dict[str, str], dict[str, str]]:
+    """Return the holders that are pending or running, and those that no longer exist, by key."""
+    if not (stored := await session.get_records(sorted(wanted))):
+        return {}, {}
+    # An old snapshot can show two records with one key: one that has since been deleted, and one
+    # that this transaction added. Take the newer.
+    named = dict(sorted((each.key, each.version) for each in stored))
+    jobs = {ref_of(job): job for job in await session.locate_latest_many(sorted({*named.values()}))}
+    live = {key: ref for key, ref in named.items() if _is_live(jobs.get(ref), stored[0].read_at)}
+    return live, {key: ref for key, ref in named.items() if ref not in jobs}
 
 
 def _is_live(job: Job | None, now: int) -> bool:
@@ -151,5 +155,6 @@ def _keys_of(jobs: Sequence[tuple[str, Job]], header: str) -> dict[str, str]:
     }
 
 
-def _held_by(key: str, ref: str) -> RecordWrite:
+def held_by(key: str, ref: str) -> RecordWrite:
+    """Build the record that gives a unique key to a job."""
     return RecordWrite(key, "null", ref, keys.SHORT_TTL, ref)

@@ -15,7 +15,13 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
     "failover": ("has_lost", "save_progress", "renew_as", "release_lock_as"),
     "batches": (
         *("claim_many", "claim_ahead", "extend_many", "settle", "insert_many", "promote_many"),
-        *("swap_records", "scan_prefixes"),
+        *(
+            "swap_records",
+            "scan_prefixes",
+            "ended_refs",
+            "add_or_lock_records",
+            "locate_latest_many",
+        ),
     ),
     "stored waits": ("locate_waits", "end_waits", "promote_to"),
     "finished jobs": (

@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from alkstore_core.errors import NotSupported
+from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi._signals import Topic
 
 if TYPE_CHECKING:
@@ -43,6 +44,15 @@ class JobControlSession:
         """Like `find_jobs`, but an engine may skip reading the payloads and leave them empty."""
         return await self.find_jobs(refs)
 
+    async def ended_refs(self, refs: Sequence[str]) -> set[str]:
+        """Return those of `refs` whose job is gone, is dead, or has reached its `expires_at`.
+
+        The result may also include jobs that expire later, as the default's does.
+        """
+        jobs = await self.locate_jobs(refs)
+        live = (job for job in jobs if job.died_at is None and job.expires_at is None)
+        return set(refs).difference(job.headers[REF_HEADER] for job in live if job.headers)
+
     async def locate_latest(self, ref: str) -> Job | None:
         """Like `locate_jobs` for one job, but never return a state that is out of date.
 
@@ -50,6 +60,10 @@ class JobControlSession:
         `DatabaseError` (a serialization failure) or return the latest state. Leave no lock on it.
         """
         return next(iter(await self.locate_jobs((ref,))), None)
+
+    async def locate_latest_many(self, refs: Sequence[str]) -> list[Job]:
+        """Call `locate_latest` for distinct refs, and return the jobs that exist, in any order."""
+        return [job for ref in refs if (job := await self.locate_latest(ref))]
 
     async def has_job(self, ref: str) -> bool | None:
         """Return whether a live or dead job has this ref.

@@ -139,6 +139,21 @@ class RecordSession(JobControlSession):
         """
         return await self.swap_record(write, write.version)
 
+    async def add_or_lock_records(self, writes: Sequence[RecordWrite]) -> set[str]:
+        """Create the absent records and lock the others. Return the keys that were created.
+
+        No key repeats. Wait for busy keys, and take all keys in one pass in ASCII order, so that
+        concurrent calls cannot deadlock. A present record may get the TTL of its write, and is
+        otherwise unchanged.
+        """
+        created = {write.key for write in writes}
+        for write in sorted(writes):
+            while write.key in created and not await self.add_records((write,)):
+                for old in await self.get_records((write.key,)):
+                    if await self.lock_record(RecordWrite(*old[:3], write.ttl, old.owner)):
+                        created.discard(write.key)
+        return created
+
     async def reserve_record(self, write: RecordWrite) -> bool:
         """Create a record if it is absent, and lock it either way until the transaction ends.
 

@@ -288,11 +288,12 @@ class Elements:
     """A JSON array parameter used as a table, so that one parameter can carry many rows.
 
     Elements are scalars, or arrays whose items are read by position. Payloads are sent as text,
-    which is lossless because they are UTF-8 JSON.
+    which is lossless because they are UTF-8 JSON. `source` is an expression to read instead of the
+    parameter.
     """
 
-    def __init__(self, parameter: str) -> None:
-        rows = _Each(bindparam(parameter, type_=Text))
+    def __init__(self, parameter: str, source: ColumnElement[str] | None = None) -> None:
+        rows = _Each(bindparam(parameter, type_=Text) if source is None else source)
         self.table: TableValuedAlias = rows.table_valued("key", "value", name=parameter)
         self.ordinal: ColumnElement[int] = self.table.c.key
         self._value = self.table.c.value

@@ -184,10 +184,11 @@ class SqlSession(SqlFinishedSession, Session):
         excluded: Collection[str],
         *,
         max_bytes: int | None = None,
+        slots: int = 0,
     ) -> Claimed:
         if (type(self).claim, type(self).claim_many) != (SqlSession.claim, SqlSession.claim_many):
             return await super().claim_ahead(shares, worker_id, excluded)
-        arguments = (shares, worker_id, max_bytes or ambient_max_bytes(), excluded)
+        arguments = (shares, worker_id, max_bytes or ambient_max_bytes(), excluded, slots)
         return await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
 
     async def insert_many(
@@ -232,6 +233,12 @@ class SqlSession(SqlFinishedSession, Session):
 
     async def locate_jobs(self, refs: Sequence[str]) -> list[Job]:
         return await self._reads.run(Mode.READ, job_control.locate_jobs, refs)
+
+    async def locate_latest_many(self, refs: Sequence[str]) -> list[Job]:
+        return await self.locate_jobs(refs)
+
+    async def ended_refs(self, refs: Sequence[str]) -> set[str]:
+        return await self._reads.run(Mode.READ, job_control.ended_refs, refs)
 
     async def list_deaths(self, queue: str, since: int, limit: int, after_id: int) -> list[Job]:
         arguments = (queue, since, limit, after_id)
@@ -390,6 +397,9 @@ class SqlSession(SqlFinishedSession, Session):
 
     async def add_records(self, writes: Sequence[RecordWrite]) -> int:
         return await self._on_records(Mode.WRITE, record_ops.add_records, writes)
+
+    async def add_or_lock_records(self, writes: Sequence[RecordWrite]) -> set[str]:
+        return await self._on_records(Mode.WRITE, record_ops.add_records_or_lock, writes)
 
     async def swap_record(self, write: RecordWrite, version: str) -> bool:
         return await self._on_records(Mode.WRITE, record_ops.swap_record, write, version)

@@ -13,15 +13,18 @@ from task_rig import running
 from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
+from alkstore_core._state.keys import digest
 from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App, ClaimLost, current_job
+from alkstore_postgres._adapters.for_psycopg import _AsyncPsycopg
 from alkstore_postgres._session import JoinedSession
 
 pytestmark = pytest.mark.slow
 
 SNAPSHOT_LEVELS = ["REPEATABLE READ", "SERIALIZABLE"]
 LEVELS = ["READ COMMITTED", *SNAPSHOT_LEVELS]
+STATES = ["absent", "held", "stale", "dead"]
 DAY = 86_400
 
 
@@ -66,6 +69,18 @@ class Steps:
     async def enqueue(self, key=7, **options):
         """Enqueue with a unique key."""
         return await self.task.using(unique_key=key, **options).enqueue()
+
+    async def enqueue_many(self, keys, **options):
+        """Enqueue a batch with unique keys."""
+        calls = [self.task.using(unique_key=key, **options).bind() for key in keys]
+        return await self.task._app.enqueue_many(calls)
+
+    async def prepare(self, keys, state, **options):
+        """Put unused keys into one of the `STATES`."""
+        if state != "absent":
+            await self.enqueue_many(keys, delay=DAY if state == "held" else None, **options)
+        while handle := await self.claim():
+            await (handle.fail("failed") if state == "dead" else handle.ack())
 
     async def claim(self):
         """Claim the next job."""
@@ -224,14 +239,14 @@ async def test_taking_a_key_back_does_not_wait(steps, clock, begin, monkeypatch,
 @pytest.mark.parametrize("level", LEVELS)
 async def test_a_job_is_redriven_and_starts_after_it_was_read(steps, begin, monkeypatch, level):
     """The transaction saw it dead, but does not get its key."""
-    dead, swap = await steps.bury(), JoinedSession.swap_record
+    dead, lock = await steps.bury(), JoinedSession.add_or_lock_records
 
-    async def start_and_swap(*arguments):
+    async def start_and_lock(*arguments):
         monkeypatch.undo()
         assert await steps.confirm(await steps.redrive()) == ({}, {})
-        return await swap(*arguments)
+        return await lock(*arguments)
 
-    monkeypatch.setattr(JoinedSession, "swap_record", start_and_swap)
+    monkeypatch.setattr(JoinedSession, "add_or_lock_records", start_and_lock)
     tx = await begin(level)
     with serialization_failure() if level in SNAPSHOT_LEVELS else contextlib.nullcontext():
         assert (await steps.enqueue(tx=tx)).id == dead.id
@@ -272,6 +287,64 @@ async def test_a_key_that_is_always_locked_does_not_starve_its_job(store, begin)
             await unique.using(tx=tx).enqueue()
             await asyncio.sleep(0.01)
         await tx.rollback()
+
+
+@pytest.mark.parametrize("until", ["finished", "started"])
+@pytest.mark.parametrize("joined", [True, False])
+async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
+    """While it waits for a key it has no later one, so another batch cannot deadlock with it."""
+    rival, monitor, tx = await begin(), await begin(), await begin()
+    await monitor.commit()
+    await monitor.set_autocommit(True)
+    for state in STATES if until == "started" else ["absent", "stale", "dead"]:
+        first, *later = sorted((f"{state}{n}" for n in range(5)), key=digest)
+        for key, each in zip([first, *later], [state, *STATES], strict=True):
+            await steps.prepare([key], each, unique_until=until)
+        taken = await steps.enqueue(first, tx=rival, unique_until=until)
+        batch = asyncio.create_task(
+            steps.enqueue_many([*later, first], tx=tx if joined else None, unique_until=until)
+        )
+        while not (await (await monitor.execute(BLOCKED)).fetchone())[0]:
+            assert not batch.done()
+        others = await steps.enqueue_many(later, tx=rival, unique_until=until)
+        await rival.commit()
+        assert [ref.id for ref in await batch] == [ref.id for ref in (*others, taken)]
+        await tx.commit()
+
+
+@pytest.mark.parametrize("level", LEVELS)
+@pytest.mark.parametrize("until", ["finished", "started"])
+async def test_a_batch_costs_the_same_at_any_size(steps, begin, monkeypatch, level, until):
+    """This holds with keys in every state, also if their jobs must be checked for changes."""
+    execute, sent = _AsyncPsycopg.execute, {}
+
+    def counted(adapter, request):
+        sent[size] += "alkstore.__alkstore_" in request.sql and "pg_class" not in request.sql
+        return execute(adapter, request)
+
+    monkeypatch.setattr(_AsyncPsycopg, "execute", counted)
+    for size in (1, 4):
+        keys = {state: [f"{state}{size}{n}" for n in range(size)] for state in STATES}
+        for state in STATES:
+            await steps.prepare(keys[state], state, unique_until=until)
+        async with await begin() as other:
+            for table in ("jobs", "dead_jobs"):
+                await other.execute(f"SELECT FROM alkstore.__alkstore_{table} FOR UPDATE")
+        tx, sent[size] = await begin(level), 0
+        wanted = [key for each in keys.values() for key in each]
+        refs = await steps.enqueue_many(wanted, tx=tx, unique_until=until)
+        assert [ref.duplicate for ref in refs] == [key in keys["held"] for key in wanted]
+        await tx.rollback()
+    assert 0 < sent[4] <= sent[1]
+
+
+@pytest.mark.parametrize("level", LEVELS)
+async def test_duplicates_in_a_batch_stay_unlocked(steps, begin, level):
+    """Their jobs start while the transaction is open."""
+    await steps.enqueue()
+    refs = await steps.enqueue_many([7, 8], tx=await begin(level))
+    assert [ref.duplicate for ref in refs] == [True, False]
+    assert await steps.confirm(await steps.claim()) == ({}, {})
 
 
 async def test_new_keys_do_not_conflict(steps, begin):

@@ -141,6 +141,28 @@ async def test_only_the_first_commit_counts(sites, kind):
 
 
 @pytest.mark.parametrize("kind", KINDS)
+async def test_a_batch_of_used_keys(sites, kind):
+    """Only the held keys give duplicates, at each level that the database has."""
+    caller = Caller(sites, kind)
+    task, app = caller.site.task, caller.site.task._app
+    async with caller.connect() as client:
+        for level in LEVELS[1:] if kind in POSTGRES else [None]:
+            calls = [
+                task.using(unique_key=f"{caller.name}{level}{n}", unique_until=until).bind()
+                for n, until in enumerate(UNTIL * 3)
+            ]
+            for ref in (await app.enqueue_many(calls[:4]))[2:]:
+                await ref.cancel()
+            async with client.transaction():
+                if level:
+                    await client.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
+                many = app.enqueue_many_sync if caller.blocks(client.subject) else app.enqueue_many
+                refs = await done(many(calls, tx=client.subject))
+            assert [ref.duplicate for ref in refs] == [True] * 2 + [False] * 4
+            assert [ref.id for ref in await app.enqueue_many(calls)] == [ref.id for ref in refs]
+
+
+@pytest.mark.parametrize("kind", KINDS)
 async def test_batches_and_schedules_commit_with_the_caller(sites, kind):
     """A rollback leaves neither jobs, keys nor schedules."""
     caller = Caller(sites, kind)

@@ -1,4 +1,4 @@
-"""Read a job in a transaction whose snapshot may be out of date."""
+"""Read jobs in a transaction whose snapshot may be out of date."""
 
 from __future__ import annotations
 
@@ -18,14 +18,16 @@ from sqlalchemy import (
     union_all,
 )
 
-from alkstore_core.sql.dialect import EMPTY
-from alkstore_core.sql.expressions import ONE, ZERO
-from alkstore_core.sql.refs import has_ref
+from alkstore_core.sql.dialect import EMPTY, Elements
+from alkstore_core.sql.expressions import ONE, ZERO, as_json
+from alkstore_core.sql.refs import has_any_ref, has_ref, ref_in
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import dead_jobs, jobs
 from alkstore_postgres._ops.subtransactions import Subtransaction, argument, attempt
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from sqlalchemy import Select, Table
     from sqlalchemy.sql.elements import ColumnElement
 
@@ -45,17 +47,21 @@ _one_snapshot = literal_column(
 _repeatable = literal_column(
     "current_setting('transaction_isolation') = 'repeatable read'", Boolean
 )
+maybe_outdated: ColumnElement[bool] = and_(_one_snapshot, touched)
+"""True if the row may have changed between the transaction's snapshot and this statement."""
+
+_refs = Elements("refs")
 _ref = bindparam("ref", type_=Text)
 
 
 def _locate(table: Table, died_at: ColumnElement[Any]) -> Select[Any]:
     columns = (EMPTY if column is jobs.c.payload else table.c[column.name] for column in jobs.c)
-    return select(*columns, died_at, and_(_one_snapshot, touched)).where(has_ref(table, _ref))
+    return select(*columns, died_at, ref_in(table), maybe_outdated).where(has_any_ref(table, _refs))
 
 
 def _check(table: Table) -> Subtransaction:
     # If the row has changed since the snapshot, locking it raises a serialization failure.
-    row = select(ONE).select_from(table).where(has_ref(table, argument(0)))
+    row = select(ONE).select_from(table).where(has_any_ref(table, Elements("refs", argument(0))))
     return Subtransaction(row.with_for_update(read=True, skip_locked=True), undo=True)
 
 
@@ -78,17 +84,20 @@ HAS_JOB = select(
 )
 
 
-def locate_latest(ref: str) -> Op[Job | None]:
-    """Read a job without its payload.
+def locate_latest(refs: Sequence[str]) -> Op[list[Job]]:
+    """Read jobs without their payloads.
 
-    Raise a serialization failure if the job has changed since the transaction's snapshot.
+    Raise a serialization failure if one has changed since the transaction's snapshot.
     """
-    job = None
-    for *row, suspect in (yield LOCATE, {"ref": ref}).rows:
-        job = job_from_row(tuple(row))
+    found = []
+    suspects: dict[Subtransaction, list[str]] = {}
+    for *row, ref, suspect in (yield LOCATE, {"refs": as_json(refs)}).rows:
+        found.append(job := job_from_row(tuple(row)))
         if suspect:
-            yield from attempt(CHECK_LIVE if job.died_at is None else CHECK_DEAD, ref)
-    return job
+            suspects.setdefault(CHECK_LIVE if job.died_at is None else CHECK_DEAD, []).append(ref)
+    for check, checked in suspects.items():
+        yield from attempt(check, checked)
+    return found
 
 
 def has_job(ref: str) -> Op[bool | None]:

@@ -62,6 +62,7 @@ PUT = _upsert(true(), None)
 # locked until the caller's transaction ends.
 _existing = select(ONE).where(_c.key == _writes.text_at(0), present).scalar_subquery()
 ADD = _upsert(_existing.is_(None), ~present)
+ADD_OR_LOCK = _upsert(true(), ~present).returning(_c.key)
 
 expected: ColumnElement[bool] = and_(
     _c.key == bindparam("record_key", type_=Text),
@@ -147,6 +148,11 @@ def put_records(writes: Sequence[RecordWrite]) -> Op[None]:
 def add_records(writes: Sequence[RecordWrite]) -> Op[int]:
     """Create the records that do not exist yet, and return how many."""
     return (yield ADD, _in_key_order(writes)).count
+
+
+def add_records_or_lock(writes: Sequence[RecordWrite]) -> Op[set[str]]:
+    """Create the absent records and lock the others. Return the keys that were created."""
+    return {key for (key,) in (yield ADD_OR_LOCK, _in_key_order(writes)).rows}
 
 
 def swap_record(write: RecordWrite, version: str) -> Op[bool]:

@@ -12,7 +12,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
 from alkstore_core._state.timing import for_clock
-from alkstore_core._state.unique import reserve_key, take_key, take_keys
+from alkstore_core._state.unique import reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
@@ -232,7 +232,8 @@ class NewJob:
             return (await write_many(session, (self,)))[0]
         holder = self.ref
         if self._unique is not None:
-            holder = await take_key(session, self._unique, self.ref, lock=self._until_started)
+            wanted = (self._unique, self.ref, self._until_started)
+            holder = (await take_keys(session, (wanted,)))[self._unique]
         if holder == self.ref:
             wake = (Topic("queue", self._queue),)
             await session.insert_jobs(self._queue, (self._payload,), self._spec, wake=wake)
