@@ -115,7 +115,7 @@ ARGUMENTS = {
     "last_id": 1000,
     "limit": 100,
     "max_bytes": 1000,
-    "prefetch": True,
+    "slots": 1,
     "each_excluded": "{2}",
     "now": None,
     "prefix": b"1",

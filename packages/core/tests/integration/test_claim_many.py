@@ -143,3 +143,18 @@ async def test_burst_behind_other_queues(cursors, store):
     claimed = await claim_many(store, [Share(dict.fromkeys(NAMES, 40), 40)])
     assert [job.id for job in claimed.jobs] == ids[:40]
     assert set(claimed.empty) <= set(NAMES[:3])
+
+
+@pytest.mark.parametrize("shape", [["a"], ["abcdefgh"], ["a", "b"]])
+async def test_claim_ahead_uses_its_slots(store, shape):
+    """Our engines stop only when `slots` is used up, counting all shares and statements."""
+    names, ids, session = "".join(shape), [], store._runtime.session()
+    for n in range(30):
+        # The last queue has most of the jobs, so that one statement does not read them all.
+        queue = store.queue(names[min(n, len(names) - 1)])
+        ids.append(await queue.enqueue(n, EnqueueOpts(max_attempts=3 if n % 2 else 1)))
+    shares = [Share(dict.fromkeys(queues, 40), 40) for queues in shape]
+    for slots, expected in [(0, []), (11, ids[:22]), (1, ids[22:24]), (4, ids[24:])]:
+        jobs, empty = await session.claim_ahead(shares, "w", (), slots=slots)
+        assert expected == [job.id for job in jobs]
+        assert (ids[-1] in expected) == (names[-1] in empty)

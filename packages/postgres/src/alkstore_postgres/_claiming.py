@@ -56,7 +56,7 @@ class ClaimingSession(SqlSession):
     async def claim_many(
         self, shares: Sequence[Share], worker_id: str, *, max_bytes: int | None = None
     ) -> Claimed:
-        return await self._claim_shares(shares, worker_id, None, max_bytes)
+        return await self._claim_shares(shares, worker_id, max_bytes)
 
     async def claim_ahead(
         self,
@@ -65,23 +65,23 @@ class ClaimingSession(SqlSession):
         excluded: Collection[str],
         *,
         max_bytes: int | None = None,
+        slots: int = 0,
     ) -> Claimed:
-        return await self._claim_shares(shares, worker_id, excluded, max_bytes)
+        return await self._claim_shares(shares, worker_id, max_bytes, excluded, slots)
 
     async def _claim_shares(
         self,
         shares: Sequence[Share],
         worker_id: str,
-        excluded: Collection[str] | None,
         max_bytes: int | None,
+        excluded: Collection[str] = (),
+        slots: int | None = None,
     ) -> Claimed:
         max_bytes = max_bytes or ambient_max_bytes()
         if len(shares) == 1 and len(shares[0].queues) == 1 and not excluded:
             ((queue, most),) = shares[0].queues.items()
-            return await self._claim_from(
-                queue, worker_id, most, max_bytes, prefetch=excluded is not None
-            )
-        progress = claim_shares.Progress(shares, excluded, max_bytes)
+            return await self._claim_from(queue, worker_id, most, max_bytes, slots)
+        progress = claim_shares.Progress(shares, max_bytes, excluded, slots)
         try:
             arguments = (self._cursors, progress, worker_id)
             await self._driver.run(Mode.WRITE, claim_shares.claim_many, *arguments)
@@ -104,11 +104,10 @@ class ClaimingSession(SqlSession):
         worker_id: str,
         limit: int,
         max_bytes: int | None,
-        *,
-        prefetch: bool = False,
+        slots: int | None = None,
     ) -> Claimed:
         found: list[Job] = []
-        arguments = (self._fronts, found, queue, worker_id, limit, prefetch, max_bytes)
+        arguments = (self._fronts, found, queue, worker_id, limit, slots, max_bytes)
         try:
             claimed = await self._driver.run(Mode.WRITE, my_claims.claim, *arguments)
         except DatabaseError as error:
@@ -120,7 +119,8 @@ class ClaimingSession(SqlSession):
             _log.warning(_PARTIAL, len(taken), limit, error)
             return Claimed(sorted(taken, key=my_claims.claim_order_of), ())
         drained = len(claimed) < limit
-        if drained and (prefetch or reaches(claimed, max_bytes)):
+        # With slots and bytes to spare, only the end of the queue can have stopped the claim.
+        if drained and (not my_claims.slots_left(slots, claimed) or reaches(claimed, max_bytes)):
             drained = False
             self._wake_again([queue])
         self._wake_if_more_due(self._fronts, [queue] if drained else ())

@@ -38,10 +38,11 @@ async def claim_many(
     worker: str,
     max_bytes: int | None = None,
     excluded: Collection[str] | None = None,
+    slots: int = 0,
 ) -> Claimed:
     """Claim jobs of several queues. The engine may stop once their payloads reach `max_bytes`.
 
-    Pass `excluded` to prefetch; see `Session.claim_ahead`.
+    Pass `excluded` and `slots` to prefetch; see `Session.claim_ahead`.
     """
     if runtime.slot.taken:
         await runtime.wait_to_write("claim")
@@ -49,7 +50,7 @@ async def claim_many(
 
     def call() -> Awaitable[Claimed]:
         if excluded is not None:
-            return session.claim_ahead(shares, worker, excluded, max_bytes=max_bytes)
+            return session.claim_ahead(shares, worker, excluded, max_bytes=max_bytes, slots=slots)
         return session.claim_many(shares, worker, max_bytes=max_bytes)
 
     return await _guarded(runtime, call)

@@ -173,11 +173,13 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         excluded: Collection[str],  # noqa: ARG002
         *,
         max_bytes: int | None = None,  # noqa: ARG002
+        slots: int = 0,  # noqa: ARG002
     ) -> Claimed:
-        """Claim as `claim_many` does, but stop before the first job that must not be prefetched.
+        """Claim as `claim_many` does, but take at most `slots` jobs that must not be prefetched.
 
-        That is a job that has used an attempt, has fewer than three, has an expiry, or is in one of
-        the `excluded` queues. It must not be claimed even briefly, because the worker may crash.
+        Such a job has used an attempt, has fewer than three, has an expiry, or is in one of the
+        `excluded` queues. The worker has a free slot for `slots` of them, in all shares together.
+        Stop before the next one. It must not be claimed even briefly, because the worker may crash.
 
         An engine may stop earlier, and need not list empty queues. The default claims nothing, so
         that workers claim only for their free slots.
@@ -246,6 +248,11 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
 def may_prefetch(job: Job) -> bool:
     """Return whether a claimed job can afford a crash of its worker before it has started."""
     return job.attempts == 1 and job.max_attempts >= PREFETCH_ATTEMPTS and job.expires_at is None
+
+
+def needs_slot(job: Job, excluded: Collection[str] = ()) -> bool:
+    """Return whether a claimed job counts towards the `slots` of `claim_ahead`."""
+    return not may_prefetch(job) or job.queue in excluded
 
 
 def has_writes(settlement: Settlement) -> bool:

@@ -81,11 +81,13 @@ class Progress:
     def __init__(
         self,
         shares: Sequence[Share],
-        excluded: Collection[str] | None = None,
         max_bytes: int | None = None,
+        excluded: Collection[str] = (),
+        slots: int | None = None,
     ) -> None:
         self.shares = shares
         self.excluded = excluded
+        self.slots = slots
         """The argument of `claim_ahead`, or `None` if this call does not prefetch."""
         self.limit = sum([share.limit for share in shares])
         self.max_bytes = max_bytes
@@ -105,7 +107,7 @@ class Progress:
         group of queues with a common limit), and how many more jobs that limit allows.
         """
         # If a prefetch has left locked jobs unclaimed, it has reached one that it must not take.
-        if len(self.jobs) == self.limit or (self.to_wake and self.excluded is not None):
+        if len(self.jobs) == self.limit or (self.to_wake and self.slots is not None):
             return []
         counts = Counter([job.queue for job in self.jobs])
         rows = []
@@ -171,14 +173,14 @@ def _claim(
         **fronts,
         **{queue: (floor, _MAX, _MAX, "NULL") for queue, floor in progress.contended.items()},
     }
-    excluded = progress.excluded or ()
+    excluded = progress.excluded
     given = {
         "each_queue": _text_array(queues),
         "each_most": _array(limits),
         "each_share": _array(shares),
         "each_room": _array(rooms),
         "each_excluded": _array(n for n, queue in enumerate(queues, 1) if queue in excluded),
-        "prefetch": progress.excluded is not None,
+        "slots": claims.slots_left(progress.slots, progress.jobs, excluded),
         "check": check,
         "max_bytes": progress.bytes_left(),
         "slow": claims.slow_after(len(queues), progress.limit),

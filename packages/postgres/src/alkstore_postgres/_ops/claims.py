@@ -12,9 +12,7 @@ import time
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
-    Boolean,
     and_,
-    bindparam,
     case,
     delete,
     func,
@@ -27,6 +25,7 @@ from sqlalchemy import (
 )
 
 from alkstore_core.integers import I64_MAX
+from alkstore_core.spi._claims import needs_slot
 from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
@@ -55,7 +54,7 @@ from alkstore_postgres._ops.expressions import among, in_index_order, locked, ma
 from alkstore_postgres._ops.promotion import lock_after_promotions, promote, unexpired
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping, Sequence
+    from collections.abc import Callable, Collection, Mapping, Sequence
 
     from sqlalchemy import CTE, CompoundSelect, FromClause, Insert, ScalarSelect, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -131,12 +130,12 @@ def first_ids(
 ) -> Select[Any]:
     """Select the ids of the first locked jobs, until their sizes total `max_bytes`.
 
-    With the parameter `prefetch`, also stop before the first job for which `fits` is false.
+    Take at most `slots` jobs for which `fits` is false, and stop before the next such job.
     """
     ahead = func.sum(rows.size).over(order_by=order, rows=(None, 0)) - rows.size
-    all_fit = func.bool_and(fits).over(order_by=order, rows=(None, 0))
-    totals = select(rows.id, ahead.label("ahead"), all_fit.label("fits")).subquery("totals").c
-    wanted = or_(totals.fits, not_(bindparam("prefetch", type_=Boolean)))
+    unfit = func.count().filter(not_(fits)).over(order_by=order, rows=(None, 0))
+    totals = select(rows.id, ahead.label("ahead"), unfit.label("unfit")).subquery("totals").c
+    wanted = totals.unfit <= argument("slots")
     return select(totals.id).where(totals.ahead < argument("max_bytes"), wanted)
 
 
@@ -262,24 +261,25 @@ def claim(
     queue: str,
     worker_id: str,
     limit: int,
-    prefetch: bool = False,
+    slots: int | None = None,
     max_bytes: int | None = None,
 ) -> Op[list[Job]]:
     """Claim up to `limit` jobs in claim order. No two callers get the same job.
 
     Jobs are appended to `found` at once, because each step commits even if a later one fails. A
-    retry of the operation continues from `found`. With `prefetch`, work as `claim_ahead`.
+    retry of the operation continues from `found`. With `slots`, work as `claim_ahead`.
     """
     max_bytes = max_bytes if limit > 1 else None
-    if prefetch and max_bytes is None:
+    if slots is not None and max_bytes is None:
         max_bytes = I64_MAX
-    given = {"queue": queue, "worker_id": worker_id, "prefetch": prefetch}
+    given: dict[str, Any] = {"queue": queue, "worker_id": worker_id}
 
     def remaining() -> dict[str, Any] | None:
         """Return parameters to claim the rest of the batch, or `None` if the batch is full."""
         room = {"limit": limit - len(found)}
         if max_bytes is not None and room["limit"]:
             room["max_bytes"] = max_bytes - sum(len(job.payload) for job in found)
+        given["slots"] = slots_left(slots, found)
         return given | room if min(room.values()) > 0 else None
 
     if rest := remaining():
@@ -365,6 +365,11 @@ def prepare(queue: str, chunk: int, lapses: bool, expiries: bool) -> Op[None]:
         yield BURY_LAPSED, {**row, "last_error": EXHAUSTED}
         if (yield REQUEUE_EXPIRED, row).count == chunk:
             yield REQUEUE_BEST_EXPIRED, row
+
+
+def slots_left(slots: int | None, found: Sequence[Job], excluded: Collection[str] = ()) -> int:
+    """Return how many more jobs that must not be prefetched a call may take after `found`."""
+    return I64_MAX if slots is None else slots - sum([needs_slot(job, excluded) for job in found])
 
 
 def slow_after(queues: int, limit: int) -> float:

@@ -54,7 +54,8 @@ class _OlderEngine(SessionAdapter):
         with limiting_claims(max_bytes):
             return await self.adapted.claim_many(*args)
 
-    async def claim_ahead(self, *args: Any, max_bytes: int | None = None) -> Any:
+    async def claim_ahead(self, *args: Any, max_bytes: int | None = None, slots: int = 0) -> Any:
+        del slots  # An engine may stop early, so it need not use them.
         with limiting_claims(max_bytes):
             return await self.adapted.claim_ahead(*args)
 
@@ -75,9 +76,14 @@ class _Optional(SessionAdapter):
         return call if name in _WITHOUT_RECORDS else method
 
 
+def reads_named_fields(engine: Engine) -> bool:
+    """Return whether the engine's own class sets the flag. A subclass may predate its base."""
+    return "reads_named_fields" in vars(type(engine)) and engine.reads_named_fields
+
+
 def adapter_for(engine: Engine) -> Callable[[Any], Any] | None:
     """Return the adapter for an open engine's sessions, or `None` if they are current."""
-    if not ("reads_named_fields" in vars(type(engine)) and engine.reads_named_fields):
+    if not reads_named_fields(engine):
         return _OlderEngine
     return None if engine.stores_waits and engine.keeps_finished else SessionAdapter
 

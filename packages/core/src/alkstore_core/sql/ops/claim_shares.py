@@ -10,13 +10,13 @@ from __future__ import annotations
 import json
 from bisect import bisect_left
 from collections import Counter, defaultdict
-from itertools import accumulate, takewhile
+from itertools import accumulate
 from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import func, or_, select
 
 from alkstore_core.spi import Claimed
-from alkstore_core.spi._claims import may_prefetch
+from alkstore_core.spi._claims import needs_slot
 from alkstore_core.sql.dialect import Elements
 from alkstore_core.sql.expressions import as_json, claim_order, unexpired, up_to
 from alkstore_core.sql.ops import claims
@@ -67,6 +67,7 @@ def claim_many(
     worker_id: str,
     max_bytes: int | None,
     excluded: Collection[str] | None = None,
+    slots: int = 0,
 ) -> Op[Claimed]:
     """Claim up to each `Share`'s limit from its queues, in claim order.
 
@@ -74,7 +75,9 @@ def claim_many(
     """
     found, left = yield from _find(shares, worker_id, max_bytes)
     if excluded is not None:
-        found = list(takewhile(lambda job: may_prefetch(job) and job.queue not in excluded, found))
+        places = [n for n, job in enumerate(found) if needs_slot(job, excluded)]
+        if len(places) > slots:
+            found = found[: places[slots]]
     yield from claims.take(found, worker_id)
     for job in found if left else ():
         if job.queue in left:
