@@ -27,7 +27,7 @@ from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Sequence
+    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
@@ -121,6 +121,14 @@ class _Starts(NamedTuple):
         """Return whether these starts were dated by a clock that has since been set back."""
         return self.time > now + UNCONFIRMED_S
 
+    def dated(self, now: float, counts: Mapping[str, int]) -> _Starts:
+        """Confirm this reservation if it is in `counts`, and correct a time that is too late."""
+        if self.unconfirmed in counts:
+            return _Starts(now, counts[self.unconfirmed])
+        if self.is_after(now):
+            return self._replace(time=now + UNCONFIRMED_S if self.unconfirmed else now)
+        return self
+
 
 class _State(NamedTuple):
     """A limit's record as this worker last read or wrote it. `running` may include ended jobs."""
@@ -131,58 +139,57 @@ class _State(NamedTuple):
 
 
 class Limiter:
-    """Admits the claimed jobs of one task or group. Call `started` after each `admit`.
+    """Admits the claimed jobs of one task or group. Call `started` for each admitted job.
 
     Args:
         records: The worker's store.
         limits: A rate limit, a concurrency limit or both.
-        allow: Called with the number of jobs that the limits allow to start, whenever that number
-            may have changed, so that the worker claims no more than that.
+        allow: Called with how many jobs the limits allow to start and how many to prefetch,
+            whenever that may have changed, so that the worker claims no more.
 
     """
 
     def __init__(
-        self, records: Records, limits: Limits, allow: Callable[[int], None] = lambda _: None
+        self, records: Records, limits: Limits, allow: Callable[[int, int], None] = lambda *_: None
     ) -> None:
         self._records = records
         self._limits = limits
         self._allow = allow
         self._state = _State(None, [], set())
         self._used: dict[str, int] = {}
-        """For each of this worker's reservations of job starts, how many jobs really started.
+        """For each of this worker's reservations of job starts, how many jobs have used it.
 
         An entry is removed once its count is saved in the limit's record. The newest entry is last.
         """
+        self._unstarted: dict[str, str] = {}
+        """The reservation of each admitted job that has neither started nor gone back, by ref."""
         self._spare = 0
         self._spare_until = 0.0
         self._changed = Alarm(records.store)
         self._lock = asyncio.Lock()
-        self._not_starting = asyncio.Event()
-        self._not_starting.set()
-        allow(self._free())
+        self._publish()
 
-    async def admit(self, refs: Sequence[str]) -> int:
-        """Admit jobs from the start of `refs` until a limit is reached, and return how many."""
+    async def admit(self, refs: Sequence[str], held: int = 0) -> int:
+        """Admit jobs from the start of `refs` until a limit is reached, and return how many.
+
+        The last `held` jobs have no slot yet. They must leave half of each limit to other workers.
+        """
         if self._limits.global_concurrency is None and self._has_spare(len(refs)):
-            self._not_starting.clear()
-            return len(refs)
+            return self._use(refs)
         async with self._lock:
             # Without a cached version of the record, read it instead of trying to insert it. On
             # Postgres, inserting a record that already exists is slow, because it reads all the
             # row's unvacuumed versions.
-            count = await self._try(refs, fresh=self._state.version is None)
+            count = await self._try(refs, held, fresh=self._state.version is None)
             while count is None:
-                count = await self._try(refs, fresh=True)
-            self._not_starting.clear()
-            return count
+                count = await self._try(refs, held, fresh=True)
+            return self._use(refs[:count])
 
-    def started(self, count: int) -> None:
-        """Count `count` jobs from the last `admit` call as really started, for the rate limit."""
-        if count and self._limits.rate:
-            self._spare -= count
-            self._used[next(reversed(self._used))] += count
-        self._not_starting.set()
-        self._publish()
+    def started(self, ref: str, *, really: bool) -> None:
+        """Note that an admitted job has started, or that it goes back to its queue instead."""
+        if reservation := self._unstarted.pop(ref, None):
+            self._used[reservation] -= not really
+            self._changed.ring()
 
     def ended(self, deleted: Iterable[str]) -> None:
         """Free the concurrency slots of jobs whose attempts have ended.
@@ -201,12 +208,12 @@ class Limiter:
         retrier = Retrier(report, sleep=lambda _: asyncio.sleep(RECHECK_S))
         while True:
             await self._changed.wait()
-            while self._used or not self._free():
+            while self._final_counts() or not self._free():
                 if self._spare:
                     await asyncio.sleep(SPARE_S)
                 async with retrier:
                     until, timeout = await self._refresh()
-                    self._allow(self._free())
+                    self._allow(self._free(), self._free_ahead())
                     if not self._free():
                         with contextlib.suppress(TimeoutError):
                             async with asyncio.timeout(timeout):
@@ -238,9 +245,22 @@ class Limiter:
             await self._refresh()
 
     def _publish(self) -> None:
-        self._allow(free := self._free())
-        if self._used or not free:
+        self._allow(free := self._free(), self._free_ahead())
+        if not free:
             self._changed.ring()
+
+    def _use(self, refs: Sequence[str]) -> int:
+        if refs and self._limits.rate:
+            self._spare -= len(refs)
+            self._used[reservation := next(reversed(self._used))] += len(refs)
+            self._unstarted.update(dict.fromkeys(refs, reservation))
+        self._publish()
+        return len(refs)
+
+    def _final_counts(self) -> dict[str, int]:
+        """Return the entries of `_used` that have no job left to start."""
+        in_use = set(self._unstarted.values())
+        return {each: count for each, count in self._used.items() if each not in in_use}
 
     def _has_spare(self, count: int) -> bool:
         return self._spare >= count and self._records.store.mark() < self._spare_until
@@ -248,6 +268,14 @@ class Limiter:
     def _free(self) -> int:
         starts = self._free_starts(self._state.starts)
         return max(min(starts + self._spare, self._free_shares(self._state.running)), 0)
+
+    def _free_ahead(self) -> int:
+        _, starts, running = self._state
+        rate, limit = self._limits.rate, self._limits.global_concurrency
+        return min(
+            self._free_starts(starts) - _half(rate.starts if rate else 0),
+            self._free_shares(running) - _half(limit or 0),
+        )
 
     def _free_starts(self, starts: list[_Starts]) -> int:
         rate = self._limits.rate
@@ -257,22 +285,27 @@ class Limiter:
         limit = self._limits.global_concurrency
         return sys.maxsize if limit is None else limit - len(running)
 
-    async def _try(self, refs: Sequence[str], *, fresh: bool) -> int | None:
+    async def _try(self, refs: Sequence[str], held: int, *, fresh: bool) -> int | None:
         """Admit as many of `refs` as the limits allow, with one write, and return how many.
 
         Return `None` if the cached record may be out of date. The caller must then try again with
         `fresh=True`, which reloads the record.
         """
+
+        def within(free: int, limit: int) -> int:
+            return min(len(refs), max(min(len(refs) - held, free), free - _half(limit)))
+
         version, starts, running = await self._read() if fresh else self._state
         # Some of `refs` may already be in `running`. Leave them there even if they are not admitted
         # now: this worker may have been paused until its claims expired, and another worker may be
         # running those jobs.
-        count = min(len(refs), self._free_shares(running.difference(refs)))
+        free = self._free_shares(running.difference(refs))
+        count = within(free, self._limits.global_concurrency or 0)
         reserved, mark = None, self._records.store.mark()
         if self._limits.rate is not None and not self._has_spare(count):
             now, starts = await self._confirmed(starts)
             free = self._free_starts(starts)
-            count = min(count, free)
+            count = min(count, within(free, self._limits.rate.starts))
             reserved = _Starts(
                 now + UNCONFIRMED_S, min(count + free // SPARE_SHARE, free), new_id()
             )
@@ -286,7 +319,7 @@ class Limiter:
         if not await self._save(version, [*starts, reserved] if reserved else starts, running):
             return None
         if reserved is not None:
-            self._used = {reserved.unconfirmed: 0}
+            self._used[reserved.unconfirmed] = 0
             self._spare, self._spare_until = reserved.jobs, mark + 2 * SPARE_S
         return count
 
@@ -310,11 +343,10 @@ class Limiter:
                 mark = self._records.store.mark()
                 stored = starts
                 now, starts = await self._confirmed(stored, now)
-                if not self._used and not any(entry.is_after(now) for entry in stored):
+                if not self._final_counts() and not any(entry.is_after(now) for entry in stored):
                     self._state = _State(version, starts, running)
                     break
                 if await self._save(version, starts, running):
-                    self._used = {}
                     break
         if self._free_starts(starts) > 0:
             return None, RECHECK_S
@@ -342,24 +374,16 @@ class Limiter:
 
         Return the store's time, and the starts that are still within the rate limit's period.
         """
-        while not self._not_starting.is_set():
-            await self._not_starting.wait()
-        self._spare = 0
+        # Take the counts before reading the time, so that no start is dated too early.
+        self._spare, counts = 0, self._final_counts()
         now, window = now or await self._records.runtime.engine.precise_now(), self._window()
         groups: dict[object, _Starts] = {}
-        for entry in sorted(self._dated(each, now) for each in starts):
+        for entry in sorted(each.dated(now, counts) for each in starts):
             if entry.jobs and entry.time + window > now:
                 group = entry.unconfirmed or entry.time * BUCKETS // window
                 earlier = groups[group].jobs if group in groups else 0
                 groups[group] = entry._replace(jobs=entry.jobs + earlier)
         return now, list(groups.values())
-
-    def _dated(self, entry: _Starts, now: float) -> _Starts:
-        if entry.unconfirmed in self._used:
-            return _Starts(now, self._used[entry.unconfirmed])
-        if entry.is_after(now):
-            return entry._replace(time=now + UNCONFIRMED_S if entry.unconfirmed else now)
-        return entry
 
     def _window(self) -> float:
         period = self._limits.rate.period if self._limits.rate else 0
@@ -375,4 +399,11 @@ class Limiter:
             saved = await session.swap_record(write, version)
         if saved:
             self._state = _State(write.version, starts, running)
+        if saved and not self._spare:
+            left = {*self._unstarted.values(), *(entry.unconfirmed for entry in starts)}
+            self._used = {each: count for each, count in self._used.items() if each in left}
         return saved
+
+
+def _half(limit: int) -> int:
+    return (limit + 1) // 2

@@ -20,9 +20,9 @@ async def test_burst_waits_for_a_claimed_job(owner, step, tmp_path, monkeypatch)
     """The job runs even if a step before its start is slow."""
     original, done, stop = getattr(owner, step), [], StopToken()
 
-    async def slow(self, jobs):
+    async def slow(self, jobs, *more):
         await asyncio.sleep(0.6 if jobs else 0)
-        return await original(self, jobs)
+        return await original(self, jobs, *more)
 
     monkeypatch.setattr(owner, step, slow)
     async with SqliteStore(tmp_path / "app.db") as store:

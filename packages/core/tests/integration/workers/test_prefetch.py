@@ -2,18 +2,23 @@
 
 import asyncio
 import contextlib
+import json
 from contextvars import ContextVar
 
 import pytest
 
 from alkstore_core import EnqueueOpts, JobState, StopToken
+from alkstore_core._state.limits import Limiter, Limits, Rate
+from alkstore_core._store.records import Records, new_id
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Share
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
-from alkstore_core.worker._loop.jobs import pool, prefetch, slots
+from alkstore_core.worker._loop.jobs import held, pool, prefetch, slots
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
+from alkstore_core.worker._tasks.admission import checks
 from alkstore_mem import MemStore
+from alkstore_mem.testing import drain
 
 SLOTS, FIRST, JOBS = 2, 50, 70
 NEXT = FIRST + SLOTS
@@ -24,7 +29,8 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 @pytest.fixture(autouse=True)
 def _long_bounds(monkeypatch):
     """Hold as many jobs as have ended, for as long as the test runs, on a machine of any speed."""
-    for name in ("HOLD_S", "QUICK_S", "BATCH_S"):
+    monkeypatch.setattr(held, "HOLD_S", 1000)
+    for name in ("QUICK_S", "BATCH_S"):
         monkeypatch.setattr(prefetch, name, 1000)
 
 
@@ -42,7 +48,7 @@ class Shop:
         self.store, self.started = store, []
         self.tenants, self.shards = set(), set()
         self.gate, self.stop, self._full = asyncio.Event(), StopToken(), asyncio.Event()
-        self.app = App(store, concurrency=SLOTS, **options)
+        self.app = App(store, **{"concurrency": SLOTS, **options})
 
         async def work(number: int) -> None:
             self.tenants.add(TENANT.get())
@@ -107,29 +113,103 @@ async def test_quick_jobs_are_prefetched(store):
     [
         {"prefetch": False},
         {"task": {"max_attempts": 1}},
-        {"task": {"rate_limit": "1000/s"}},
-        {"task": {"global_concurrency": 100}},
+        {"task": {"rate_limit": "75/h"}},
+        {"task": {"global_concurrency": 3}},
     ],
     ids=str,
 )
 async def test_no_prefetching(store, options):
-    """With the setting off, or a task that does not qualify, only running jobs are claimed."""
+    """With the setting off, or one attempt or a nearly reached limit, no job is held."""
     async with Shop(store, **options).blocked() as shop:
         await shop.until_claimed(NEXT)
         await asyncio.sleep(0.05)
         assert len(await shop.claimed()) == SLOTS
 
 
+@pytest.mark.parametrize("option", ["lock", "unique_key"])
+async def test_jobs_with_options_are_prefetched(store, option):
+    """Limits that are far away, a lock and a key do not stop prefetching."""
+    limits = {"rate_limit": "1000/s", "global_concurrency": 1000}
+    async with Shop(store, limits).blocked(**{option: "a"}) as shop:
+        await shop.until_claimed(JOBS)
+        assert sorted(await shop.finish()) == list(range(JOBS))
+
+
+@in_memory
+@pytest.mark.parametrize("options", [{"max_attempts": 2}, {"expires": 99}], ids=str)
+async def test_job_that_needs_a_slot_is_never_held(store, options):
+    """If it is claimed while the slots are blocked, it is in one of them."""
+    async with Shop(store).blocked(**options) as shop:
+        await asyncio.sleep(0.05)
+        if 55 in await shop.claimed():
+            await asyncio.sleep(0.05)
+            assert (55, 1) in shop.started
+        assert (await shop.finish()).index(55) <= 55
+
+
 @in_memory
 @pytest.mark.parametrize(
-    "options", [{"max_attempts": 2}, {"expires": 99}, {"lock": "a"}, {"unique_key": "a"}], ids=str
+    "options",
+    [{"max_attempts": 2}, {"lock": "a"}, {"unique_key": "a", "unique_until": "started"}],
+    ids=str,
 )
-async def test_other_jobs_keep_their_place(store, options):
-    """Prefetching stops at a job that does not qualify, and no later job overtakes it."""
+async def test_one_slot_keeps_the_order(store, options):
+    """No job overtakes another, whatever it needs before it starts."""
+    async with Shop(store, concurrency=1).blocked(**options) as shop:
+        assert await shop.finish() == list(range(JOBS))
+
+
+@in_memory
+async def test_held_job_absorbs_duplicates_until_it_starts(store):
+    """It keeps its key while it is held, and after it has gone back."""
+    options = {"unique_key": "a", "unique_until": "started"}
     async with Shop(store).blocked(**options) as shop:
-        await shop.until_claimed(55)
-        # As without prefetching, a job of the same claim can start while a lock is checked.
-        assert (await shop.finish()).index(55) in {55, 56}
+        await shop.until_claimed(JOBS)
+        assert (await shop.task.using(**options).enqueue(55)).duplicate
+    assert (await shop.task.using(**options).enqueue(55)).duplicate
+
+
+@in_memory
+@pytest.mark.parametrize("when", ["admitted", "being admitted"])
+async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, when):
+    """The rate limit counts only real starts, and another job can take the lock."""
+    acquire, reached, go = checks.acquire, asyncio.Event(), asyncio.Event()
+
+    async def slowly(*arguments):
+        await acquire(*arguments)
+        reached.set()
+        if when == "being admitted":
+            await go.wait()
+
+    monkeypatch.setattr(checks, "acquire", slowly)
+    shop = Shop(store, {"rate_limit": "1000/h"})
+    await shop.app.enqueue_many(
+        shop.task.using(lock="a" if n == 55 else None).bind(n) for n in range(JOBS)
+    )
+    running = asyncio.create_task(shop.app.run(stop=shop.stop, signals=False))
+    await asyncio.wait_for(reached.wait(), 30)
+    await asyncio.sleep(0.05)
+    shop.stop.stop()
+    await asyncio.sleep(0.05)
+    shop.gate.set()
+    go.set()
+    await running
+    starts = json.loads((await Records(store).get("limit/work")).value)["starts"]
+    assert sum(count for _, count, _ in starts) == len(shop.started)
+    assert {job.attempts for job in await store.queue("work").jobs()} == {0}
+    await shop.task.using(lock="a", priority=9).enqueue(-1)
+    shop.started.clear()
+    await drain(shop.app)
+    assert shop.started[0] == (-1, 1)
+
+
+@in_memory
+@pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
+@pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
+async def test_held_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
+    """Jobs that have a slot may use all of it."""
+    limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
+    assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
 
 
 @pytest.mark.parametrize("queues", ["a", "ab"])
@@ -168,7 +248,7 @@ async def test_shutdown_returns_jobs(store):
 @in_memory
 async def test_waiting_jobs_return(store, monkeypatch):
     """Jobs that get no slot in time return with their place and their attempt."""
-    monkeypatch.setattr(prefetch, "HOLD_S", 0.1)
+    monkeypatch.setattr(held, "HOLD_S", 0.1)
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(NEXT)
         assert await shop.finish() == list(range(JOBS))
@@ -254,7 +334,9 @@ async def test_division_among_queues(store, monkeypatch, ranks, expected):
         executor = Executor(name, None, concurrency=10)
         executor.duration.add(seconds)
         group.ready[Route(store.queue(name), executor, group)] = None
-    shares, _ = prefetch.Prefetch(slots.Slots(10), None, None, enabled=True).plan(groups, 110)
+    ten = slots.Slots(10)
+    planner = prefetch.Prefetch(ten, held.HeldJobs(ten, None, None), enabled=True)
+    shares = planner.plan(groups, (), 110).shares
     assert {name: count for share in shares for name, count in share.queues.items()} == expected
 
 

@@ -99,11 +99,11 @@ class Executor:
         """Whether this task's jobs are waiting for jobs of the same task, even indirectly."""
         self.allowed: int = sys.maxsize
         """An estimate of how many more jobs the task's rate limit and global concurrency allow."""
+        self.allowed_ahead: int = sys.maxsize
+        """How many of those may be prefetched. It is negative if a limit is over half used."""
         self.resting: bool = False
         """Whether claiming is paused because checking the task's limits hit a database error."""
         self.duration: Duration = Duration()
-        self.is_checked: bool = False
-        """Whether its latest jobs needed a check of a lock, key, group or limit to start."""
 
     def room(self) -> int:
         """Return how many more jobs may start in this process."""

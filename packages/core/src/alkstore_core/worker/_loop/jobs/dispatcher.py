@@ -13,31 +13,13 @@ from alkstore_core.worker._loop.jobs.budget import JobBudget
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core.worker._loop.jobs.completer import Committed, Completer
+    from alkstore_core.worker._loop.jobs.completer import Completer
     from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.pool import Seat
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.reporting.activity import Activity
     from alkstore_core.worker._loop.state import Run
-
-
-class Admission:
-    """Decides which claimed jobs may start. This default admits all."""
-
-    def to_check(self, runs: list[Run]) -> list[Run]:  # noqa: ARG002
-        """Return the claimed jobs that may start only if `admit` allows them."""
-        return []
-
-    async def admit(self, runs: list[Run]) -> list[Run]:
-        """Return the jobs that may start, and queue the others to be released or dead-lettered."""
-        return runs
-
-    def started(self, admitted: list[Run]) -> None:
-        """Note which of the admitted jobs really started. Those jobs have `Run.task` set."""
-
-    def committed(self, batch: Committed) -> None:
-        """Free the locks and limits held by jobs whose outcomes have been committed."""
 
 
 class Dispatcher:
@@ -61,9 +43,9 @@ class Dispatcher:
         self._intake, self._prefetch, self._slots = intake, intake.prefetch, slots
         self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
         self._mark, self._wake, self._fail = mark, wake, fail
-        self._will_fill = self.stopping = False
+        self._held = intake.held
+        self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(mark, slots, completer, activity, self.slot_freed, fail)
-        self.admission = Admission()
         self.budget = JobBudget()
         self.seat: Seat | None = None
         self.context = contextvars.Context()
@@ -73,13 +55,14 @@ class Dispatcher:
         """Return whether `claim` has anything to do."""
         if self.wanted_ahead():
             return True
-        if (seat := self.seat) is not None and not self._prefetch:
+        if (seat := self.seat) is not None and not self._held:
             seat.pool.divide(seat)
         return self.wants_slots()
 
     def wanted_ahead(self) -> int:
         """Return how many jobs to prefetch now."""
-        return 0 if self.stopping else self._intake.wanted_ahead(self.budget.left)
+        count = 0 if self.stopping else self._intake.wanted_ahead(self.budget.left)
+        return 0 if self._prefetch.slots_to_keep and self._prefetch.free <= 0 else count
 
     def wants_slots(self) -> bool:
         """Return whether to claim jobs for the free slots only."""
@@ -90,28 +73,27 @@ class Dispatcher:
         """Make one claim, and start or hold its jobs."""
         try:
             if count := self.wanted_ahead():
-                runs = await self._intake.claim_ahead(count, self._mark())
-                self._prefetch.add(runs, self._to_check(runs))
+                self._is_claiming = True
+                await self._intake.claim_ahead(count, self._mark())
+                self._is_claiming = False
                 self.slot_freed()
             elif self.wants_slots():
                 await self._claim_for_slots()
         except Exception as error:  # noqa: BLE001 - raised once everything has ended.
             self._fail(error)
 
-    def _to_check(self, runs: list[Run]) -> list[Run]:
-        """Return the jobs that need admission, and keep their tasks from being prefetched."""
-        for run in runs:
-            run.route.executor.is_checked = False
-        for run in (checked := self.admission.to_check(runs)):
-            run.route.executor.is_checked = True
-            self._prefetch.suspend()
-        return checked
+    def admitted(self, rejected: int) -> None:
+        """Go on after a batch of held jobs was checked, and `rejected` of them may not start."""
+        self._prefetch.count(rejected, rejected)
+        self.slot_freed()
 
     def slot_freed(self) -> None:
         """Wake the loop, and have the next prefetched jobs started."""
-        if self._prefetch and self.seat is not None:
+        if self.seat is not None:
             self.seat.changed()
-        elif self._prefetch and not self._will_fill:
+            if self._held.in_slots:
+                self._start_held(0)
+        elif self._held and not self._will_fill:
             # Wait for the other handlers that end in this iteration of the event loop.
             self._will_fill = True
             asyncio.get_running_loop().call_soon(self.fill)
@@ -120,9 +102,18 @@ class Dispatcher:
     def fill(self) -> bool:
         """Start prefetched jobs in the free slots. Return whether there were any."""
         self._will_fill = False
-        if runs := self._prefetch.take(self._slots.free):
+        keep = 0 if self._is_claiming else self._prefetch.slots_to_keep
+        if keep and self._intake.wanted_ahead(self.budget.left):
+            self._wake()
+        else:
+            keep = 0
+        return self._start_held(self._slots.free - keep)
+
+    def _start_held(self, free: int) -> bool:
+        if runs := self._held.take(free):
             # The caller has the context variables of a job that has ended, or of another shard.
             self.context.run(self._start, runs)
+            self._held.admission.started(runs)
             self._wake()
         return bool(runs)
 
@@ -131,14 +122,15 @@ class Dispatcher:
             seat.begin_claim()
         try:
             runs = await self._intake.claim(self.budget.left, self._mark())
-            admission = self.admission
-            if checked := self._to_check(runs):
+            admission = self._held.admission
+            if checked := admission.to_check(runs):
                 if len(checked) < len(runs):
                     held_back = set(checked)
                     self._start([run for run in runs if run not in held_back])
                 admitted = await admission.admit(checked)
                 self._start(admitted)
                 admission.started(admitted)
+                self._prefetch.count(rejected := len(checked) - len(admitted), rejected)
             else:
                 self._start(runs)
         finally:

@@ -12,8 +12,9 @@ from alkstore_core._runtime.claim import claim_many
 from alkstore_core.errors import DatabaseError
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
-from alkstore_core.support.logs import LOOP_LOGGER, job_event, source
+from alkstore_core.support.logs import LOOP_LOGGER, OutageLog, job_event, source
 from alkstore_core.worker._loop.jobs.fairness import divide
+from alkstore_core.worker._loop.jobs.prefetch import Plan
 from alkstore_core.worker._loop.state import Route, Run
 
 if TYPE_CHECKING:
@@ -21,8 +22,8 @@ if TYPE_CHECKING:
 
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.support.logs import Events
-    from alkstore_core.values import Job
     from alkstore_core.worker._loop.jobs.completer import Completer
+    from alkstore_core.worker._loop.jobs.held import HeldJobs
     from alkstore_core.worker._loop.jobs.isolation import Isolation
     from alkstore_core.worker._loop.jobs.prefetch import Prefetch
     from alkstore_core.worker._loop.jobs.slots import Slots
@@ -43,6 +44,7 @@ class Intake:
         completer: Completer,
         isolation: Isolation,
         prefetch: Prefetch,
+        held: HeldJobs,
     ) -> None:
         self._runtime = runtime
         self._worker_id = worker_id
@@ -51,7 +53,10 @@ class Intake:
         self._completer = completer
         self._isolation = isolation
         self.prefetch = prefetch
+        self.held = held
         self._backoff = Backoff()
+        text = "%s: cannot claim jobs, retrying: %s"
+        self._outage = OutageLog(_log, events("claim.refused"), text, completer.label)
         self._resting = False
         self._paused: frozenset[str] = frozenset()
         self._ready: dict[QueueGroup, None] = {}
@@ -131,16 +136,18 @@ class Intake:
         """Return how many jobs to prefetch now."""
         if not (self._ready and self.prefetches(most)):
             return 0
-        return max(min(self.prefetch.wanted(), most - len(self.prefetch)), 0)
+        return max(min(self.prefetch.wanted(), most - len(self.held)), 0)
 
-    async def claim_ahead(self, count: int, mark: float) -> list[Run]:
-        """Claim up to `count` jobs that may wait for a slot. `mark` is the store's time."""
-        shares, excluded = self.prefetch.plan(self._ready, count)
-        self._isolation.not_claiming.clear()
+    async def claim_ahead(self, count: int, mark: float) -> None:
+        """Claim and hold up to `count` jobs. `mark` is the store's time."""
+        plan = self.prefetch.plan(self._ready, self.executors, count)
+        self.held.is_outdated = False
+        self._slots.reserved += plan.slots
         try:
-            return await self._fetch(shares, mark, excluded) if shares else []
+            runs = await self._claim(plan, mark)
         finally:
-            self._isolation.not_claiming.set()
+            self._slots.reserved -= plan.slots
+        self.held.add(runs, self.prefetch.misses(plan, runs) if plan.slots else [])
 
     def wants(self, most: int) -> bool:
         """Return whether a claim of up to `most` jobs for free slots is worth making now."""
@@ -157,16 +164,18 @@ class Intake:
         Jobs suspected of crashing the process must run alone. They are released again, unless the
         worker is ready to run such a job from their queue now.
         """
+        return await self._claim(Plan(self._shares(most)), mark)
+
+    async def _claim(self, plan: Plan, mark: float) -> list[Run]:
         isolation = self._isolation
-        if not (shares := self._shares(most)):
+        if not (shares := plan.shares):
             return []
         isolated = isolation.next_route()
         if isolated is not None and isolated.queue not in shares[0].queues:
             isolated = None
         isolation.not_claiming.clear()
         try:
-            runs = await self._fetch(shares, mark)
-            self.prefetch.check(runs)
+            runs = await self._fetch(plan, mark)
             # Do not treat a job as a crash suspect if its threads keep hanging in this worker. Its
             # earlier attempts timed out instead of crashing, and it will not be started anyway.
             hangs = self._slots.keeps_hanging
@@ -188,7 +197,7 @@ class Intake:
         return runs
 
     def _free(self) -> int:
-        if self.unread or self._resting or self.prefetch or self.prefetch.returning:
+        if self.unread or self._resting or self.held or self.held.returning:
             return 0
         # Count each outcome that could not be saved as an occupied slot. Otherwise unsaved outcomes
         # would pile up during a database outage.
@@ -230,31 +239,32 @@ class Intake:
             return 0
         return min(route.room(), route.executor.needed())
 
-    async def _fetch(
-        self, shares: list[Share], mark: float, excluded: Collection[str] | None = None
-    ) -> list[Run]:
+    async def _fetch(self, plan: Plan, mark: float) -> list[Run]:
+        shares, excluded, slots = plan
         runtime, routes, prefetch = self._runtime, self.routes, self.prefetch
         loop, free = asyncio.get_running_loop(), self._free()
-        began, max_bytes = loop.time(), self._slots.claim_bytes - prefetch.bytes
+        began, max_bytes = loop.time(), self._slots.claim_bytes - self.held.bytes
         self._woken.clear()
         try:
-            jobs, empty = await claim_many(runtime, shares, self._worker_id, max_bytes, excluded)
+            jobs, empty = await claim_many(
+                runtime, shares, self._worker_id, max_bytes, excluded, slots
+            )
         except DatabaseError as error:
-            label, extra = self._completer.label, self._event("claim.refused")
-            _log.warning("%s: cannot claim jobs, retrying: %s", label, error, extra=extra)
+            self._outage(error)
             self._resting = True
             prefetch.suspend()
             loop.call_later(self._backoff.take(), self._resume)
             return []
         self._backoff.reset()
+        self._outage.recovered()
         self.claimed += len(jobs)
         runs = [Run(JobHandle(runtime, job), routes[job.queue], mark) for job in jobs]
-        prefetch.observe(runs, free, loop.time() - began)
-        if excluded is not None and (served := _served(shares, jobs, empty)) < len(shares):
-            # The next job needs a free slot. Its queue keeps its turn.
-            prefetch.suspend()
-            shares = shares[:served]
+        counts = Counter([job.queue for job in jobs] if excluded is not None else ())
+        is_short = excluded is not None and any(_is_short(each, counts, empty) for each in shares)
+        prefetch.observe(plan, runs, free, loop.time() - began, is_short=is_short)
         for share in shares:
+            if is_short and counts.keys().isdisjoint(share.queues):
+                continue  # The claim did not reach this queue, so it keeps its turn.
             group = routes[next(iter(share.queues))].group
             if group in self._ready:
                 self._ready[group] = self._ready.pop(group)
@@ -273,7 +283,7 @@ class Intake:
             self.poll(route)
         else:
             self.paused_queues.add(route.queue)
-            self.prefetch.release_all()
+            self.held.release_all()
             self._forget(route)
 
     def _forget(self, route: Route) -> None:
@@ -300,12 +310,8 @@ class Intake:
             )
 
 
-def _served(shares: list[Share], jobs: list[Job], empty: Collection[str]) -> int:
-    """Return how many shares, from the first, got all that they asked for or that there was."""
-    counts = Counter([job.queue for job in jobs])
-    for number, (queues, limit) in enumerate(shares):
-        if sum([counts[queue] for queue in queues]) < limit and any(
-            counts[queue] < most and queue not in empty for queue, most in queues.items()
-        ):
-            return number
-    return len(shares)
+def _is_short(share: Share, counts: Counter[str], empty: Collection[str]) -> bool:
+    """Return whether a share got fewer jobs than it asked for, although there may be more."""
+    return sum([counts[queue] for queue in share.queues]) < share.limit and any(
+        counts[queue] < most and queue not in empty for queue, most in share.queues.items()
+    )

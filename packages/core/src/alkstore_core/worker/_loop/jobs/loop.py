@@ -12,6 +12,7 @@ from alkstore_core._state.deaths import Horizons
 from alkstore_core._state.keys import digest
 from alkstore_core._store.records import Records
 from alkstore_core.errors import Closed, DatabaseError, NotSupported
+from alkstore_core.spi.compat.adapter import reads_named_fields
 from alkstore_core.support.logs import LOOP_LOGGER, Events
 from alkstore_core.support.names import check_label
 from alkstore_core.support.shards import labelled
@@ -20,6 +21,7 @@ from alkstore_core.worker._loop.jobs.completer import Completer
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.dispatcher import Dispatcher
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
+from alkstore_core.worker._loop.jobs.held import HeldJobs
 from alkstore_core.worker._loop.jobs.intake import Intake
 from alkstore_core.worker._loop.jobs.isolation import Isolation
 from alkstore_core.worker._loop.jobs.linger import CLAIM_S, Linger
@@ -102,8 +104,9 @@ class Loop(Runner):
         ring = self._alarm.ring
         self._completer = completer = Completer(records, label, events, self._committed, ring)
         self._heartbeat = Heartbeat(records, label, events, self._interrupt)
-        self._isolation = Isolation(self._held, ring)
-        self._prefetch = Prefetch(slots, completer.release, ring, enabled=prefetch)
+        self._isolation = Isolation(self._claims, ring)
+        self._held = HeldJobs(slots, completer.release, self._returned)
+        self._prefetch = Prefetch(slots, self._held, enabled=prefetch)
         self._intake = intake = Intake(
             records.runtime,
             self._worker_id,
@@ -112,6 +115,7 @@ class Loop(Runner):
             completer,
             self._isolation,
             self._prefetch,
+            self._held,
         )
         self._activity = Activity(
             self._worker_id,
@@ -188,7 +192,7 @@ class Loop(Runner):
             held=len(runs),
             unreachable=self._seat is not None and self._isolation.is_absent,
             busy=bool(self._in_round or self._intake.unread or self._completer.waiting)
-            or bool(self._prefetch)
+            or bool(self._held or self._held.returning)
             or not self._checked_deaths,
             stuck=stuck,
             refunded=self._refunded,
@@ -211,14 +215,14 @@ class Loop(Runner):
             self._dispatcher.wants_slots,
             lambda: self._completer.refused,
             self._alarm.ring,
-            self._prefetch,
             self._dispatcher.fill,
         )
 
     def _take_seat(self, seat: Seat) -> None:
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
         self._seat = self._slots.seat = self._dispatcher.seat = seat
-        self._prefetch.shards = [each.member.prefetch for each in seat.pool.seats]
+        self._prefetch.shards = [each.member.intake.held for each in seat.pool.seats]
+        self._prefetch.most_slots = 0
 
     async def report_deaths(self) -> int:
         """Log each unreported dead job and enqueue its `on_dead` task. Return the job count.
@@ -277,10 +281,13 @@ class Loop(Runner):
         ]
         self._listeners.append(self._start_helper(self._standby.run()))
         self._start_helper(self._heartbeat.run())
+        self._start_helper(self._held.admit(self._dispatcher.admitted))
+        if not reads_named_fields(self._records.runtime.engine):
+            self._prefetch.most_slots = 0
         self._start_helper(self._watch_deaths())
         if (seat := self._seat) is not None:
             self._start_helper(seat.watch())
-        self._records.runtime.on_cancel.add(self._prefetch.deleted)
+        self._records.runtime.on_cancel.add(self._held.deleted)
         try:
             with self._isolation.joined():
                 while not self._is_over():
@@ -295,17 +302,17 @@ class Loop(Runner):
                         await self._alarm.wait()
             await self._refund()
         finally:
-            self._records.runtime.on_cancel.remove(self._prefetch.deleted)
+            self._records.runtime.on_cancel.remove(self._held.deleted)
             self._leave_behind()
 
     def _is_over(self) -> bool:
         if not self._stopping:
             return False
         idle = self._slots.running == len(self._attempts.left_running)
-        return self._leaving or (idle and not self._completer.waiting)
+        return self._leaving or (idle and not (self._completer.waiting or self._held.is_admitting))
 
-    def _held(self) -> list[JobHandle]:
-        runs = (*self._heartbeat.runs, *self._prefetch.runs())
+    def _claims(self) -> list[JobHandle]:
+        runs = (*self._heartbeat.runs, *self._held.runs())
         return [run.handle for run in runs if run not in self._slots.hung]
 
     async def _round(self) -> None:
@@ -313,9 +320,9 @@ class Loop(Runner):
         if not self._completer.due:
             await self._dispatcher.claim()
             return
-        if self._prefetch:
+        if self._held:
             await self._linger.until(
-                lambda: not self._prefetch or self._dispatcher.wanted_ahead(), CLAIM_S
+                lambda: not self._held or self._dispatcher.wanted_ahead(), CLAIM_S
             )
         elif self._has_threads and not self._prefetch.is_on:
             await self._linger.wait()
@@ -343,14 +350,20 @@ class Loop(Runner):
         except Closed as error:
             self._break(error)
 
+    def _returned(self) -> None:
+        self._prefetch.suspend()
+        self._alarm.ring()
+        if self._seat is not None:
+            self._seat.changed()
+
     def _interrupt(self, run: Run, cause: Cause, why: str) -> None:
         self._attempts.interrupt(run, cause, why)
 
     def _committed(self, batch: Committed) -> None:
         self._heartbeat.runs.difference_update(batch.runs)
-        if self._prefetch.returning:
-            self._prefetch.returning.difference_update(batch.runs)
-        self._dispatcher.admission.committed(batch)
+        if self._held.returning:
+            self._held.returning.difference_update(batch.runs)
+        self._held.admission.committed(batch)
 
     def _cut_all(self) -> None:
         for run in tuple(self._heartbeat.runs):
@@ -384,12 +397,12 @@ class Loop(Runner):
 
     def _halt(self) -> None:
         self._activity.stopping = self._dispatcher.stopping = True
-        self._prefetch.release_all()
+        self._held.release_all()
         for listener in self._listeners:
             listener.cancel()
 
     def _break(self, error: BaseException) -> None:
         if isinstance(error, Closed):
-            self._prefetch.release_all()
+            self._held.release_all()
             self._completer.drop()
         super()._break(error)

@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.isolation import Isolation
-    from alkstore_core.worker._loop.jobs.prefetch import Prefetch
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Run
 
@@ -70,7 +69,6 @@ class Member(NamedTuple):
     refused: Callable[[], int]
     """Returns how many job outcomes are still unsaved because of a database error."""
     wake: Callable[[], None]
-    prefetch: Prefetch
     fill: Callable[[], bool]
     """Starts prefetched jobs in the granted slots, and returns whether there were any."""
 
@@ -308,9 +306,9 @@ def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
     claiming = [seat for seat in seats if seat.member.wants_jobs()]
 
     def prefetches(member: Member) -> bool:
-        held = member.prefetch
+        held, is_on = member.intake.held, member.intake.prefetch.is_on
         # Keep slots for jobs that are on their way. A slow job could take one for a long time.
-        expects = claiming and (held.returning or (held.is_on and member.intake.has_backlog()))
+        expects = claiming and (held.returning or (is_on and member.intake.has_backlog()))
         return bool(held or expects)
 
     return [seat for seat in seats if seat in claiming or prefetches(seat.member)]

@@ -42,6 +42,8 @@ class Slots:
         self.running = 0
         self.ended = 0
         """How many handlers have ended so far."""
+        self.reserved = 0
+        """How many slots are kept for jobs that are being claimed ahead or admitted."""
         self.hung: set[Run] = set()
         self.seat: Shared | None = None
         self.limit = self._concurrency = concurrency
@@ -56,8 +58,8 @@ class Slots:
 
     @property
     def used(self) -> int:
-        """How many running handlers occupy a slot."""
-        return self.running - min(len(self.hung), self._spare) - len(self._waits)
+        """How many slots are occupied or reserved."""
+        return self.running + self.reserved - min(len(self.hung), self._spare) - len(self._waits)
 
     @property
     def is_regular(self) -> bool:

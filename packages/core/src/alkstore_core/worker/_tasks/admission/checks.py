@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-from collections import Counter
+from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
 from alkstore_core._job_records.schedule_runs import RUN_HEADER, replacement_records
@@ -30,13 +30,13 @@ from alkstore_core.spi import FollowUp, Settlement
 from alkstore_core.tasks._definition.naming import enqueued_as
 from alkstore_core.tasks._enqueuing.on_enqueue import late_headers
 from alkstore_core.values import EnqueueOpts
-from alkstore_core.worker._loop.jobs.dispatcher import Admission
+from alkstore_core.worker._loop.jobs.admission import Admission
 from alkstore_core.worker._tasks.admission.blocked_keys import BlockedKeys
 from alkstore_core.worker._tasks.admission.group_gate import GroupRates, not_released
 from alkstore_core.worker._tasks.workflows.watcher import Watcher
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 
     from alkstore_core._store.records import Records
     from alkstore_core.support.logs import Events
@@ -45,6 +45,11 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.completer import Committed, Completer
     from alkstore_core.worker._loop.state import Executor, Run
     from alkstore_core.worker._tasks.execution.executor import TaskExecutor
+
+    Rejected = dict[Run, Settlement]
+    """The jobs that may not start, each with the outcome to save instead."""
+
+    Check = tuple[Callable[[list[Run]], Awaitable[Rejected]], list[Run]]
 
 _CHECKED_HEADERS: Final = frozenset(
     {keys.KEY_HEADER, keys.UNIQUE_HEADER, keys.LOCK_HEADER, keys.SENT_HEADER, layout.GROUP_HEADER}
@@ -82,7 +87,6 @@ class TaskAdmission(Admission):
         self.watcher = Watcher(records, rates=group_rates, has_backlog=has_backlog)
         self._limits_groups = group_rates
         self._group_rates = GroupRates(records)
-        self._consulted: list[Executor] = []
         self._gates: set[str] = set()
         """The digests of the locks and unique keys that may now be free for waiting jobs."""
         self._gate_changed = asyncio.Event()
@@ -92,10 +96,10 @@ class TaskAdmission(Admission):
     def add(self, executor: TaskExecutor) -> None:
         """Enforce the limits of a task, if it has any."""
 
-        def allow(count: int) -> None:
+        def allow(count: int, ahead: int) -> None:
             if count > executor.allowed:
                 self._wake()
-            executor.allowed = count
+            executor.allowed, executor.allowed_ahead = count, ahead
 
         task = executor.task
         if task.rate or task.global_concurrency:
@@ -116,43 +120,57 @@ class TaskAdmission(Admission):
             or not run.ref
         ]
 
-    async def admit(self, runs: list[Run]) -> list[Run]:
+    def needs_slot(self, run: Run) -> bool:
+        """Return whether a job frees its unique key at its start, or uses its group's rate.
+
+        A key cannot be taken back, and a group's rate is usually too small to reserve ahead.
+        """
+        headers = run.job.headers or ()
+        return keys.UNIQUE_HEADER in headers or layout.RATE_HEADER in headers
+
+    async def admit(self, runs: list[Run], held: Collection[Run] = ()) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered."""
-        for run in runs:
-            if _lacks_options(run):
-                self._completer.add(run, _adopted(run))
-        runs = [run for run in runs if not _lacks_options(run)]
+
+        def having(header: str) -> list[Run]:
+            return [run for run in runs if header in (run.job.headers or ())]
+
+        rejected = {run: _adopted(run) for run in runs if _lacks_options(run)}
+        in_order = partial(not_released, self._records, released_ids=self.watcher.released_ids)
+        limited = [run for run in runs if run.route.executor in self.limiters]
+        checks: list[Check] = [
+            (in_order, having(layout.GROUP_HEADER)),
+            (self._confirm_keys, having(keys.KEY_HEADER)),
+            (self._lock, having(keys.LOCK_HEADER)),
+            (partial(self._limit, held=held), limited),
+            (
+                self._group_rates.over_limit,
+                having(layout.RATE_HEADER) if self._limits_groups else [],
+            ),
+            (self._free_keys, having(keys.UNIQUE_HEADER)),
+        ]
         try:
-            for step in (
-                self._check_group_order,
-                self._confirm_keys,
-                self._lock,
-                self._limit,
-                self._limit_groups,
-                self._free_keys,
-            ):
-                runs = await step(runs) if runs else runs
+            await _run_checks(checks, rejected)
         except DatabaseError as error:
             if isinstance(error, NotSupported) or not self._completer.retries:
                 raise
             extra = self._event("claim.refused")
             _log.warning("%s: cannot check limits: %s", self._completer.label, error, extra=extra)
-            for run in runs:
-                self._completer.release(run)
-            for executor in {run.route.executor for run in runs}:
+            for executor in {run.route.executor for run in runs if run not in rejected}:
                 executor.resting = True
                 asyncio.get_running_loop().call_later(RECHECK_S, self._resume, executor)
-            return []
-        return runs
+            rejected = {run: _released(run) for run in runs} | rejected
+        for run, settlement in rejected.items():
+            self._completer.add(run, settlement)
+        self.started(rejected)
+        return [run for run in runs if run not in rejected]
 
-    def started(self, admitted: list[Run]) -> None:
-        """Count the admitted jobs that really started against their task and group rate limits."""
-        if self._group_rates.started():
-            self.watcher.ring()
-        if self._consulted:
-            counts = Counter(run.route.executor for run in admitted if run.task is not None)
-            while self._consulted:
-                self.limiters[executor := self._consulted.pop()].started(counts[executor])
+    def started(self, runs: Iterable[Run]) -> None:
+        """Count the jobs that really started against their task and group rate limits."""
+        for run in runs:
+            if limiter := self.limiters.get(run.route.executor):
+                limiter.started(run.ref, really=run.task is not None)
+            if self._group_rates.started(run):
+                self.watcher.ring()
 
     def committed(self, batch: Committed) -> None:
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
@@ -238,76 +256,67 @@ class TaskAdmission(Admission):
         executor.resting = False
         self._wake()
 
-    async def _check_group_order(self, runs: list[Run]) -> list[Run]:
-        return self._without(
-            runs, await not_released(self._records, runs, self.watcher.released_ids)
-        )
+    async def _confirm_keys(self, runs: list[Run]) -> Rejected:
+        check = await confirm_keys(self._records, _with_names(runs))
+        return self._park(runs, check.busy) | {
+            run: _dead(run, f"not run: job {holder} holds the same unique key")
+            for run in runs
+            if (holder := check.duplicates.get(run.ref))
+        }
 
-    async def _limit_groups(self, runs: list[Run]) -> list[Run]:
-        waiting = await self._group_rates.over_limit(runs) if self._limits_groups else {}
-        return self._without(runs, waiting)
-
-    def _without(self, runs: list[Run], waiting: Mapping[Run, Settlement]) -> list[Run]:
-        for run, settlement in waiting.items():
-            self._completer.add(run, settlement)
-        return [run for run in runs if run not in waiting] if waiting else runs
-
-    async def _confirm_keys(self, runs: list[Run]) -> list[Run]:
-        if not (unique := _having(runs, keys.KEY_HEADER)):
-            return runs
-        check = await confirm_keys(self._records, unique)
-        kept = []
-        for run in self._without_busy(runs, check.busy):
-            if holder := check.duplicates.get(run.ref):
-                error = f"not run: job {holder} holds the same unique key"
-                self._completer.add(run, _dead(run, error))
-            else:
-                kept.append(run)
-        return kept
-
-    async def _lock(self, runs: list[Run]) -> list[Run]:
+    async def _lock(self, runs: list[Run]) -> Rejected:
         wanted: dict[str, list[Run]] = {}
         for run in runs:
-            if (lock := lock_of(run.job)) is not None:
-                wanted.setdefault(lock, []).append(run)
-        if not wanted:
-            return runs
+            wanted.setdefault(lock_of(run.job) or "", []).append(run)
         await acquire(self._records, wanted)
-        waiting = {
+        return {
             r: parked(r.handle, lock) for lock, some in wanted.items() for r in some if not r.lock
         }
-        return self._without(runs, waiting)
 
-    async def _limit(self, runs: list[Run]) -> list[Run]:
-        limited: dict[Executor, list[Run]] = {}
-        for run in runs:
-            if run.route.executor in self.limiters:
-                limited.setdefault(run.route.executor, []).append(run)
-        if not limited:
-            return runs
-        self._consulted += limited
+    async def _limit(self, runs: list[Run], held: Collection[Run]) -> Rejected:
+        limited: dict[Limiter, list[Run]] = {}
+        for run in sorted(runs, key=held.__contains__):
+            limited.setdefault(self.limiters[run.route.executor], []).append(run)
         counts = await run_all(
-            self.limiters[executor].admit([run.ref for run in some])
-            for executor, some in limited.items()
+            limiter.admit([run.ref for run in some], sum(run in held for run in some))
+            for limiter, some in limited.items()
         )
-        rejected = {
-            run for some, n in zip(limited.values(), counts, strict=True) for run in some[n:]
-        }
-        for run in rejected:
-            self._completer.release(run)
-        return [run for run in runs if run not in rejected]
+        admitted = zip(limited.values(), counts, strict=True)
+        return {run: _released(run) for some, count in admitted for run in some[count:]}
 
-    async def _free_keys(self, runs: list[Run]) -> list[Run]:
-        unique = _having(runs, keys.UNIQUE_HEADER)
-        return self._without_busy(runs, await free_keys(self._records, unique)) if unique else runs
+    async def _free_keys(self, runs: list[Run]) -> Rejected:
+        return self._park(runs, await free_keys(self._records, _with_names(runs)))
 
-    def _without_busy(self, runs: list[Run], busy: Mapping[str, str]) -> list[Run]:
-        """Delay the jobs whose unique key an open transaction has locked. Return the others."""
-        for run in runs if busy else ():
-            if key := busy.get(run.ref):
-                self._completer.add(run, parked(run.handle, gate := keys.digest(key), key))
-                self._parking[run] = gate
-        return [run for run in runs if run not in self._parking]
+    def _park(self, runs: list[Run], busy: Mapping[str, str]) -> Rejected:
+        """Delay the jobs whose unique key an open transaction has locked."""
+        gates = {run: keys.digest(busy[run.ref]) for run in runs if run.ref in busy}
+        self._parking |= gates
+        return {run: parked(run.handle, gate, busy[run.ref]) for run, gate in gates.items()}
+
+
+async def _run_checks(checks: list[Check], rejected: Rejected) -> None:
+    """Run each check on its jobs that have not been rejected, and add the results to `rejected`.
+
+    Checks run concurrently unless they share a job. A job that waits for its lock, for example,
+    must not use up a limit or free its key.
+    """
+    while checks:
+        calls, later = [], []
+        seen: set[Run] = set()
+        for check, runs in checks:
+            left = [run for run in runs if run not in rejected]
+            if not seen.isdisjoint(left):
+                later.append((check, left))
+            elif left:
+                calls.append(check(left))
+            seen.update(left)
+        for result in await run_all(calls) if len(calls) > 1 else [await each for each in calls]:
+            rejected |= result
+        checks = later
+
+
+def _released(run: Run) -> Settlement:
+    return Settlement(run.route.queue, run.handle.claim, "release")
 
 
 def _task_of(run: Run) -> Definition:
@@ -359,6 +368,5 @@ def _dead(run: Run, error: str) -> Settlement:
     return Settlement(run.job.queue, run.handle.claim, "dead", error=error, records=watches)
 
 
-def _having(runs: list[Run], header: str) -> list[tuple[str, Job]]:
-    keyed = (run for run in runs if header in (run.job.headers or ()))
-    return [(enqueued_as(_task_of(run).name, run.job.queue), run.job) for run in keyed]
+def _with_names(runs: list[Run]) -> list[tuple[str, Job]]:
+    return [(enqueued_as(_task_of(run).name, run.job.queue), run.job) for run in runs]

@@ -48,8 +48,8 @@ class GroupRates:
 
     def __init__(self, records: Records) -> None:
         self._records = records
-        self._reserved: list[tuple[Limiter, list[Run]]] = []
-        self._unconfirmed: list[tuple[Limiter, str]] = []
+        self._reserved: dict[Run, Limiter] = {}
+        self._unconfirmed: dict[Limiter, str] = {}
 
     async def over_limit(self, runs: Sequence[Run]) -> dict[Run, Settlement]:
         """Reserve a start for each job under its group's rate limit. Call `started` afterwards.
@@ -58,14 +58,14 @@ class GroupRates:
         """
         limited: dict[Limits, list[Run]] = {}
         for run in runs:
-            if layout.RATE_HEADER in (run.job.headers or ()) and (limits := rate_of(run.job)):
+            if limits := rate_of(run.job):
                 limited.setdefault(limits, []).append(run)
         parked: dict[Run, Settlement] = {}
 
         async def reserve(limits: Limits, some: list[Run]) -> None:
             limiter = Limiter(self._records, limits)
             count = await limiter.admit([run.ref for run in some])
-            self._reserved.append((limiter, some))
+            self._reserved.update(dict.fromkeys(some, limiter))
             for run in some[count:]:
                 parked[run] = _parked(run, layout.group_of(run.job.headers) or "")
 
@@ -73,22 +73,18 @@ class GroupRates:
             await run_all(reserve(limits, some) for limits, some in limited.items())
         return parked
 
-    def started(self) -> bool:
-        """Tell each group's rate limiter how many of its jobs really started.
-
-        Return whether there are counts that `confirm` has yet to save.
-        """
-        while self._reserved:
-            limiter, runs = self._reserved.pop()
-            limiter.started(sum(run.task is not None for run in runs))
-            self._unconfirmed.append((limiter, layout.group_of(runs[0].job.headers) or ""))
-        return bool(self._unconfirmed)
+    def started(self, run: Run) -> bool:
+        """Note whether a job has really started. Return whether `confirm` must save that."""
+        if limiter := self._reserved.pop(run, None):
+            limiter.started(run.ref, really=run.task is not None)
+            self._unconfirmed[limiter] = layout.group_of(run.job.headers) or ""
+        return limiter is not None
 
     async def confirm(self) -> set[str]:
         """Save how many jobs really started, freeing unused reservations. Return their groups."""
-        limiters, self._unconfirmed = self._unconfirmed, []
-        await run_all(limiter.close() for limiter, _ in limiters)
-        return {group for _, group in limiters}
+        limiters, self._unconfirmed = self._unconfirmed, {}
+        await run_all(limiter.close() for limiter in limiters)
+        return set(limiters.values())
 
 
 def _parked(run: Run, group: str, *records: RecordWrite) -> Settlement:
