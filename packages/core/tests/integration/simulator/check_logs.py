@@ -126,7 +126,9 @@ def _deaths(history):
         most = len(job.redrives) + (job.state == "dead")
         if job.error == "max attempts exceeded" and not deaths:
             # No worker has saved this death, so one has to find it.
-            died = max(at for at, rows in history.snapshots if job.id in rows)
+            # A jump of the clock can end its claim before any snapshot has shown it.
+            seen = (at for at, rows in history.snapshots if job.id in rows)
+            died = max(seen, default=history.claims[job.id][-1].began)
             due = died + 11
             is_steady = history.is_calm(died, due) and all(
                 not died - 5 < at < due for at in history.stops
