@@ -188,3 +188,14 @@ def test_total_names_what_was_left_out(tmp_path, monkeypatch, capsys):
     monkeypatch.setattr(total, "RESULTS", tmp_path)
     assert 0 == total.main()
     assert "Left out: install it (1 tests)\nLeft out: core-py314: " in capsys.readouterr().out
+
+
+def test_tasks_are_created_in_one_place():
+    """Packages use `support.spawning`, which is safe under `asyncio.eager_task_factory`."""
+    found = {
+        path.name
+        for path in ROOT.glob("packages/*/src/**/*.py")
+        if re.search(r"\b(create_task|ensure_future)\(", path.read_text(encoding="utf-8"))
+    }
+    # The supervisor and the Celery transport run on event loops that alkstore creates.
+    assert set() == found - {"spawning.py", "parent.py", "_background.py", "_backlog.py"}

@@ -139,16 +139,29 @@ class Runner(ABC):
                 extra=event("runner.unanswered"),
             )
 
-    def _start_helper(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Start a background task that ends with the runner. If it fails, so does `run`."""
-        task = start_task(work)
+    def _start_helper(
+        self, work: Coroutine[Any, Any, None], *, may_return: bool = False
+    ) -> asyncio.Task[None]:
+        """Start a background task that ends with the runner. If it ends earlier, `run` fails.
+
+        Pass `may_return` for a task that can run out of work, as on an engine without its feature.
+        """
+        task = start_task(work, name=work.__qualname__)
         self._helpers.add(task)
-        task.add_done_callback(self._helped)
+        task.add_done_callback(lambda _: self._supervise(task, may_return=may_return))
         return task
 
-    def _helped(self, task: asyncio.Task[None]) -> None:
+    def _supervise(self, task: asyncio.Task[None], *, may_return: bool = True) -> None:
+        """Fail if a background task has raised an error, or has ended while it is needed."""
+        working = self._working
+        is_needed = working and not (self._stopping or working.done() or working.cancelling())
         if not task.cancelled() and (error := task.exception()) is not None:
             self._break(error)
+        elif is_needed and (task.cancelled() or not may_return):
+            how = "was cancelled" if task.cancelled() else "returned"
+            self._break(
+                RuntimeError(f"{self}: the background task {task.get_name()!r} {how} unexpectedly")
+            )
 
     def _break(self, error: BaseException) -> None:
         """Shut down without a grace period, and make `run` raise `error`."""

@@ -271,7 +271,7 @@ class Loop(Runner):
             self._standby.routes_changed()
 
     async def _serve(self, stop: StopToken, abort: StopToken) -> None:
-        async with reporting(self._store, self._activity):
+        async with reporting(self._store, self._activity, self._supervise):
             await super()._serve(stop, abort)
 
     async def _work(self) -> None:
@@ -279,12 +279,12 @@ class Loop(Runner):
         self._listeners = [
             self._start_helper(self._wakes.listen(each)) for each in self._intake.routes.values()
         ]
-        self._listeners.append(self._start_helper(self._standby.run()))
+        self._listeners.append(self._start_helper(self._standby.run(), may_return=True))
         self._start_helper(self._heartbeat.run())
         self._start_helper(self._held.admit(self._dispatcher.admitted))
         if not reads_named_fields(self._records.runtime.engine):
             self._prefetch.most_slots = 0
-        self._start_helper(self._watch_deaths())
+        self._start_helper(self._watch_deaths(), may_return=True)
         if (seat := self._seat) is not None:
             self._start_helper(seat.watch())
         self._records.runtime.on_cancel.add(self._held.deleted)

@@ -53,14 +53,18 @@ _reporters: dict[tuple[Store, int], Reporter] = {}
 
 
 @contextlib.asynccontextmanager
-async def reporting(store: Store, worker: Activity) -> AsyncGenerator[None]:
+async def reporting(
+    store: Store, worker: Activity, supervise: Callable[[asyncio.Task[None]], None]
+) -> AsyncGenerator[None]:
     """Within the block, report a worker's activity and apply operators' queue pauses to it."""
     key = (store, os.getpid())
     reporter = _reporters[key] = _reporters.get(key) or Reporter(store)
     reporter.add(worker)
+    reporter.supervisors.append(supervise)
     try:
         yield
     finally:
+        reporter.supervisors.remove(supervise)
         reporter.remove(worker)
         if not reporter.workers:
             del _reporters[key]
@@ -72,6 +76,8 @@ class Reporter:
 
     def __init__(self, store: Store) -> None:
         self.workers: list[Activity] = []
+        self.supervisors: list[Callable[[asyncio.Task[None]], None]] = []
+        """The workers' callbacks for a background task that has ended."""
         self._store = store
         self._records = Records(store)
         self._id = new_id()
@@ -135,7 +141,9 @@ class Reporter:
                     async with retrier:
                         await step()
 
-        self._tasks.append(start_task(repeat(), context=contextvars.Context()))
+        task = start_task(repeat(), name=action, context=contextvars.Context())
+        task.add_done_callback(lambda _: [supervise(task) for supervise in self.supervisors])
+        self._tasks.append(task)
 
     async def _apply_pauses(self) -> None:
         self._recheck.clear()

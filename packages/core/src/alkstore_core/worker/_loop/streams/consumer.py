@@ -139,7 +139,7 @@ class Consumer(Runner):
     # -- standing by and leading ----------------------------------------------------------
 
     async def _work(self) -> None:
-        self._start_helper(self._listen())
+        self._start_helper(self._listen(), may_return=True)
         retrier = self._retrier(self._event("consumer.refused"), "database error")
         try:
             while not self._stopping:
@@ -165,7 +165,8 @@ class Consumer(Runner):
         self._ended = StopToken()
         following = self._following = start_task(self._follow(self._ended))
         keeping = start_task(self._lease.keep())
-        saving = start_task(self._offsets.save_in_time())
+        saving = start_task(self._offsets.save_in_time(), name="save offsets")
+        saving.add_done_callback(self._supervise)
         if self._stopping:
             self._ended.stop()
         for task in (following, keeping):
@@ -177,6 +178,7 @@ class Consumer(Runner):
                 await self._alarm.wait()
         finally:
             keeping.cancel()
+            saving.remove_done_callback(self._supervise)
             saving.cancel()
             self._following = None
             if not following.done():

@@ -1,0 +1,74 @@
+"""Our asyncio tasks never start eagerly, and a worker fails if one of its own ends early."""
+
+import asyncio
+import inspect
+
+import pytest
+from dict_engine import until
+
+from alkstore_core.support.spawning import start_task
+from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
+
+
+async def nothing(_):
+    """Return at once."""
+
+
+@pytest.fixture
+async def traced():
+    """The coroutine names seen by a task factory that wraps the eager one, if Python has it."""
+    names, loop = [], asyncio.get_running_loop()
+    eager = {"eager_start": True} if hasattr(asyncio, "eager_task_factory") else {}
+
+    def factory(loop, coro, **options):
+        names.append(coro.__qualname__)
+        return asyncio.Task(coro, loop=loop, **options | eager)
+
+    loop.set_task_factory(factory)
+    yield names
+    loop.set_task_factory(None)
+
+
+async def test_a_task_waits_for_its_creator(traced):
+    """The application's factory creates the task, but cannot start it early."""
+    task = start_task(nothing(1))
+    assert not task.done()
+    assert "nothing" in traced
+    await task
+
+
+async def test_cancellation_before_the_start(traced):
+    """The coroutine is closed, so Python does not warn that it was never awaited."""
+    task = start_task(work := nothing(1))
+    task.cancel()
+    await asyncio.wait([task])
+    assert task.cancelled()
+    assert inspect.CORO_CLOSED == inspect.getcoroutinestate(work)
+
+
+async def test_a_worker_claims_with_eager_tasks(traced, engine, store, work):
+    """The task factory does not keep a worker from running jobs."""
+    await store.queue("q").enqueue(1)
+    work(nothing)
+    await until(lambda: not engine.data.jobs)
+
+
+async def test_a_task_that_returns_fails_the_worker(work, monkeypatch):
+    """A worker does not go on without its heartbeats."""
+    monkeypatch.setattr(Heartbeat, "run", nothing)
+    with pytest.raises(RuntimeError, match="'nothing' returned unexpectedly"):
+        await work(nothing).task
+
+
+@pytest.mark.parametrize("name", ["Heartbeat.run", "check for paused queues"])
+async def test_a_cancelled_task_fails_the_worker(work, name):
+    """That includes the tasks that the workers of a store share."""
+
+    def named():
+        return [task for task in asyncio.all_tasks() if task.get_name() == name]
+
+    running = work(nothing)
+    await until(named)
+    named()[0].cancel()
+    with pytest.raises(RuntimeError, match=f"{name!r} was cancelled unexpectedly"):
+        await running.task
