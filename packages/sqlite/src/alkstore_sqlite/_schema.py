@@ -100,13 +100,18 @@ _STATISTICS = f"FROM sqlite_stat1 WHERE tbl GLOB '{PREFIX}*'"
 
 
 def ensure_schema(
-    path: str, connect: Callable[[], sqlite3.Connection], busy_timeout: float, *, migrate: bool
+    path: str,
+    connect: Callable[[], sqlite3.Connection],
+    busy_timeout: float,
+    *,
+    migrate: bool,
+    required: bool = False,
 ) -> int:
     """Create or upgrade the tables in one transaction, and return the file's revision.
 
     Any number of processes may call this at once. If the file is up to date, the only possible
     write deletes ANALYZE's statistics about our tables. An incompatible file is left unchanged, and
-    is not even switched to WAL.
+    is not even switched to WAL. An upgrade that cannot get the lock is skipped unless `required`.
 
     Raises:
         DatabaseError: the schema is incompatible, or it is missing and `migrate` is false.
@@ -126,7 +131,7 @@ def ensure_schema(
             try:
                 retry_while_busy(lambda: connection.execute("BEGIN IMMEDIATE"), wait)
             except (DatabaseError, sqlite3.OperationalError) as error:
-                if not revision:
+                if not revision or (due and required):
                     raise
                 if due:
                     _log.warning("cannot upgrade the schema of %s (%s): %s", path, error, _REMEDY)

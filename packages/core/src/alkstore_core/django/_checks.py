@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import parse_qsl, urlsplit
@@ -27,6 +28,12 @@ if TYPE_CHECKING:
 # is not a whole number of days, so that the samples fall on all weekdays and hours.
 _SAMPLE_TIMES: Final = range(1_767_225_600, 1_798_761_600, 5 * 86_400 + 7 * 3600 + 11 * 60)
 
+# Any server setting is a valid key of `OPTIONS` too, so only keys close to these are reported.
+_COMMON_OPTIONS: Final = (
+    *("listen_url", "pgbouncer", "poll_interval", "pool_size", "vacuum"),
+    *("connect_timeout", "sslmode", "sslrootcert", "timeout"),
+)
+
 
 def check_settings(**_: object) -> list[Any]:
     """Return the problems in the `ALKSTORE` setting and the databases and functions it names."""
@@ -42,6 +49,7 @@ def _check_databases() -> Iterator[Any]:
     for shard in None, *read_shards():
         url, alias = database_url(shard), shard or setting("DATABASE")
         yield from _check_transaction_mode(url, alias)
+        yield from _check_options(url, shard)
         if url == IN_MEMORY or mirrored_by(alias):
             continue
         if (first := seen.setdefault(_address(url), alias)) != alias:
@@ -67,6 +75,20 @@ def _check_transaction_mode(url: str, alias: str) -> Iterator[Any]:
         message = "A transaction that reads and then writes fails if a worker writes in between."
         hint = f"Set DATABASES[{alias!r}]['OPTIONS']['transaction_mode'] to 'IMMEDIATE'."
         yield checks.Warning(message, hint=hint, id="alkstore.W001")
+
+
+def _check_options(url: str, shard: str | None) -> Iterator[Any]:
+    where = "ALKSTORE['OPTIONS']" if shard is None else f"ALKSTORE['SHARDS'][{shard!r}]"
+    for key, value in (setting("OPTIONS") if shard is None else read_shards()[shard]).items():
+        close = difflib.get_close_matches(str(key).lower(), _COMMON_OPTIONS, cutoff=0.8)
+        if not close or key in close or "." in key:  # Custom server settings have a dot.
+            continue
+        message, hint = f"{where} has an unknown key {key!r}.", f"Did you mean {close[0]!r}?"
+        # An error stops every command, so only warn if the store opens despite the key.
+        if url.startswith("sqlite") or value in (None, ""):
+            yield checks.Warning(message, hint=hint, id="alkstore.W005")
+        else:
+            yield checks.Error(message, hint=hint, id="alkstore.E006")
 
 
 def _check_paths() -> Iterator[Any]:

@@ -6,10 +6,11 @@ import contextlib
 import os
 import threading
 import time
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from django.apps import AppConfig
 from django.core import checks
+from django.core.management.base import CommandError
 from django.core.signals import request_started
 from django.db import connections
 from django.db.backends.signals import connection_created
@@ -20,6 +21,9 @@ from alkstore_core.django._app import project_app
 from alkstore_core.django._checks import check_settings
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing
 from alkstore_core.django._stores import in_memory_engine
+from alkstore_core.errors import DatabaseError
+from alkstore_core.registry import open_store
+from alkstore_core.sync import SyncStore
 
 if TYPE_CHECKING:
     from alkstore_core.django._stores import DjangoSource
@@ -113,17 +117,29 @@ def _before_migrate(using: str, **_: object) -> None:
         connections[mirror].close()
         connections[mirror].creation.set_as_test_mirror(connection.settings_dict)
     source = next(each for each in app._sources if each.alias in aliases)  # noqa: SLF001
-    if database_url(source.name) == IN_MEMORY:
+    if (url := database_url(source.name)) == IN_MEMORY:
         connection.ensure_connection()
         in_memory_engine().create_tables(connection.connection)
     else:
-        # Opening the store creates its tables. This call ignores any `use_store` override.
+        _upgrade(url, using)
+        # Open the store before a migration's transaction begins, despite any `use_store` override.
         source.sync_store()
     _testing.empty_on_flush(connection)
     _testing.close_before_clone_and_drop(connection.creation, app.close_sync)
     # Connect this receiver late, so that it runs last. It then also deletes any jobs that other
     # apps' `post_migrate` receivers enqueue.
     post_migrate.connect(_testing.empty_new_test_database)
+
+
+def _upgrade(url: str, alias: str) -> None:
+    """Create or upgrade the tables, or fail. The App's own store would postpone an upgrade."""
+    store: Any = open_store(url)
+    store._runtime.engine.must_upgrade = True  # noqa: SLF001 - internal to core.
+    try:
+        with SyncStore(store):
+            pass
+    except DatabaseError as error:
+        raise CommandError(f"cannot migrate alkstore's tables in {alias!r}: {error}") from error
 
 
 def _after_migrate(using: str, **details: object) -> None:

@@ -22,6 +22,9 @@ class SqlEngine(Engine):
     schema: str | None = None
     """The schema that holds the tables, in a database that has schemas."""
 
+    must_upgrade: bool = False
+    """Whether `open` waits for a complete schema upgrade, and fails instead of postponing it."""
+
     @abstractmethod
     def read_clock(self) -> int | None:
         """Return the current time, or `None` to use the database's. Must be thread-safe."""
