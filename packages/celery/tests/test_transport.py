@@ -10,7 +10,7 @@ from kombu import Connection, Exchange, Queue
 
 from alkstore_celery._background import Background
 from alkstore_celery._leases import Leases, Outcome
-from alkstore_core import InvalidArgument
+from alkstore_core import DatabaseError, InvalidArgument, JobHandle
 from alkstore_core.sync import SyncFleet
 
 CELERY = Queue("celery", no_declare=True)
@@ -65,6 +65,31 @@ def test_a_late_acknowledgement_prevents_a_second_delivery(rig):
 
     assert rig.store.call(acknowledge_during_the_second_claim) is None
     assert rig.is_idle()
+
+
+@pytest.mark.parametrize("not_written", [True, False])
+def test_a_message_vanishes_during_a_failed_acknowledgement(rig, monkeypatch, not_written):
+    """The worker runs it only if its own acknowledgement may have deleted it."""
+    rig.send("echo", 1)
+    background, ack = Background(rig.store, lambda: None), JobHandle.ack
+    queue = background.store.queue("celery")
+
+    async def fail(handle):
+        monkeypatch.setattr(JobHandle, "ack", ack)
+        await queue.cancel(handle.job.id)
+        error = DatabaseError("away")
+        error.not_written = not_written
+        raise error
+
+    async def take():
+        leases = Leases(background, 60, lambda: None)
+        is_ours = await leases.take(leases.hold(await queue.claim_one("worker")))
+        await background.stop(leases)
+        return is_ours
+
+    monkeypatch.setattr(JobHandle, "ack", fail)
+    monkeypatch.setattr("alkstore_celery._background.RETRY_S", 0)
+    assert rig.store.call(take) is not not_written
 
 
 def test_countdown_waits_in_the_database(rig):

@@ -11,9 +11,10 @@ import attrs
 
 from alkstore_celery._background import Signal, log, retry_until_done
 from alkstore_celery._outages import is_terminating
+from alkstore_core import DatabaseError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable
+    from collections.abc import Awaitable, Callable, Iterable
 
     from alkstore_celery._background import Background
     from alkstore_core import Job, JobHandle, JobSource
@@ -53,6 +54,15 @@ class Lease:
     handle: JobHandle
     outcome: Outcome | None = None
     is_lost: bool = False
+    may_be_deleted: bool = False
+
+    async def delete(self, call: Awaitable[bool]) -> bool:
+        """Await a call that deletes the message, and remember a failure that may have committed."""
+        try:
+            return await call
+        except DatabaseError as error:
+            self.may_be_deleted |= not error.not_written
+            raise
 
 
 class Leases:
@@ -123,18 +133,18 @@ class Leases:
                 self.settle(lease, Outcome.RELEASE)
                 return False
             tries += 1
-            if await (handle := lease.handle).ack():
+            if await lease.delete((handle := lease.handle).ack()):
                 return True
             queue = store.queue(handle.job.queue)
             job = await queue.get_job(handle.job.id)
             if job is None or job.payload != handle.job.payload:
-                # A try that raised may have committed. Rather run the task twice than never.
-                return tries > 1 or job is not None
+                # If an earlier try may have committed, rather run the task twice than never.
+                return lease.may_be_deleted or job is not None
             is_claimed = job.standing(await store.now()) == "processing"
             if is_claimed and job.worker_id != handle.job.worker_id:
                 return False
             self._acked_late.append(_key(handle))
-            return await queue.cancel(job.id)
+            return await lease.delete(queue.cancel(job.id))
 
         self.unsettled.discard(lease)
         self._settled()

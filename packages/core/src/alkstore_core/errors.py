@@ -103,6 +103,12 @@ class CodecError(AlkstoreError):
 class DatabaseError(AlkstoreError):
     """A database operation failed or the database is unreachable. See `__cause__` for details."""
 
+    not_written: bool = False
+    """True if the failed call certainly changed nothing, so that it is safe to repeat.
+
+    If false, the call may have taken effect, in whole or in part.
+    """
+
 
 class InvalidArgument(DatabaseError):  # noqa: N818
     """An argument has the wrong type or value. Nothing was written, and a retry cannot succeed.
@@ -110,9 +116,13 @@ class InvalidArgument(DatabaseError):  # noqa: N818
     Catch it before `DatabaseError` to tell a bug in the caller from a database outage.
     """
 
+    not_written = True
+
 
 class NotSupported(DatabaseError):  # noqa: N818
     """The feature needs a newer engine or schema. The message names what is missing."""
+
+    not_written = True
 
 
 class LeadershipLost(AlkstoreError):  # noqa: N818

@@ -8,7 +8,7 @@ from alkstore_core._policy.backoff import backoff_delay
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core._runtime.transaction import atomically
-from alkstore_core.errors import NotSupported
+from alkstore_core.errors import DatabaseError
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import FinishedJob, PlainFinish, Settlement, Topic
 from alkstore_core.support.durations import (
@@ -34,7 +34,7 @@ class JobHandle:
     After the claim expires or the job is claimed again, these methods return `False` and change
     nothing. `ack`, `retry`, `fail` and `release` settle the handle: once one of them has returned,
     later calls have no effect. A call that raised can be repeated, except for `release`, which
-    settles the handle even if it fails.
+    settles the handle unless its error is `not_written`.
     """
 
     __slots__ = ("_claim", "_extended", "_job", "_keeping", "_runtime", "_settled", "_settled_as")
@@ -167,8 +167,9 @@ class JobHandle:
         The job becomes ready after `delay` seconds. An expired claim cannot be released, and its
         attempt counts.
 
-        If this call fails or is cancelled, the handle is still settled, so that it cannot affect
-        the job's next claim. A job that was not released becomes available when the claim expires.
+        The call can be repeated after an error that is `not_written`. After any other failure, or
+        a cancellation, the handle is settled, so that it cannot affect the job's next claim. A job
+        that was not released then becomes available when the claim expires.
 
         Raises:
             DatabaseError: the database operation failed.
@@ -186,13 +187,14 @@ class JobHandle:
         session = self._runtime.session()
         self._settled = True
         self._settled_as = "released"
-        if seconds > 0:
-            try:
+        try:
+            if seconds > 0:
                 return await session.snooze(queue, (self._claim,), seconds, wake=wake) > 0
-            except NotSupported:
-                self._settled = False
-                raise
-        return await session.release(queue, (self._claim,), wake=wake) > 0
+            return await session.release(queue, (self._claim,), wake=wake) > 0
+        except DatabaseError as error:
+            if error.not_written:
+                self._settled, self._settled_as = False, "acked"
+            raise
 
     def may_settle(self, runtime: Runtime, queue: str) -> bool:
         """Return whether the job belongs to this store and queue, and has no outcome yet."""

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol, final
 from alkstore_core._store import requests
 from alkstore_core.errors import DatabaseError
 from alkstore_core.queues import JobSource
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import backing_queue
 
 if TYPE_CHECKING:
@@ -67,6 +68,7 @@ class Outbox:
         session = self._runtime.session()
         return (await session.insert_jobs(name, payloads, spec, wake=wake))[0]
 
+    @commits_in_steps
     async def run_once(self, worker_id: str, delivery: Delivery) -> bool:
         """Claim and deliver one message. Return `True` if there was one, even if delivery failed.
 

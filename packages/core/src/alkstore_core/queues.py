@@ -20,6 +20,7 @@ from alkstore_core.spi import Topic
 from alkstore_core.support.durations import (
     unix_time,
 )
+from alkstore_core.support.failed_writes import commits_in_steps, wrote_nothing
 from alkstore_core.support.names import check_label
 from alkstore_core.values import JobState
 from alkstore_core.wakes import WakeReceiver
@@ -93,6 +94,7 @@ class JobSource:
         jobs = await claim(runtime, session, self._wake[0], worker, limit)
         return [JobHandle(runtime, job) for job in jobs]
 
+    @commits_in_steps
     async def ack_batch(self, handles_or_ids: Iterable[JobHandle | int], worker_id: str) -> int:
         """Delete finished jobs, in atomic batches of 1,000, and return how many.
 
@@ -132,10 +134,11 @@ class JobSource:
             )
         return acked
 
+    @commits_in_steps
     async def release_batch(self, handles: Iterable[JobHandle]) -> int:
         """Release jobs without using an attempt, and return how many.
 
-        If the call fails, handles that were already sent to the database can no longer be used. The
+        If the call fails, handles whose release may have committed can no longer be used. The
         rest remain usable.
         """
         wanted: dict[JobHandle, None] = {}
@@ -152,9 +155,15 @@ class JobSource:
             for settled in chunk:
                 settled.mark_settled()
             claims = list(map(_claim_of, chunk))
-            released += await session.release(self._name, claims, wake=self._wake)
+            try:
+                released += await session.release(self._name, claims, wake=self._wake)
+            except Exception as error:
+                for handle in chunk if wrote_nothing(error) else ():
+                    handle._settled = False  # noqa: SLF001
+                raise
         return released
 
+    @commits_in_steps
     async def heartbeat_batch(
         self, handles: Iterable[JobHandle], extend: int | timedelta
     ) -> list[JobHandle]:
@@ -209,6 +218,7 @@ class JobSource:
         """Return a pending, running or dead job of this queue, or `None`."""
         return await self._runtime.session().get_job(self._name, check_i64("job_id", job_id))
 
+    @commits_in_steps
     async def sweep_expired(self) -> int:
         """Mark expired jobs as dead with the error `"expired"`, and return how many.
 
@@ -278,6 +288,7 @@ class JobSource:
             return await atomically(self._runtime, lambda session: redrive_run(session, job))
         return await self._runtime.session().redrive(self._name, number, wake=self._wake)
 
+    @commits_in_steps
     async def purge_dead(self, before: int | datetime | None = None) -> int:
         """Delete all dead jobs, or those that died before a time, and return how many.
 

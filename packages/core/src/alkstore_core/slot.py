@@ -9,7 +9,7 @@ from collections import deque
 from typing import TYPE_CHECKING, Any, Final, TypeAlias, final
 
 from alkstore_core.errors import DatabaseError
-from alkstore_core.support.lock_timeouts import lock_timeout
+from alkstore_core.support.failed_writes import not_written
 
 if TYPE_CHECKING:
     _Waiter = asyncio.Future[None]
@@ -192,9 +192,11 @@ class WriterSlot:
             return
         held = time.monotonic() - holder.since
         waiter.set_exception(
-            lock_timeout(
-                f"timed out after {self._timeout:g} s waiting for the write lock: {holder.name} "
-                f"has held a transaction open for {held:.1f} s"
+            not_written(
+                DatabaseError(
+                    f"timed out after {self._timeout:g} s waiting for the write lock: "
+                    f"{holder.name} has held a transaction open for {held:.1f} s"
+                )
             )
         )
 

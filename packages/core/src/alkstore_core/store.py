@@ -17,6 +17,7 @@ from alkstore_core.queues import Queue
 from alkstore_core.spi import Topic
 from alkstore_core.spi.compat.adapter import optional
 from alkstore_core.streams import StreamHandle
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import RESERVED_PREFIX, backing_queue, check_label, check_name
 from alkstore_core.transactions import BeginTx, Transaction, TxHandle
 from alkstore_core.values import Finding
@@ -181,6 +182,7 @@ class Store:
         session = self._runtime.session()
         return await session.put_schedule(entry, wake=(requests.SCHEDULES,))
 
+    @commits_in_steps
     async def unschedule(self, name: str) -> bool:
         """Delete a schedule and return whether it existed."""
         label = check_name("schedule", name)
@@ -191,6 +193,7 @@ class Store:
         await optional(session).delete_record(LAST + queue_schedule(label), None)
         return existed
 
+    @commits_in_steps
     async def run_schedules(self, stop: StopToken) -> None:
         """Enqueue scheduled jobs until `stop`. One caller leads and the others stand by.
 

@@ -14,6 +14,7 @@ from alkstore_core.completion import Attaching
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.integers import check_i64
 from alkstore_core.spi import Fired, Topic
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_label
 from alkstore_core.support.spawning import as_future
 
@@ -115,6 +116,7 @@ class StreamHandle:
         request = requests.get_offset(self._name, consumer)
         return await self._runtime.session().get_offset(*request)
 
+    @commits_in_steps
     async def trim_to(self, horizon: int) -> int:
         """Delete the events with an offset of `horizon` or less and return how many were deleted.
 

@@ -7,6 +7,7 @@ from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
 from alkstore_core._store.joined import JoinedStore, is_joined, loop_is_running
 from alkstore_core._store.records import Records, ref_of
+from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.shards import in_shard
 from alkstore_core.tasks._definition.run_mode import RunMode
 from alkstore_core.tasks._refs.waiters import fail_waiters
@@ -35,6 +36,7 @@ __all__ = [
     "ScheduleRunner",
     "TaskExecutor",
     "Threads",
+    "after_commits",
     "call",
     "call_sync",
     "error_of",

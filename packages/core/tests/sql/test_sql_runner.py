@@ -406,7 +406,7 @@ async def test_a_failed_check_begins_nothing(database, start):
     runner = await start(check=check)
     errors = await outcomes(*puts(runner, 1, 2))
 
-    assert ["replaced", "replaced"] == [str(error) for error in errors]
+    assert ["replaced. Nothing was written"] * 2 == [str(error) for error in errors]
     assert [] == database.log
 
 

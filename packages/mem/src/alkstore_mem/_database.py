@@ -20,6 +20,7 @@ from alkstore_core.sql.drivers.faults import refused
 from alkstore_core.sql.drivers.sqlite_wal import check_version
 from alkstore_core.sql.op import Result
 from alkstore_core.sql.tables import ddl
+from alkstore_core.support.failed_writes import not_written
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterator
@@ -159,7 +160,7 @@ class MemDatabase:
         """
         if self.transaction is not None:
             self.transaction.park()
-        with refusals():
+        with refusals(writes=False):
             return drive(steps, self._execute)
 
     def write(self, steps: Generator[Request, Result, T]) -> T:
@@ -184,14 +185,15 @@ class MemDatabase:
 
 
 @contextlib.contextmanager
-def refusals() -> Iterator[None]:
-    """Convert driver errors to `DatabaseError`."""
+def refusals(*, writes: bool = True) -> Iterator[None]:
+    """Convert driver errors to `DatabaseError`. In memory, a failed write never commits."""
     try:
         yield
     except AlkstoreError:
         raise
     except Exception as error:
-        raise refused("the memory database", error) from error
+        failure = refused("the memory database", error)
+        raise (not_written(failure) if writes else failure) from error
 
 
 @contextlib.contextmanager
@@ -199,7 +201,9 @@ def _locked() -> Iterator[None]:
     try:
         yield
     except DatabaseError as error:
-        raise DatabaseError(f"the memory database is locked: {error}") from error
+        failure = DatabaseError(f"the memory database is locked: {error}")
+        failure.not_written = error.not_written
+        raise failure from error
 
 
 def _connect() -> sqlite3.Connection:

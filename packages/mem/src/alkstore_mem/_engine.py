@@ -75,6 +75,7 @@ class MemEngine(Engine):
     """The engine of one store, which uses a private or a shared `MemDatabase`."""
 
     single_writer = True
+    fences_failed_writes = True
     reads_named_fields = True
     busy_timeout = BUSY_TIMEOUT
     notify_limit = None

@@ -21,9 +21,10 @@ from alkstore_core import DatabaseError
 from alkstore_core.spi import Topic
 from alkstore_core.sql.drivers.compile import drive
 from alkstore_core.sql.drivers.dbapi import Fault
-from alkstore_core.sql.drivers.faults import commit_failed, refused
+from alkstore_core.sql.drivers.faults import commit_error, refused
 from alkstore_core.sql.op import Result
 from alkstore_core.sql.ops import queues
+from alkstore_core.support.failed_writes import not_written
 from alkstore_sqlite._connections import classify
 
 if TYPE_CHECKING:
@@ -131,9 +132,9 @@ class DirectWriter:
             if fault is Fault.BUSY:
                 return None
             if fault is Fault.STATEMENT:
-                raise refused(self._identity.path, error) from error
+                raise not_written(refused(self._identity.path, error)) from error
             self._disconnect()
-            raise commit_failed(self._identity.path, error) from error
+            raise commit_error(self._identity.path, error) from error
         self._runner.fairness.acquired(began)
         self._runner.fairness.released(time.monotonic())
         return job_id

@@ -54,6 +54,7 @@ class _Unreachable:
 
 class _JoinOnlyEngine(SqlEngine):
     single_writer = True
+    fences_failed_writes = True
     reads_named_fields = True
     notify_limit = None
     stores_waits = True

@@ -66,6 +66,8 @@ async def _guarded(runtime: Runtime, call: Callable[[], Awaitable[Claimed]]) -> 
     loop = asyncio.get_running_loop()
     answer: asyncio.Future[Claimed] = loop.create_future()
     claiming = start_task(_claim(runtime, call, answer))
+    runtime.claiming.add(claiming)
+    claiming.add_done_callback(runtime.claiming.discard)
     try:
         return await answer
     except asyncio.CancelledError:
@@ -93,6 +95,8 @@ async def _claim(
         answer.cancel()
         raise
     else:
+        for job in claimed.jobs if runtime.releasing else ():
+            runtime.releasing.pop(job.id, None)
         if not answer.cancelled():
             answer.set_result(claimed)
         else:

@@ -16,12 +16,13 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.spi.compat.adapter import adapter_for, unadapted
+from alkstore_core.support.pacer import Pacer
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
 
-    from alkstore_core.spi import Engine, Session
+    from alkstore_core.spi import Claim, Engine, Session
 
 T = TypeVar("T")
 S = TypeVar("S", bound="Session")
@@ -61,6 +62,10 @@ class Runtime:
         self.runners: set[asyncio.Future[None]] = set()
         self.on_cancel: set[Callable[[int], None]] = set()
         """Each is called with the id of every job that `Queue.cancel` deletes."""
+        self.claiming: set[asyncio.Task[None]] = set()
+        """The claims that are in flight."""
+        self.releasing: dict[int, Claim] = {}
+        """The claims that workers are releasing, by job id. A new claim removes its job's entry."""
         self._tap: Callable[[Session], None] | None = None
         self._state: Literal["new", "open", "closed", "forked"] = "new"
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -122,6 +127,10 @@ class Runtime:
         )
         await self.slot.turn(call, instead, urgent=urgent)
 
+    def pacer(self) -> Pacer:
+        """Return a pacer for one series of writes. It pauses only if writers share a file."""
+        return Pacer(is_needed=self.engine.single_writer and bool(self.engine.path))
+
     def check_home(self) -> None:
         """Raise if called on an event loop other than the store's, or in a forked child.
 
@@ -138,7 +147,11 @@ class Runtime:
                 return
             if self._state != "new":
                 raise self._refusal()
-            await self.engine.open()
+            try:
+                await self.engine.open()
+            except DatabaseError as error:
+                error.not_written = True  # An app opens its store in its first enqueue.
+                raise
             self.adapter = adapter_for(self.engine)
             self._auto = self.prepare(self.engine.auto)
             self._loop = self._home = asyncio.get_running_loop()

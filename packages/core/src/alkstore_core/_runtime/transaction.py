@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import DatabaseError, NotSupported
+from alkstore_core.support.failed_writes import not_committed
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -143,9 +144,7 @@ class OpenTx:
 
     def _check_whole(self) -> None:
         if self._fault is not None:
-            raise DatabaseError(
-                f"nothing was committed: a call in this transaction failed: {self._fault}"
-            )
+            raise not_committed(f"a call in this transaction failed: {self._fault}")
 
     async def _commit(self) -> None:
         async with self._lock:

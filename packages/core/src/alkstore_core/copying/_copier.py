@@ -16,6 +16,7 @@ from alkstore_core.copying._verify import Different, Verifier, check_named
 from alkstore_core.errors import CopyRefused, DatabaseError, InvalidArgument
 from alkstore_core.integers import check_i64
 from alkstore_core.spi import Record
+from alkstore_core.support.failed_writes import commits_in_steps
 
 if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
@@ -80,6 +81,7 @@ class _Copier:
         self._records = RecordCopier(source, target, batch, on_progress)
         self._finished = FinishedCopier(source, target, batch, on_progress)
 
+    @commits_in_steps
     async def run(self) -> CopyReport:
         self._source.session()
         await check_distinct(self._source, self._target)

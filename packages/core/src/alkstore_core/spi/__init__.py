@@ -8,7 +8,8 @@ JSON text, error texts are storable, and durations are seconds. Lists are not em
 ids do not repeat. Only the engine reads the clock, at the moment a method runs.
 
 Every `Session` method is atomic. Raise `DatabaseError` for database failures, never a driver's
-exception. When there is nothing to do, return an empty result.
+exception. Set its `not_written` if a write certainly changed nothing. When there is nothing to do,
+return an empty result.
 
 Engines can reuse `hub.Hub` (in-process `Signals`), `slot.WriterSlot` (a fair write lock),
 `integers.saturating_add`, `headers.encode_headers` and `headers.decode_headers`.

@@ -14,6 +14,7 @@ from alkstore_core.spi._records import RecordSession
 from alkstore_core.spi._signals import SignalSession, Topic
 from alkstore_core.spi._waits import WaitSession
 from alkstore_core.spi.compat.spellings import ambient_max_bytes, limiting_claims, named_settlements
+from alkstore_core.support.failed_writes import commits_in_steps
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
@@ -194,6 +195,7 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
         live = {name: set(await self.extend(name, queues[name], seconds)) for name in queues}
         return [claim.id in live[queue] for queue, claim in claims]
 
+    @commits_in_steps
     async def settle(self, settlements: Sequence[Settlement], *, wake: Sequence[Topic] = ()) -> int:
         """Save the outcomes of claimed jobs in any queues. Return how many claims were live.
 
@@ -256,9 +258,9 @@ def needs_slot(job: Job, excluded: Collection[str] = ()) -> bool:
 
 
 def has_writes(settlement: Settlement) -> bool:
-    """Return whether saving this outcome also changes records, enqueues jobs or keeps its job."""
+    """Return whether saving this outcome also stores records, jobs, a wait or a finished job."""
     writes = settlement.records or settlement.deletions or settlement.jobs
-    return bool(writes or settlement.finished)
+    return bool(writes or settlement.wait or settlement.finished)
 
 
 def _waking(queue: str) -> tuple[Topic]:

@@ -51,6 +51,13 @@ class Engine(ABC):
     keeps_finished: bool = False
     """Whether the sessions implement the methods for finished jobs. Read after `open`."""
 
+    fences_failed_writes: bool = False
+    """Whether a worker may repeat a release of unknown outcome, if `get_job` still shows its claim.
+
+    Set it if a write can never commit after its call has raised, or if claims are matched by their
+    `claimed_at` too.
+    """
+
     auto: Session
     """The auto-commit session. Used between `open` and `close`."""
 

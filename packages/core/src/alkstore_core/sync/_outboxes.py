@@ -6,6 +6,7 @@ import inspect
 from typing import TYPE_CHECKING, Any, Protocol, final
 
 from alkstore_core.errors import DatabaseError
+from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.sync._queues import SyncJobSource
 
 if TYPE_CHECKING:
@@ -47,6 +48,7 @@ class SyncOutbox:
         """Add a message, commit it and return its id."""
         return self._bridge.call(self._outbox.enqueue, payload, opts)
 
+    @after_commits()
     def run_once(self, worker_id: str, delivery: SyncDelivery) -> bool:
         """Claim one message and try to deliver it. Return false if none was ready.
 

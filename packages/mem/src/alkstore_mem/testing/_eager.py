@@ -9,7 +9,7 @@ import weakref
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.testing_support import RunMode
+from alkstore_core.testing_support import RunMode, after_commits
 from alkstore_core.worker import App
 from alkstore_mem.testing._commits import after_commit, forget, is_visible, watch_commits
 from alkstore_mem.testing._drain_app import DRAINING
@@ -90,7 +90,8 @@ class Eager(RunMode):
         if self._is_in_job:
             return
         if is_visible(target, source.open_sync()):
-            self._run_sync()
+            with after_commits():
+                self._run_sync()
         else:
             self._defer(source, target)
 
@@ -103,7 +104,8 @@ class Eager(RunMode):
             yield
             self._scope.wanted.update(refs)
             if now:
-                await EagerDrain(self._app, self._scope).awaited(None)
+                with after_commits():
+                    await EagerDrain(self._app, self._scope).awaited(None)
             elif not self._is_in_job:
                 self._defer(source, target)
 

@@ -13,8 +13,9 @@ from alkstore_core import Closed
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
-from alkstore_core.sql.drivers.faults import commit_failed, refused
+from alkstore_core.sql.drivers.faults import commit_failed, refused, was_rejected
 from alkstore_core.sql.op import Driver, Mode, Op, Result
+from alkstore_core.support.failed_writes import not_written
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.batching import Coalescer, RefusedError
@@ -39,13 +40,22 @@ T = TypeVar("T")
 TRIES = 4
 """The most attempts at an operation that is safe to repeat, for example after a deadlock."""
 
+_IN_DOUBT = "_alkstore_in_doubt"
+"""The attribute that `_perform` sets on an error if part of the operation may have committed."""
+
 
 class LostError(Exception):
-    """The connection was lost. If `committing` is true, the write may have been committed."""
+    """The connection was lost."""
 
-    def __init__(self, *, committing: bool) -> None:
-        super().__init__()
-        self.committing = committing
+
+class _Commits:
+    """Counts an operation's statements, over all its tries, that have or may have committed."""
+
+    count = 0
+
+    def failed(self, error: Exception) -> None:
+        """Stop counting the latest statement if its error proves that it did not commit."""
+        self.count -= was_rejected(error) or unsent(error)
 
 
 class AutoDriver(Driver):
@@ -108,7 +118,7 @@ class AutoDriver(Driver):
             with untraced():
                 return await self._perform(None, Mode.READ, op, *args)
         except (LostError, RefusedError) as error:
-            raise self._translate(error) from error.__cause__
+            raise self._translate(error, Mode.READ) from error.__cause__
 
     async def close(self) -> None:
         """Reject new calls and wait for the pending ones. Idempotent."""
@@ -135,7 +145,7 @@ class AutoDriver(Driver):
             value = await self._perform(lease, mode, op, *args)
         except BaseException as error:
             if not answer.cancelled():
-                answer.set_exception(self._translate(error))
+                answer.set_exception(self._translate(error, mode))
             if not isinstance(error, Exception):
                 raise
         else:
@@ -144,6 +154,23 @@ class AutoDriver(Driver):
 
     async def _perform(
         self, lease: Lease | None, mode: Mode, op: Callable[..., Op[T]], *args: Any
+    ) -> T:
+        """Run an operation. If it fails, record on the error whether it may have written."""
+        commits = _Commits()
+        try:
+            return await self._with_retries(lease, mode, op, args, commits)
+        except BaseException as error:
+            if commits.count:
+                setattr(error, _IN_DOUBT, True)
+            raise
+
+    async def _with_retries(
+        self,
+        lease: Lease | None,
+        mode: Mode,
+        op: Callable[..., Op[T]],
+        args: Sequence[Any],
+        commits: _Commits,
     ) -> T:
         """Run an operation, and retry it after an error that is safe to retry.
 
@@ -159,7 +186,7 @@ class AutoDriver(Driver):
             if lease is None:
                 lease = await self._connections.take()
             try:
-                return await self._attempt(lease, op, args)
+                return await self._attempt(lease, op, args, commits)
             except LostError as error:
                 # Do not retry a timeout: the caller has already waited as long as allowed.
                 silent = isinstance(error.__cause__, TimeoutError)
@@ -173,10 +200,16 @@ class AutoDriver(Driver):
                     raise RefusedError from error
             lease = None
 
-    def _translate(self, error: BaseException) -> BaseException:
+    def _translate(self, error: BaseException, mode: Mode = Mode.WRITE) -> BaseException:
+        if mode is not Mode.READ:
+            if not hasattr(error, _IN_DOUBT):
+                return not_written(self._public(error))
+            if isinstance(error, LostError):
+                return commit_failed(self._describe, error.__cause__ or error)
+        return self._public(error)
+
+    def _public(self, error: BaseException) -> BaseException:
         cause = error.__cause__
-        if isinstance(error, LostError) and error.committing and cause is not None:
-            return commit_failed(self._describe, cause)
         if isinstance(error, LostError | RefusedError):
             return refused(self._describe, cause)
         if isinstance(error, AlkstoreError):
@@ -186,7 +219,9 @@ class AutoDriver(Driver):
             return copied
         return refused(self._describe, error)
 
-    async def _attempt(self, lease: Lease, op: Callable[..., Op[T]], args: Sequence[Any]) -> T:
+    async def _attempt(
+        self, lease: Lease, op: Callable[..., Op[T]], args: Sequence[Any], commits: _Commits
+    ) -> T:
         plans = PlanMonitor.of(lease.info, self._schema)
         steps: Generator[Request, Result, T]
         steps = self._compiler.requests(plans.run, (op, *args), self._now)
@@ -195,11 +230,11 @@ class AutoDriver(Driver):
             if op not in self._stepwise:
                 await self._plain(raw, self._connections.begin_call)
                 value = await drive_async(steps, partial(self._execute, raw))
-                await self._plain(raw, "COMMIT", committing=True)
+                await self._plain(raw, "COMMIT", commits)
             elif lease.bare:
-                value = await drive_async(steps, partial(self._execute, raw, committing=True))
+                value = await drive_async(steps, partial(self._execute, raw, commits=commits))
             else:
-                value = await drive_async(steps, partial(self._execute_and_commit, raw))
+                value = await drive_async(steps, partial(self._execute_and_commit, raw, commits))
         except BaseException as error:
             await self._recover(lease, error)
             raise
@@ -220,31 +255,44 @@ class AutoDriver(Driver):
         else:
             await lease.give_back()
 
-    async def _execute_and_commit(self, raw: asyncpg.Connection, request: Request) -> Result:
+    async def _execute_and_commit(
+        self, raw: asyncpg.Connection, commits: _Commits, request: Request
+    ) -> Result:
         await self._plain(raw, self._connections.begin_call)
         result = await self._execute(raw, request)
-        await self._plain(raw, "COMMIT", committing=True)
+        await self._plain(raw, "COMMIT", commits)
         return result
 
     async def _execute(
-        self, raw: asyncpg.Connection, request: Request, *, committing: bool = False
+        self, raw: asyncpg.Connection, request: Request, commits: _Commits | None = None
     ) -> Result:
+        """Run a statement. Pass `commits` if it commits by itself."""
+        if commits:
+            commits.count += 1
         try:
             return await execute(raw, request, self._timeout)
         except Exception as error:
+            if commits:
+                commits.failed(error)
             # asyncpg raises `OutdatedSchemaCacheError` while decoding rows. In autocommit mode the
             # statement has committed by then, so it must not be retried.
-            done = committing and isinstance(error, asyncpg.OutdatedSchemaCacheError)
+            done = commits and isinstance(error, asyncpg.OutdatedSchemaCacheError)
             if done or _is_lost(error):
-                raise LostError(committing=committing) from error
+                raise LostError from error
             raise
 
-    async def _plain(self, raw: asyncpg.Connection, sql: str, *, committing: bool = False) -> None:
+    async def _plain(
+        self, raw: asyncpg.Connection, sql: str, commits: _Commits | None = None
+    ) -> None:
+        if commits:
+            commits.count += 1
         try:
             await raw.execute(sql, timeout=self._timeout)
         except Exception as error:
+            if commits:
+                commits.failed(error)
             if _is_lost(error):
-                raise LostError(committing=committing) from error
+                raise LostError from error
             raise
 
 

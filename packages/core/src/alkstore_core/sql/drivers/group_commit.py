@@ -23,8 +23,9 @@ from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.sql.drivers.compile import drive
 from alkstore_core.sql.drivers.dbapi import Fault, retry_pause
 from alkstore_core.sql.drivers.fairness import LockFairness
-from alkstore_core.sql.drivers.faults import commit_failed, locked, refused
+from alkstore_core.sql.drivers.faults import commit_error, locked, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
+from alkstore_core.support.failed_writes import not_written
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -48,7 +49,7 @@ GROUP_BYTES = 8 * 1024 * 1024
 class _Call:
     """A queued operation, with its future and its result."""
 
-    __slots__ = ("args", "deadline", "error", "future", "op", "urgent", "value")
+    __slots__ = ("args", "deadline", "error", "future", "mode", "op", "value")
 
     def __init__(
         self,
@@ -56,15 +57,19 @@ class _Call:
         op: Callable[..., Op[Any]],
         args: tuple[Any, ...],
         deadline: float,
-        urgent: bool,
+        mode: Mode,
     ) -> None:
         self.future = future
         self.op = op
         self.args = args
         self.deadline = deadline
-        self.urgent = urgent
+        self.mode = mode
         self.value: Any = None
         self.error: BaseException | None = None
+
+    def fail(self, error: BaseException) -> None:
+        """Set an error that came before any commit."""
+        self.error = error if self.mode is Mode.READ else not_written(error)
 
 
 class _Unit:
@@ -184,7 +189,7 @@ class Runner(Driver):
             # concurrent tasks share a transaction.
             self._loop.call_soon(self._hand_over)
             self._deadline = time.monotonic() + self._busy_timeout
-        self._gathered.append(_Call(future, op, args, self._deadline, mode is Mode.URGENT))
+        self._gathered.append(_Call(future, op, args, self._deadline, mode))
         return future
 
     async def close(self) -> None:
@@ -242,8 +247,8 @@ class Runner(Driver):
                 calls = self._handed.get_nowait()
         except queue.Empty:
             pass
-        if any(call.urgent for call in waiting):
-            waiting.sort(key=lambda call: not call.urgent)
+        if any(call.mode is Mode.URGENT for call in waiting):
+            waiting.sort(key=lambda call: call.mode is not Mode.URGENT)
         return ending
 
     def _yield_lock(self) -> None:
@@ -280,17 +285,17 @@ class Runner(Driver):
                 if len(calls) > 1:
                     self._one_by_one(calls)
                     return [], []
-                calls[0].error = self._translate(error.__cause__)
+                calls[0].fail(self._translate(error.__cause__))
                 return calls, []
             except BaseException as error:  # noqa: BLE001 - passed on to every caller
                 for call in calls:
-                    call.error = self._translate(error)
+                    call.fail(self._translate(error))
                 return calls, []
 
     def _give_up_late(self, calls: list[_Call], cause: BaseException | None) -> list[_Call]:
         late = [call for call in calls if time.monotonic() >= call.deadline]
         for call in late:
-            call.error = locked(self._describe, self._busy_timeout, cause)
+            call.fail(locked(self._describe, self._busy_timeout, cause))
         return late
 
     def _one_by_one(self, calls: list[_Call]) -> None:
@@ -332,10 +337,11 @@ class Runner(Driver):
             raise self._failure(error) from error
         try:
             connection.execute("COMMIT")
-        except Exception as error:
+        except BaseException as error:  # noqa: BLE001 - passed on to every caller
             # The connection's state is unknown. Closing it rolls back anything uncommitted.
             self._discard_connection()
-            raise commit_failed(self._describe, error) from error
+            for call in ran:
+                call.error = commit_error(self._describe, error)
         return ran, rest
 
     def _units(self, calls: list[_Call]) -> list[_Unit]:

@@ -3,31 +3,39 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import math
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._process.timers import Backoff
-from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.errors import Closed, DatabaseError, NotSupported
 from alkstore_core.queues import CHUNK
-from alkstore_core.spi import Settlement, Topic
+from alkstore_core.spi import Settlement
 from alkstore_core.spi._claims import has_writes
-from alkstore_core.support.lock_timeouts import timed_out_on_lock
-from alkstore_core.support.logs import job_event
-from alkstore_core.worker._loop.jobs.deaths import log_death, was_committed, with_report
+from alkstore_core.support.failed_writes import wrote_nothing
+from alkstore_core.worker._loop.jobs.commits import (
+    commit,
+    drop_unsupported_records,
+    log_deaths,
+    reports_death,
+)
+from alkstore_core.worker._loop.jobs.deaths import with_report
+from alkstore_core.worker._loop.jobs.releases import still_held
 from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks, settlement_of
+from alkstore_core.worker._loop.jobs.unsaved import Unsaved
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Sequence
+    from collections.abc import Awaitable, Callable, Iterable, Sequence
 
     from alkstore_core._attempts.decision import Decision
     from alkstore_core._store.records import Records
     from alkstore_core.spi import RecordWrite
     from alkstore_core.support.logs import Events
-    from alkstore_core.values import Job
     from alkstore_core.worker._loop.state import Run
+
+REFUND_PAUSES: Final = (0.0, 0.1, 0.3)
+"""The seconds before each try at a refund. They are short, because the shutdown is overdue."""
 
 _log = logging.getLogger("alkstore_core.worker._jobs.completer")
 
@@ -45,68 +53,12 @@ class Committed(NamedTuple):
     """How many of the claims were no longer valid, so that their outcomes were not saved."""
 
 
-async def commit(records: Records, batch: Batch) -> int:
-    """Commit a batch of job outcomes, and return how many of the claims were still valid."""
-    wake: set[Topic] = set()
-    needs_transaction = False
-    for run, each in batch.items():
-        if each.action not in {"ack", "dead"}:
-            wake.add(Topic("queue", each.queue))
-        elif (topic := run.route.executor.wake) is not None:
-            wake.add(topic)
-        if has_writes(each):
-            needs_transaction = True
-            wake.update(Topic("queue", job.queue) for job in each.jobs)
-    settlements, topics = list(batch.values()), sorted(wake)
-    if needs_transaction and not records.reader().settles_atomically:
-        async with records.transaction() as session:
-            return await session.settle(settlements, wake=topics)
-    return await (await records.writer()).settle(settlements, wake=topics)
-
-
-async def log_deaths(records: Records, batch: Batch, live: int) -> None:
-    """Log each job that a committed batch has dead-lettered.
-
-    `live` is the number of claims that `commit` found valid. An invalid claim has either expired or
-    been ended by an earlier try at this same commit. To tell which, query each dead job.
-    """
-    dead = [(run, each) for run, each in batch.items() if _reports_death(run, each)]
-    if live < len(batch):
-        dead = [(run, each) for run, each in dead if await was_committed(records, run, each)]
-    for run, each in dead:
-        log_death(run.route.executor, run.job, each.error or "", run.error)
-    for run in batch:
-        run.error = None
-
-
-def log_failure(
-    label: str, job: Job, decision: Decision, error: BaseException | None, seconds: float | None
-) -> None:
-    """Log a failed attempt, before its outcome is committed."""
-    dead, failure = decision.outcome is Outcome.DEAD, decision.failure
-    _log.warning(
-        "%s: job %d failed (attempt %d of %d), %s: %s",
-        *(label, job.id, job.attempts, job.max_attempts),
-        *("marked as dead" if dead else f"retrying in {decision.delay} s", decision.message),
-        exc_info=error if decision.unexpected and failure and failure.printable else None,
-        extra=job_event(
-            "job.failed",
-            job,
-            outcome=str(decision.outcome),
-            timed_out=decision.timed_out,
-            delay_s=None if dead else decision.delay,
-            duration_s=seconds,
-            error=decision.message,
-        ),
-    )
-
-
 class Completer:
-    """Collects outcomes and commits them in batches. The next `flush` retries failed commits.
+    """Collects outcomes and commits them in batches. A later `flush` retries failed commits.
 
-    A job's release is not retried if it may have committed. Another worker may have claimed the job
-    since, with the same attempt number, and a second release could end that claim. A job whose
-    outcome never commits runs again when its claim expires.
+    Failed outcomes wait for a backoff, but new ones do not. A release that may have committed is
+    repeated only if `still_held` allows it. A job whose outcome never commits runs again when its
+    claim expires.
 
     Args:
         records: The worker's store.
@@ -143,32 +95,36 @@ class Completer:
         self._updates: set[Run] = set()
         self._backoff = Backoff()
         self._resting = False
-        self._has_records: bool | None = None
+        self._unsaved = Unsaved()
+        self._in_doubt: set[Run] = set()
+        """The jobs whose failed release may have committed."""
 
     @property
     def waiting(self) -> int:
-        """How many job outcomes have not yet been sent to the database."""
-        return len(self._plain) + len(self._others) + len(self._releases)
+        """How many job outcomes are unsent or `refused`."""
+        return len(self._plain) + len(self._others) + len(self._releases) + len(self._unsaved)
 
     @property
     def refused(self) -> int:
-        """How many job outcomes are unsaved while the worker backs off after a database error."""
-        return self.waiting if self._resting else 0
+        """How many job outcomes have failed to commit and are still unsaved, even in a retry."""
+        return len(self._unsaved)
 
     @property
     def due(self) -> bool:
-        """Whether `flush` has something to write and is not backing off after a failure."""
-        queued = self._plain or self._others or self._releases or self._updates
-        return bool(queued) and not self._resting
+        """Whether `flush` has something to write now."""
+        if self._plain or self._others or self._releases:
+            return True
+        return not self._resting and bool(self._updates or self._unsaved)
 
     @property
     def returns_jobs(self) -> bool:
-        """Whether an unsent outcome, such as a retry, may put its job back in the queue."""
-        return bool(self._releases or self._others)
+        """Whether an unsaved outcome, such as a retry, may put its job back in the queue."""
+        return bool(self._releases or self._others or self._unsaved)
 
     def drop(self) -> None:
-        """Discard all unsent outcomes and updates, as when the store is closed."""
+        """Discard all unsaved outcomes and updates, as when the store is closed."""
         self._plain, self._others, self._releases, self._updates = [], {}, {}, set()
+        self._unsaved, self._in_doubt = Unsaved(), set()
 
     def ack(self, run: Run) -> None:
         """Queue the acknowledgement of a successful job that has nothing else to store."""
@@ -180,7 +136,7 @@ class Completer:
             self._releases[run] = settlement
         elif settlement.action == "ack" and not has_writes(settlement):
             self._plain.append(run)
-        elif _reports_death(run, settlement):
+        elif reports_death(run, settlement):
             self._others[run] = with_report(run, settlement)
         else:
             self._others[run] = settlement
@@ -205,8 +161,7 @@ class Completer:
     async def release_now(self, runs: list[Run]) -> None:
         """Release jobs that have not started, and wait for the database to answer."""
         releases = {run: Settlement(run.route.queue, run.handle.claim, "release") for run in runs}
-        for batch in in_batches(releases):
-            await self._release(batch)
+        await self._save_all(releases)
 
     async def refund(self, runs: list[Run]) -> list[Run]:
         """Give back the attempt that each job used, for jobs that a shutdown could not stop.
@@ -221,11 +176,18 @@ class Completer:
             for run in runs
             if run.until > now
         }
-        # Ignore a failure: the worker later logs a warning about these jobs, refunded or not.
-        with contextlib.suppress(DatabaseError, Closed):
-            for batch in in_batches(refunds):
-                await commit(self._records, batch)
-                sent += batch
+        for pause in REFUND_PAUSES:
+            if pause:
+                await asyncio.sleep(pause)
+            try:
+                for batch in in_batches({r: each for r, each in refunds.items() if r not in sent}):
+                    await commit(self._records, batch)
+                    sent += batch
+            except (DatabaseError, Closed) as error:
+                # The worker later logs a warning about these jobs, refunded or not.
+                if wrote_nothing(error):
+                    continue
+            break
         return sent
 
     async def flush(self) -> None:
@@ -235,104 +197,109 @@ class Completer:
             Closed: The store was closed. The jobs run again when their claims expire.
 
         """
-        plain, others, releases, updates = self._plain, self._others, self._releases, self._updates
-        self.drop()
-        steps = [self._acknowledge(plain)] if plain else []
-        if others:
-            steps.append(self._settle(others))
-        if releases:
-            steps += [self._release(batch) for batch in in_batches(releases)]
-        if updates:
-            steps.append(self._update(updates))
-        errors = await _errors_of(steps)
-        for error in errors:
-            if isinstance(error, Closed) or not (self.retries and isinstance(error, Exception)):
-                raise error
-        if errors:
-            self._rest(errors[0])
-        else:
+        steps = [self._acknowledge(self._plain)] if self._plain else []
+        steps += [self._save_all(each) for each in (self._others, self._releases) if each]
+        self._plain, self._others, self._releases = [], {}, {}
+        if not self._resting:
+            if self._unsaved:
+                steps.append(self._retry())
+            if self._updates:
+                steps.append(self._update(self._updates))
+                self._updates = set()
+        for error in await _errors_of(steps):
+            self._failed({}, error)
+        if not (self._resting or self._unsaved):
             self._backoff.reset()
 
     async def _acknowledge(self, runs: list[Run]) -> None:
         """Commit acknowledgements that have no other writes. This fast path serves most jobs."""
         acks = plain_acks(runs)
         if len(runs) > CHUNK or len({r.job.id for r in runs if not r.handle.settled}) < len(runs):
-            await self._settle(dict(zip(runs, acks, strict=True)))
+            await self._save_all(dict(zip(runs, acks, strict=True)))
             return
         try:
             live = await (await self._records.writer()).settle(acks)
-        except BaseException:
-            self._plain += runs
-            raise
+        except BaseException as error:  # noqa: BLE001 - retried, or raised again.
+            self._failed(dict(zip(runs, acks, strict=True)), error)
+            return
         for run in runs:
             run.handle.mark_settled()
         late = len(runs) - live
         self._committed(Committed(runs, [] if late else runs, (), late))
         self._log_late(late)
 
-    async def _settle(self, waiting: Batch) -> None:
+    async def _save_all(self, waiting: Batch) -> None:
         """Commit outcomes one batch at a time, to limit how much result data is sent at once."""
+        is_working = True
+        for batch in in_batches(waiting):
+            if is_working:
+                is_working = await self._save(batch)
+            else:
+                self._keep(batch)
+
+    async def _retry(self) -> None:
+        # Stop at the first failure: in an outage, each try may have to wait for a timeout.
+        for batch in self._unsaved.take():
+            if not await self._save(batch):
+                return
+            self._backoff.reset()
+
+    async def _save(self, batch: Batch) -> bool:
+        """Commit a batch of releases, or of other outcomes. Return false after an error."""
+        is_release = next(iter(batch.values())).action == "release"
         try:
-            for batch in in_batches(waiting):
-                unsettled = {run: each for run, each in batch.items() if not run.handle.settled}
-                await self._drop_unsupported_records(unsettled)
-                live = await commit(self._records, unsettled) if unsettled else 0
-                await log_deaths(self._records, unsettled, live)
-                for run in batch:
-                    run.handle.mark_settled()
-                    del waiting[run]
-                acked = [run for run, each in unsettled.items() if each.action == "ack"]
-                deleted = acked if live == len(unsettled) else []
-                late = len(batch) - live
-                self._committed(Committed(list(batch), deleted, _records_of(unsettled), late))
-                self._log_late(late)
-        finally:
-            # Keep the uncommitted outcomes for the next `flush`. Reverse their order, so that a
-            # batch that keeps failing goes last and does not block the others.
-            for run in reversed(waiting):
-                if waiting[run].action == "dead":
-                    self._others[run] = waiting[run]
-                else:
-                    self.add(run, waiting[run])
+            await (self._release(batch) if is_release else self._settle(batch))
+        except BaseException as error:  # noqa: BLE001 - retried, or raised again.
+            self._failed(batch, error)
+            return False
+        return True
 
-    async def _drop_unsupported_records(self, batch: Batch) -> None:
-        """Remove the records of jobs that are not tasks, if the engine cannot store records.
-
-        Saving their failures and deaths would otherwise fail on such an engine.
-        """
-        for run, each in batch.items():
-            if each.records and run.route.executor.task_name is None:
-                if self._has_records is None:
-                    self._has_records = await self._records.are_supported()
-                if not self._has_records:
-                    batch[run] = each._replace(records=())
-
-    async def _release(self, batch: Batch) -> None:
-        runs, ids = list(batch), [run.job.id for run in batch]
-        batch = {run: each for run, each in batch.items() if not run.handle.settled}
+    async def _settle(self, batch: Batch) -> None:
+        unsettled = {run: each for run, each in batch.items() if not run.handle.settled}
+        await drop_unsupported_records(self._records, unsettled)
+        live = await commit(self._records, unsettled) if unsettled else 0
+        await log_deaths(self._records, unsettled, live)
         for run in batch:
             run.handle.mark_settled()
-        late = 0
+        acked = [run for run, each in unsettled.items() if each.action == "ack"]
+        deleted = acked if live == len(unsettled) else []
+        late, is_retry = len(batch) - live, next(iter(batch)) in self._unsaved
+        self._finish(Committed(list(batch), deleted, _records_of(unsettled), late))
+        self._log_late(late, is_retry=is_retry)
+
+    async def _release(self, batch: Batch) -> None:
+        runs, ids, runtime = list(batch), [run.job.id for run in batch], self._records.runtime
+        ours = {r: each for r, each in batch.items() if r in self._in_doubt or not r.handle.settled}
+        if doubted := [run for run in runs if run in self._in_doubt]:
+            if (held := await still_held(runtime, doubted)) is None:
+                self._keep(batch)
+                return
+            _reopen(held)
+        sent = {run: each for run, each in batch.items() if not run.handle.settled}
+        self._in_doubt.difference_update(sent)
+        for run in sent:
+            run.handle.mark_settled()
+            if self.retries:
+                runtime.releasing[run.job.id] = run.handle.claim
         try:
-            released = await commit(self._records, batch) if batch else 0
+            released = await commit(self._records, sent) if sent else 0
         except DatabaseError as error:
             if not self.retries:
                 raise
-            if timed_out_on_lock(error):
-                for run, each in batch.items():
-                    run.handle._settled = False  # noqa: SLF001 - nothing was written.
-                    self.add(run, each)
-                self._committed(Committed([run for run in runs if run not in batch], []))
-                self._rest(error)
-                return
+            if error.not_written and not isinstance(error, NotSupported):
+                _reopen(sent)
+                raise
+            if runtime.engine.fences_failed_writes and not isinstance(error, NotSupported):
+                self._in_doubt.update(sent)
+                raise
             _log.warning(
                 "%s: %d jobs may not have been released; they will run again when their "
                 "claims expire: %s",
                 *(self.label, len(runs), error),
                 extra=self._event("jobs.release_refused", count=len(runs), job_ids=ids),
             )
+            released = len(sent)
         else:
-            late = len(batch) - released
             # Limits, locks and snoozes release jobs all the time, so log those at DEBUG. Use INFO
             # only if the worker interrupted a running job.
             _log.log(
@@ -341,7 +308,7 @@ class Completer:
                 *(self.label, released),
                 extra=self._event("jobs.released", count=released, job_ids=ids),
             )
-        self._committed(Committed(runs, [], _records_of(batch), late))
+        self._finish(Committed(runs, [], _records_of(ours), len(sent) - released))
 
     async def _update(self, runs: set[Run]) -> None:
         # Skip finished jobs: their final progress is written together with their outcome.
@@ -358,31 +325,60 @@ class Completer:
             self._updates |= runs
             raise
 
-    def _rest(self, error: BaseException) -> None:
-        self._resting = True
-        asyncio.get_running_loop().call_later(self._backoff.take(), self._try_again)
-        _log.warning(
-            "%s: cannot save %d job outcomes, retrying: %s",
-            *(self.label, self.waiting, error),
-            exc_info=None if isinstance(error, DatabaseError) else error,
-            extra=self._event("settling.refused", count=self.waiting),
-        )
+    def _finish(self, batch: Committed) -> None:
+        self._unsaved.forget(batch.runs)
+        self._in_doubt.difference_update(batch.runs)
+        if self.retries and (releasing := self._records.runtime.releasing):
+            for run in batch.runs:
+                if releasing.get(run.job.id) is run.handle.claim:
+                    del releasing[run.job.id]
+        self._committed(batch)
+
+    def _failed(self, batch: Batch, error: BaseException) -> None:
+        """Keep a batch for a retry and log its error, or raise an error that is not retried."""
+        if not self.retries or isinstance(error, Closed):
+            raise error
+        is_logged = self._resting
+        self._keep(batch)
+        if not isinstance(error, Exception):
+            raise error
+        if not is_logged:
+            _log.warning(
+                "%s: cannot save %d job outcomes, retrying: %s",
+                *(self.label, self.waiting, error),
+                exc_info=None if isinstance(error, DatabaseError) else error,
+                extra=self._event("settling.refused", count=self.waiting),
+            )
+
+    def _keep(self, batch: Batch) -> None:
+        if not self._resting:
+            self._resting = True
+            asyncio.get_running_loop().call_later(self._backoff.take(), self._try_again)
+        if expired := self._unsaved.add(batch, self._records.runtime.mark()):
+            _log.warning(
+                "%s: gave up saving the outcomes of jobs %s, whose claims have expired",
+                *(self.label, [run.job.id for run in expired]),
+                extra=self._event("jobs.unsettled", count=len(expired)),
+            )
+            self._finish(Committed(expired, [], (), len(expired)))
 
     def _try_again(self) -> None:
         self._resting = False
         self._ready()
 
-    def _log_late(self, count: int) -> None:
+    def _log_late(self, count: int, *, is_retry: bool = False) -> None:
         if count:
             _log.warning(
-                "%s: %d outcomes came too late: the claims had expired or the jobs were cancelled",
-                *(self.label, count),
+                "%s: %d outcomes came too late: the claims had expired or the jobs were cancelled"
+                "%s",
+                *(self.label, count, ", or an earlier try had saved them" if is_retry else ""),
                 extra=self._event("settling.late", count=count),
             )
 
 
-def _reports_death(run: Run, settlement: Settlement) -> bool:
-    return settlement.action == "dead" and run.route.executor.reports_deaths
+def _reopen(runs: Iterable[Run]) -> None:
+    for run in runs:
+        run.handle._settled = False  # noqa: SLF001 - the release was not written.
 
 
 def _records_of(batch: Batch) -> list[RecordWrite]:

@@ -1,0 +1,94 @@
+"""Commit one batch of job outcomes, and log what it did."""
+
+from __future__ import annotations
+
+import logging
+from typing import TYPE_CHECKING
+
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core.spi import Topic
+from alkstore_core.spi._claims import has_writes
+from alkstore_core.support.logs import job_event
+from alkstore_core.worker._loop.jobs.deaths import log_death, was_committed
+
+if TYPE_CHECKING:
+    from alkstore_core._attempts.decision import Decision
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Settlement
+    from alkstore_core.values import Job
+    from alkstore_core.worker._loop.jobs.settlements import Batch
+    from alkstore_core.worker._loop.state import Run
+
+_log = logging.getLogger("alkstore_core.worker._jobs.completer")
+
+
+async def commit(records: Records, batch: Batch) -> int:
+    """Commit a batch of job outcomes, and return how many of the claims were still valid."""
+    wake: set[Topic] = set()
+    needs_transaction = False
+    for run, each in batch.items():
+        if each.action not in {"ack", "dead"}:
+            wake.add(Topic("queue", each.queue))
+        elif (topic := run.route.executor.wake) is not None:
+            wake.add(topic)
+        if has_writes(each):
+            needs_transaction = True
+            wake.update(Topic("queue", job.queue) for job in each.jobs)
+    settlements, topics = list(batch.values()), sorted(wake)
+    if needs_transaction and not records.reader().settles_atomically:
+        async with records.transaction() as session:
+            return await session.settle(settlements, wake=topics)
+    return await (await records.writer()).settle(settlements, wake=topics)
+
+
+async def log_deaths(records: Records, batch: Batch, live: int) -> None:
+    """Log each job that a committed batch has dead-lettered.
+
+    `live` is the number of claims that `commit` found valid. An invalid claim has either expired or
+    been ended by an earlier try at this same commit. To tell which, query each dead job.
+    """
+    dead = [(run, each) for run, each in batch.items() if reports_death(run, each)]
+    if live < len(batch):
+        dead = [(run, each) for run, each in dead if await was_committed(records, run, each)]
+    for run, each in dead:
+        log_death(run.route.executor, run.job, each.error or "", run.error)
+    for run in batch:
+        run.error = None
+
+
+def log_failure(
+    label: str, job: Job, decision: Decision, error: BaseException | None, seconds: float | None
+) -> None:
+    """Log a failed attempt, before its outcome is committed."""
+    dead, failure = decision.outcome is Outcome.DEAD, decision.failure
+    _log.warning(
+        "%s: job %d failed (attempt %d of %d), %s: %s",
+        *(label, job.id, job.attempts, job.max_attempts),
+        *("marked as dead" if dead else f"retrying in {decision.delay} s", decision.message),
+        exc_info=error if decision.unexpected and failure and failure.printable else None,
+        extra=job_event(
+            "job.failed",
+            job,
+            outcome=str(decision.outcome),
+            timed_out=decision.timed_out,
+            delay_s=None if dead else decision.delay,
+            duration_s=seconds,
+            error=decision.message,
+        ),
+    )
+
+
+async def drop_unsupported_records(records: Records, batch: Batch) -> None:
+    """Remove the records of jobs that are not tasks, if the engine cannot store records.
+
+    Saving their failures and deaths would otherwise fail on such an engine.
+    """
+    plain = [r for r, each in batch.items() if each.records and r.route.executor.task_name is None]
+    if plain and not await records.are_supported():
+        for run in plain:
+            batch[run] = batch[run]._replace(records=())
+
+
+def reports_death(run: Run, settlement: Settlement) -> bool:
+    """Return whether an outcome dead-letters a job whose death this worker must report."""
+    return settlement.action == "dead" and run.route.executor.reports_deaths

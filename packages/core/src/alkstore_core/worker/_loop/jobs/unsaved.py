@@ -1,0 +1,60 @@
+"""Keep the outcomes that failed to commit, and choose which to try next."""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from alkstore_core.worker._loop.jobs.settlements import Batch
+    from alkstore_core.worker._loop.state import Run
+
+RENEW_S: Final = 600
+"""Seconds for which heartbeats keep the claim of a job whose outcome cannot be saved.
+
+Without a limit, an outcome that the database always rejects would occupy its slot for ever.
+"""
+
+
+class Unsaved:
+    """The outcomes that have failed to commit. Each counts until `forget`, also during a retry."""
+
+    def __init__(self) -> None:
+        self._since: dict[Run, float] = {}
+        self._batches: deque[Batch] = deque()
+
+    def __len__(self) -> int:
+        return len(self._since)
+
+    def __contains__(self, run: Run) -> bool:
+        return run in self._since
+
+    def add(self, batch: Batch, now: float) -> list[Run]:
+        """Queue a failed batch for a retry. Leave out and return the jobs to give up.
+
+        The batch goes last, in two halves, so that one bad outcome cannot block the others.
+        """
+        kept, expired = [], []
+        for run, each in batch.items():
+            if is_old := now - self._since.setdefault(run, now) >= RENEW_S:
+                run.leave()
+            if is_old and now > run.until:
+                expired.append(run)
+            else:
+                kept.append((run, each))
+        middle = len(kept) // 2
+        self._batches += [dict(half) for half in (kept[:middle], kept[middle:]) if half]
+        return expired
+
+    def take(self) -> Iterator[Batch]:
+        """Remove and yield, one by one, the batches that are queued now."""
+        for _ in range(len(self._batches)):
+            yield self._batches.popleft()
+
+    def forget(self, runs: Iterable[Run]) -> None:
+        """Stop counting outcomes that were saved or given up."""
+        if self._since:
+            for run in runs:
+                self._since.pop(run, None)
