@@ -29,7 +29,12 @@ def test_every_optional_method_has_a_group():
 async def test_whole_groups():
     """The memory engine has each group whole or not at all."""
     found = await find_groups(MemHarness())
-    others = {"concurrent writers": "not needed", "failover": "no", "named fields": "yes"}
+    others = {
+        "concurrent writers": "not needed",
+        "failover": "no",
+        "shortcuts": "no",
+        "named fields": "yes",
+    }
     expected = dict.fromkeys(OPTIONAL_GROUPS, "yes") | others
     assert expected == {name: group["implemented"] for name, group in found.items()}
 

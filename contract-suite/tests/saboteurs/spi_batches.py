@@ -60,6 +60,12 @@ async def _unserved_queues_are_empty(real, shares, worker):
     return Claimed(jobs, unserved | set(empty))
 
 
+async def _a_slot_for_each_share(real, shares, worker, excluded):
+    slots = int(len(shares) > 1)
+    claims = [await real.claim_ahead([share], worker, excluded, slots=slots) for share in shares]
+    return Claimed([job for claim in claims for job in claim.jobs], ())
+
+
 async def _bytes_per_queue(real, shares, worker):
     if CLAIM_BYTES.get() is None:
         return await real.claim_many(shares, worker)
@@ -196,6 +202,7 @@ _PATCHES = {
     "sizes.topics.wake": arguments("signal", lambda topics: (topics[:100],), where="tx"),
     "sizes.upkeep": arguments("locate_jobs", lambda refs: (refs[:100],)),
     "spi.claim_ahead": arguments("claim_ahead", lambda shares, worker, _: (shares, worker, ())),
+    "spi.claim_ahead.slots": primitive("claim_ahead", _a_slot_for_each_share),
     "spi.claim_many.bytes": primitive("claim_many", _bytes_per_queue),
     "spi.claim_many.claimable": primitive("claim_many", _counts_exhausted_jobs),
     "spi.claim_many.empty": primitive("claim_many", _unserved_queues_are_empty),
@@ -267,6 +274,8 @@ _PATCHES = {
     "spi.settle.writes": _settlements(
         lambda each: each._replace(deletions=[(key, "old") for key, _ in each.deletions])
     ),
+    "spi.shortcuts.in_line": result("try_insert_in_line", lambda _: True),
+    "spi.shortcuts.unique": result("try_insert_unique", lambda _: "0" * 32),
     "spi.swap_records": primitive("swap_records", _creates_when_swapping),
     "spi.swap_records.race": primitive("swap_records", _read_then_swap),
     "spi.sweep_unclaimed": primitive("sweep_unclaimed", lambda real, *args: real.sweep(*args)),

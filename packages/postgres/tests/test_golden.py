@@ -49,6 +49,7 @@ MODULES = (
     "alkstore_postgres._ops.queues",
     "alkstore_postgres._ops.settling",
     "alkstore_postgres._ops.share_statements",
+    "alkstore_postgres._ops.shortcuts",
     "alkstore_postgres._ops.stale_plans",
     "alkstore_postgres._ops.streams",
     "alkstore_postgres._ops.subtransactions",

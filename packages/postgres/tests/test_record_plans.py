@@ -22,6 +22,7 @@ from alkstore_postgres._ops import (
     latest_jobs,
     prefixes,
     settling,
+    shortcuts,
 )
 
 pytestmark = pytest.mark.slow
@@ -34,6 +35,10 @@ ROWS = 5_000
 REF = "7".zfill(32)
 ARGUMENTS = {
     **dict.fromkeys(("now", "owner", "ttl")),
+    **dict.fromkeys(("headers", "delay", "run_at", "expires", "dead_letter_retention_s")),
+    **dict.fromkeys(("priority", "max_attempts", "visibility_timeout_s", "backoff_base_s"), 1),
+    **dict.fromkeys(("queue", "payload", "record_ttl"), "1"),
+    "channels": "[]",
     "expected": "v",
     "keys": '["k7", "k8"]',
     "refs": f'["{REF}"]',
@@ -88,11 +93,14 @@ STATEMENTS = {
     **SETTLING,
     **{name: vars(key_records)[name] for name in ("ADD_ONE", "LOCK", "PEEK", "DISCARD")},
     **{f"{n}_FINISHED": vars(finished)[n] for n in ("GET", "SCAN", "FORGET", "PRUNE")},
+    "UNIQUE": shortcuts.UNIQUE,
+    "UNIQUE_LOCKING": shortcuts.UNIQUE_LOCKING,
     "GET_NEWEST": hot_records.GET,
     "SWAP_NEWEST": hot_records.SWAP,
     "LOCATE_LATEST": latest_jobs.LOCATE,
     "HAS_JOB": latest_jobs.HAS_JOB,
     "FIND_JOBS": job_control.FIND_JOBS,
+    "ENDED_REFS": job_control.ENDED_REFS,
     "LOCATE_JOBS": job_control.LOCATE_JOBS,
     "PROMOTE_MANY": job_control.PROMOTE_MANY,
     "LOCATE_WAITS": waits.LOCATE_WAITS,

@@ -7,6 +7,8 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
+from attrs import evolve
+
 from alkstore_contract.expect import UnmetError, expect, expect_equal
 from alkstore_contract.properties import prop
 from alkstore_contract.suite._direct import (
@@ -20,7 +22,7 @@ from alkstore_contract.suite._direct import (
     with_ref,
 )
 from alkstore_core import DatabaseError
-from alkstore_core.spi import RecordWrite, StoredRecord
+from alkstore_core.spi import FollowUp, NewWait, RecordWrite, StoredRecord
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator, Awaitable
@@ -259,6 +261,46 @@ async def up_to_date(case: Case) -> None:
         expect(not await tx.has_job(ref(0)), "has_job found a job that has been acked")
         with contextlib.suppress(DatabaseError):
             expect_equal(await tx.locate_latest(ref(0)), None, "locate_latest of an acked job")
+
+
+@prop("spi.shortcuts.unique", decided="Records", since="0.4", cases=EXTREME)
+async def insert_unique(case: Case, mode: str) -> None:
+    """`try_insert_unique` stores a job with its free key, names the live holder, or declines."""
+    on = await direct(case, mode)
+    await on.dead(headers=with_ref(1))
+    await on.insert(headers=with_ref(2), expires=0)
+    await on.insert(headers=with_ref(3))
+    await on.session.put_records([RecordWrite(str(n), "0", ref(n), 9, ref(n)) for n in range(4)])
+    holders = {"gone": ref(10), "dead": None, "expired": None, "live": ref(3), "absent": ref(14)}
+    for number, (state, holder) in enumerate(holders.items()):
+        key, own, now = str(number), ref(10 + number), case.clock.now()
+        job = FollowUp(on.name, on.payload, evolve(on.spec, headers=with_ref(10 + number)))
+        wanted = await on.session.get_records([key])
+        answer = await on.session.try_insert_unique(job, RecordWrite(key, "1", own, 60, own))
+        expect(answer in {holder, None}, f"the holder is {state}, but the answer is {answer!r}")
+        if answer == own:
+            wanted = [StoredRecord(key, "1", own, now + 60, own, now)]
+        expect_equal(await on.session.get_records([key]), wanted, f"record, holder {state}")
+        stored = [(each.queue, each.payload) for each in await on.session.find_jobs([own])]
+        expect_equal(stored, [job[:2]] if answer == own else [], f"job, holder {state}")
+
+
+@prop("spi.shortcuts.in_line", decided="Records", since="0.4", cases=EXTREME)
+async def insert_in_line(case: Case, mode: str) -> None:
+    """`try_insert_in_line` stores a waiting job and both records, or nothing."""
+    on = await direct(case, mode)
+    spec = evolve(on.spec, headers=with_ref(0), delay=WIDE)
+    job, now = FollowUp(on.name, on.payload, spec, wait=NewWait("group")), case.clock.now()
+    place = RecordWrite("a/", "1", "new", None, ref(0))
+    stored = await on.session.try_insert_in_line(job, place, _write("b"))
+    found, wanted = await on.session.locate_waits([ref(0)]), []
+    expect_equal(len(found), int(stored), "stored jobs")
+    for each, wait in found:
+        expect_equal(each.run_at, now + WIDE, "run_at")
+        expect_equal(wait and wait.reason, "group" if on.engine.stores_waits else None, "wait")
+        wanted.append(StoredRecord(f"a/{each.id:019d}", "1", "new", None, ref(0), now))
+        wanted.append(StoredRecord("b", "0", "old", None, None, now))
+    expect_equal(await on.session.scan_records("", "", 9), wanted, "records")
 
 
 @prop("sizes.keys", decided="Records/Busy keys", since="0.3")

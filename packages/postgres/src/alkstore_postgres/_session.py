@@ -32,7 +32,7 @@ from alkstore_postgres._ops import batches as _batches
 from alkstore_postgres._ops import dead_letters as my_dead_letters
 from alkstore_postgres._ops import locks as my_locks
 from alkstore_postgres._ops import queues as my_queues
-from alkstore_postgres._ops import settling, streams
+from alkstore_postgres._ops import settling, shortcuts, streams
 from alkstore_postgres._ops.claim_cursor import ClaimCursors
 from alkstore_postgres._record_session import RECORD_OPS, PostgresRecordSession
 
@@ -40,7 +40,16 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     from alkstore_core.jobspec import JobSpec
-    from alkstore_core.spi import Claim, Entry, FollowUp, ScheduleEntry, Settlement, Topic, WaitEnd
+    from alkstore_core.spi import (
+        Claim,
+        Entry,
+        FollowUp,
+        RecordWrite,
+        ScheduleEntry,
+        Settlement,
+        Topic,
+        WaitEnd,
+    )
     from alkstore_core.values import Schedule
     from alkstore_postgres._notify.gate import Defer
 
@@ -76,6 +85,8 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         my_queues.requeue,
         settling.extend_many,
         settling.settle,
+        shortcuts.add_record_and_job,
+        shortcuts.insert_in_line,
         streams.trim_events,
         *CONSUMING_OPS,
         core_streams.bounds,
@@ -102,6 +113,7 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         job_control.delete_unclaimed,
         job_control.find_jobs,
         job_control.locate_jobs,
+        job_control.ended_refs,
         record_previews.get_previews,
         record_previews.scan_previews,
         record_pruning.find_expired,
@@ -210,6 +222,22 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         if self._is_upgraded and any(map(attrgetter("wait"), named_jobs(jobs))):
             return await self._write(wake, my_queues.insert_many_as_json, jobs, self._is_upgraded)
         return await self._write(wake, self._insert_many, jobs)
+
+    async def try_insert_unique(
+        self, job: FollowUp, key: RecordWrite, *, lock: bool = False, wake: Sequence[Topic] = ()
+    ) -> str | None:
+        arguments = (self._wake(wake), job, key, lock)
+        holder = await self._on_records(Mode.WRITE, shortcuts.add_record_and_job, *arguments)
+        if holder == key.version:
+            for topic in wake:
+                self._woke(topic, None)
+        return holder
+
+    async def try_insert_in_line(
+        self, job: FollowUp, place: RecordWrite, other: RecordWrite, *, wake: Sequence[Topic] = ()
+    ) -> bool:
+        arguments = (job, place, other)
+        return self._is_upgraded and await self._write(wake, shortcuts.insert_in_line, *arguments)
 
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         return await self._driver.run(Mode.WRITE, my_queues.ack, queue, claims)

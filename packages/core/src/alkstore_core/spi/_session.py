@@ -9,6 +9,7 @@ from alkstore_core.spi._claims import ClaimSession
 from alkstore_core.spi._locks import LockSession
 from alkstore_core.spi._schedules import ScheduleSession
 from alkstore_core.spi._search import SearchSession
+from alkstore_core.spi._shortcuts import ShortcutSession
 from alkstore_core.spi._streams import StreamSession
 from alkstore_core.spi._upkeep import UpkeepSession
 
@@ -29,7 +30,14 @@ class Record(NamedTuple):
 
 
 class Session(
-    ClaimSession, UpkeepSession, StreamSession, LockSession, ScheduleSession, SearchSession, ABC
+    ClaimSession,
+    UpkeepSession,
+    StreamSession,
+    LockSession,
+    ScheduleSession,
+    SearchSession,
+    ShortcutSession,
+    ABC,
 ):
     """The storage operations. On `Engine.auto`, each call is its own transaction.
 

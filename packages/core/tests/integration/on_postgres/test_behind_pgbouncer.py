@@ -141,3 +141,18 @@ def test_django_with_a_supervised_worker(pooled, tmp_path):
     assert [line for line in log if " INFO " not in line] == [
         line for line in log if " WARNING " in line and "0 s: again" in line
     ]
+
+
+async def test_overlapping_unique_keys(pooled):
+    """Concurrent batches and single enqueues agree on the holders of new, held and stale keys."""
+    async with open_store(pooled) as store:
+        task = (app := App(store)).task(_work, name="work")
+        modes = enumerate(["finished", "started"] * 3)
+        calls = [task.using(unique_key=key, unique_until=mode).bind(0) for key, mode in modes]
+        for ref in (await app.enqueue_many(calls[:4]))[2:]:
+            await ref.cancel()
+        forward, backward, *single = await asyncio.gather(
+            app.enqueue_many(calls), app.enqueue_many(calls[::-1]), *(c.enqueue() for c in calls)
+        )
+        assert len({tuple(r.id for r in refs) for refs in (forward, backward[::-1], single)}) == 1
+        assert (await store.queue("work").stats()).ready == len(calls)

@@ -119,6 +119,20 @@ def steps(store):
     return Steps(store)
 
 
+@pytest.fixture
+def sent(monkeypatch):
+    """The statements on the store's tables that joined transactions have sent."""
+    execute, statements = _AsyncPsycopg.execute, []
+
+    def counted(adapter, request):
+        if "alkstore.__alkstore_" in request.sql and "pg_class" not in request.sql:
+            statements.append(request.sql)
+        return execute(adapter, request)
+
+    monkeypatch.setattr(_AsyncPsycopg, "execute", counted)
+    return statements
+
+
 @contextlib.contextmanager
 def serialization_failure():
     """Expect the error that applications retry above READ COMMITTED."""
@@ -314,15 +328,9 @@ async def test_a_batch_takes_its_keys_in_order(steps, begin, until, joined):
 
 @pytest.mark.parametrize("level", LEVELS)
 @pytest.mark.parametrize("until", ["finished", "started"])
-async def test_a_batch_costs_the_same_at_any_size(steps, begin, monkeypatch, level, until):
+async def test_a_batch_costs_the_same_at_any_size(steps, begin, sent, level, until):
     """This holds with keys in every state, also if their jobs must be checked for changes."""
-    execute, sent = _AsyncPsycopg.execute, {}
-
-    def counted(adapter, request):
-        sent[size] += "alkstore.__alkstore_" in request.sql and "pg_class" not in request.sql
-        return execute(adapter, request)
-
-    monkeypatch.setattr(_AsyncPsycopg, "execute", counted)
+    costs = []
     for size in (1, 4):
         keys = {state: [f"{state}{size}{n}" for n in range(size)] for state in STATES}
         for state in STATES:
@@ -330,12 +338,42 @@ async def test_a_batch_costs_the_same_at_any_size(steps, begin, monkeypatch, lev
         async with await begin() as other:
             for table in ("jobs", "dead_jobs"):
                 await other.execute(f"SELECT FROM alkstore.__alkstore_{table} FOR UPDATE")
-        tx, sent[size] = await begin(level), 0
+        tx = await begin(level)
+        sent.clear()
         wanted = [key for each in keys.values() for key in each]
         refs = await steps.enqueue_many(wanted, tx=tx, unique_until=until)
         assert [ref.duplicate for ref in refs] == [key in keys["held"] for key in wanted]
         await tx.rollback()
-    assert 0 < sent[4] <= sent[1]
+        costs.append(len(sent))
+    assert 0 < costs[1] <= costs[0]
+
+
+@pytest.mark.parametrize("level", LEVELS)
+@pytest.mark.parametrize("until", ["finished", "started"])
+async def test_one_enqueue_is_one_statement(steps, begin, sent, level, until):
+    """This holds for a new, held or stale key, and for a group."""
+    for state in STATES[:3]:
+        await steps.prepare([state], state, unique_until=until)
+    await steps.task.using(tx=(tx := await begin(level))).enqueue()
+    sent.clear()
+    refs = [await steps.enqueue(state, tx=tx, unique_until=until) for state in STATES[:3]]
+    await steps.task.using(tx=tx, group="g").enqueue()
+    assert ([ref.duplicate for ref in refs], len(sent)) == ([False, True, False], 4)
+
+
+@pytest.mark.parametrize("commits", [True, False])
+@pytest.mark.parametrize("state", ["absent", "stale", "dead"])
+async def test_an_enqueue_waits_for_its_rival(steps, begin, state, commits):
+    """The key has one job afterwards, however the transaction that took it ends."""
+    await steps.prepare([7], state)
+    rival, monitor = await begin(), await begin()
+    first = await steps.enqueue(tx=rival)
+    second = asyncio.create_task(steps.enqueue())
+    while not (await (await monitor.execute(BLOCKED)).fetchone())[0]:
+        assert not second.done()
+        await monitor.commit()
+    await (rival.commit() if commits else rival.rollback())
+    assert ((await second).id == first.id, len(await steps.queue.jobs())) == (commits, 1)
 
 
 @pytest.mark.parametrize("level", LEVELS)

@@ -149,7 +149,7 @@ class TestKeys(OnEveryEngine):
                     yield session
 
         monkeypatch.setattr(Records, "transaction", taken_once)
-        first, second = await task.enqueue(), await task.enqueue()
+        (first,), second = await app.enqueue_many([task.bind()]), await task.enqueue()
         assert (answers, first.duplicate, second.id) == ([], False, first.id)
 
 

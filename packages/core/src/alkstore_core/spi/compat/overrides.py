@@ -10,6 +10,8 @@ _BUILT_ON: Final = {
         *("insert_jobs", "put_records", "delete_record"),
     ),
     "insert_many": ("insert_jobs",),
+    "try_insert_unique": ("insert_jobs", "add_records", "swap_record", "lock_record"),
+    "try_insert_in_line": ("insert_jobs", "insert_many", "put_records", "signal"),
     "extend_many": ("extend",),
     "promote_to": ("promote",),
     "promote_many": ("promote",),

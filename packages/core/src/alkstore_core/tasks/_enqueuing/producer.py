@@ -12,7 +12,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
 from alkstore_core._state.timing import for_clock
-from alkstore_core._state.unique import reserve_key, take_keys
+from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
@@ -218,9 +218,14 @@ class NewJob:
         """Write the job in a transaction of its own."""
         try:
             if self._unique is self._group is None:
-                return await self.write(await records.writer())
+                return await self._write_in_steps(await records.writer())
+            # Do not wait twice for a write lock.
+            if not records.runtime.engine.single_writer and (
+                holder := await self._write_at_once(await records.writer())
+            ):
+                return holder
             async with records.transaction() as session:
-                return await self.write(session)
+                return await self._write_in_steps(session)
         except DatabaseError as error:
             if stores.may_need_tx(records.store):
                 error.add_note("Inside a transaction, enqueue with task.using(tx=...).")
@@ -228,6 +233,22 @@ class NewJob:
 
     async def write(self, session: Session) -> str:
         """Write the job in the session's transaction."""
+        return await self._write_at_once(session) or await self._write_in_steps(session)
+
+    async def _write_at_once(self, session: Session) -> str | None:
+        """Write a job that has either a unique key or a group in one call, if the engine can."""
+        if self._unique and not self._group:
+            key, wake = held_by(self._unique, self.ref), (Topic("queue", self._queue),)
+            lock = self._until_started
+            return await session.try_insert_unique(self._row(), key, lock=lock, wake=wake)
+        if self._group and not self._unique:
+            place = layout.place(self._group, self.ref, 0)._replace(key=layout.line(self._group))
+            watch, wake = layout.watch(self._group), (layout.WATCH_CHANNEL,)
+            if await session.try_insert_in_line(self._row(), place, watch, wake=wake):
+                return self.ref
+        return None
+
+    async def _write_in_steps(self, session: Session) -> str:
         if self._group is not None:
             return (await write_many(session, (self,)))[0]
         holder = self.ref

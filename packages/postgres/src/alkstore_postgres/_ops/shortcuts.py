@@ -1,0 +1,125 @@
+"""Enqueue one job with a unique key or a group in a single statement."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any
+
+from sqlalchemy import (
+    BigInteger,
+    Text,
+    bindparam,
+    case,
+    cast,
+    exists,
+    func,
+    insert,
+    literal_column,
+    select,
+    union_all,
+    update,
+)
+
+from alkstore_core.sql.dialect import FOREVER, NOW, upsert
+from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json
+from alkstore_core.sql.ops.waits import as_waiting
+from alkstore_core.sql.refs import has_ref
+from alkstore_core.sql.tables import READY, dead_jobs, jobs, records, waiting_jobs
+from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
+from alkstore_postgres._ops.expressions import materialized
+from alkstore_postgres._ops.latest_jobs import maybe_outdated
+from alkstore_postgres._ops.queues import SPEC_FIELDS, new_job
+
+if TYPE_CHECKING:
+    from sqlalchemy import Select, Table
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.spi import FollowUp, RecordWrite
+    from alkstore_core.sql.op import Op
+    from alkstore_postgres._notify.gate import Wake
+
+_c = records.c
+_TEXTS = ("key", "value", "version", "owner")
+_record: dict[str, Any] = {name: bindparam(f"record_{name}", type_=Text) for name in _TEXTS}
+_other = [bindparam(f"other_{name}", type_=Text) for name in _TEXTS]
+_timed = new_job({name: argument(name) for name in ("queue", "payload", *SPEC_FIELDS)})
+_at_once = {**_timed, "state": READY, "run_at": NOW}
+del _at_once["expires_at"]
+
+_key = {**_record, "expires_at": NOW + bindparam("record_ttl", type_=BigInteger)}
+_added = upsert(records).values(_key).on_conflict_do_nothing().returning(ONE).cte("added")
+# Read the table only if the key is taken; see `key_records.ADD_ONE`. An old snapshot can show two
+# records with the key, and the newer one has the higher ref.
+_taken = (~exists().select_from(_added), _c.key == _key["key"])
+_found = materialized(
+    select(_c.version).where(*_taken).order_by(_c.version.desc()).limit(ONE), "found"
+)
+
+
+def _count(table: Table, *conditions: ColumnElement[bool]) -> ColumnElement[int]:
+    named = has_ref(table, _found.c.version)
+    return select(func.count()).where(named, *conditions).correlate(_found).scalar_subquery()
+
+
+# A job commits with its key, so a job that the snapshot lacks has been deleted for good.
+_gone = select(_found).where(_count(jobs) + _count(dead_jobs) == ZERO).scalar_subquery()
+_replaced = (
+    update(records).where(*_taken, _c.version == _gone).values(_key).returning(ONE).cte("replaced")
+)
+_is_ours = exists().select_from(_added) | exists().select_from(_replaced)
+_is_live = _count(jobs, func.coalesce(jobs.c.expires_at, FOREVER) > NOW, ~maybe_outdated) > ZERO
+_live = select(_found).where(_is_live).scalar_subquery()
+_locked = select(_c.version).where(_c.key == _key["key"], _c.version == _live).with_for_update()
+
+
+@functools.cache
+def _unique(notify: Select[Any], *, lock: bool, timed: bool) -> Select[Any]:
+    values = _timed if timed else _at_once
+    row = select(*values.values()).where(_is_ours)
+    job = insert(jobs).from_select(list(values), row).returning(ONE).cte("job")
+    stored, holder = exists().select_from(job), _locked.scalar_subquery() if lock else _live
+    return select(
+        case((stored, _key["version"]), else_=holder), case((stored, notify.scalar_subquery()))
+    )
+
+
+# Named for the golden SQL file and the query plan tests.
+UNIQUE = _unique(TRY_NOTIFY_ALL, lock=False, timed=False)
+UNIQUE_LOCKING = _unique(NOTIFY_ALL, lock=True, timed=True)
+
+_wait = as_waiting(argument("delay"), bindparam("reason", type_=Text), argument("since"))
+_waiting = insert(waiting_jobs).values(_timed | _wait).returning(waiting_jobs.c.id).cte("job")
+_position = func.lpad(cast(_waiting.c.id, Text), literal_column("19"), literal_column("'0'"))
+_place = {**_record, "key": _record["key"].concat(_position)}
+IN_LINE = (
+    insert(records)
+    .from_select(_TEXTS, union_all(select(*_place.values()), select(*_other)))
+    .returning(NOTIFY_ALL.scalar_subquery())
+)
+
+
+def add_record_and_job(wake: Wake, job: FollowUp, key: RecordWrite, lock: bool) -> Op[str | None]:
+    """Implement `Session.try_insert_unique`."""
+    timed = (job.spec.delay, job.spec.run_at, job.spec.expires) != (None, None, None)
+    notify = NOTIFY_ALL if wake.defer is None else TRY_NOTIFY_ALL
+    result = yield _unique(notify, lock=lock, timed=timed), _given(wake, job, record=key)
+    holder: str | None
+    ((holder, xid),) = result.rows
+    if xid and wake.defer is not None:
+        wake.defer(xid, wake.channels)
+    return holder
+
+
+def insert_in_line(wake: Wake, job: FollowUp, place: RecordWrite, other: RecordWrite) -> Op[bool]:
+    """Implement `Session.try_insert_in_line`."""
+    given = _given(wake, job, record=place, other=other)
+    given["reason"], given["since"] = job.wait or (None, None)
+    yield IN_LINE, given
+    return True
+
+
+def _given(wake: Wake, job: FollowUp, **writes: RecordWrite) -> dict[str, Any]:
+    given = {name: getattr(job.spec, name) for name in SPEC_FIELDS}
+    for prefix, write in writes.items():
+        given |= {f"{prefix}_{name}": value for name, value in write._asdict().items()}
+    return {**given, "queue": job.queue, "payload": job.payload, "channels": as_json(wake.channels)}

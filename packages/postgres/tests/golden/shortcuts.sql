@@ -1,0 +1,87 @@
+-- NOTIFY_ALL
+SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels;
+
+-- TRY_NOTIFY_ALL
+SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_1;
+
+-- UNIQUE
+WITH added AS
+(INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) VALUES ($10::VARCHAR, $11::VARCHAR, $12::VARCHAR, ((SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $13::BIGINT), $14::VARCHAR) ON CONFLICT DO NOTHING RETURNING 1),
+found AS MATERIALIZED
+(SELECT alkstore.__alkstore_records.version AS version
+FROM alkstore.__alkstore_records
+WHERE NOT (EXISTS (SELECT *
+FROM added)) AND alkstore.__alkstore_records.key = $10::VARCHAR ORDER BY alkstore.__alkstore_records.version DESC
+ LIMIT 1),
+replaced AS
+(UPDATE alkstore.__alkstore_records SET key=$10::VARCHAR, value=$11::VARCHAR, version=$12::VARCHAR, expires_at=((SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $13::BIGINT), owner=$14::VARCHAR WHERE NOT (EXISTS (SELECT *
+FROM added)) AND alkstore.__alkstore_records.key = $10::VARCHAR AND alkstore.__alkstore_records.version = (SELECT found.version
+FROM found
+WHERE (SELECT count(*) AS count_1
+FROM alkstore.__alkstore_jobs
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || ''))) + (SELECT count(*) AS count_2
+FROM alkstore.__alkstore_dead_jobs
+WHERE (substr(alkstore.__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_dead_jobs.headers, 18, 32) = (found.version || ''))) = 0) RETURNING 1),
+job AS
+(INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, priority, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, state, run_at, created_at, attempts) SELECT $1::VARCHAR AS anon_2, $2::BYTEA AS anon_3, $3::VARCHAR AS anon_4, $4::BIGINT AS anon_5, $5::BIGINT AS anon_6, $6::BIGINT AS anon_7, $7::BIGINT AS anon_8, $8::BIGINT AS anon_9, 'ready', (SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_10, (SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon__1, 0
+WHERE (EXISTS (SELECT *
+FROM added)) OR (EXISTS (SELECT *
+FROM replaced)) RETURNING 1)
+ SELECT CASE WHEN (EXISTS (SELECT *
+FROM job)) THEN $12::VARCHAR ELSE (SELECT found.version
+FROM found
+WHERE (SELECT count(*) AS count_3
+FROM alkstore.__alkstore_jobs
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($9::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0) END AS anon_1, CASE WHEN (EXISTS (SELECT *
+FROM job)) THEN (SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_4
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($15::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_12) END AS anon_11;
+
+-- UNIQUE_LOCKING
+WITH added AS
+(INSERT INTO alkstore.__alkstore_records (key, value, version, expires_at, owner) VALUES ($13::VARCHAR, $14::VARCHAR, $15::VARCHAR, ((SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $16::BIGINT), $17::VARCHAR) ON CONFLICT DO NOTHING RETURNING 1),
+found AS MATERIALIZED
+(SELECT alkstore.__alkstore_records.version AS version
+FROM alkstore.__alkstore_records
+WHERE NOT (EXISTS (SELECT *
+FROM added)) AND alkstore.__alkstore_records.key = $13::VARCHAR ORDER BY alkstore.__alkstore_records.version DESC
+ LIMIT 1),
+replaced AS
+(UPDATE alkstore.__alkstore_records SET key=$13::VARCHAR, value=$14::VARCHAR, version=$15::VARCHAR, expires_at=((SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $16::BIGINT), owner=$17::VARCHAR WHERE NOT (EXISTS (SELECT *
+FROM added)) AND alkstore.__alkstore_records.key = $13::VARCHAR AND alkstore.__alkstore_records.version = (SELECT found.version
+FROM found
+WHERE (SELECT count(*) AS count_1
+FROM alkstore.__alkstore_jobs
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || ''))) + (SELECT count(*) AS count_2
+FROM alkstore.__alkstore_dead_jobs
+WHERE (substr(alkstore.__alkstore_dead_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_dead_jobs.headers, 18, 32) = (found.version || ''))) = 0) RETURNING 1),
+job AS
+(INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, priority, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, state, run_at, created_at, expires_at, attempts) SELECT $1::VARCHAR AS anon_2, $2::BYTEA AS anon_3, $3::VARCHAR AS anon_4, $4::BIGINT AS anon_5, $5::BIGINT AS anon_6, $6::BIGINT AS anon_7, $7::BIGINT AS anon_8, $8::BIGINT AS anon_9, CASE WHEN ($9::BIGINT > 0) THEN 'delayed' WHEN ($10::BIGINT > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 'delayed' ELSE 'ready' END AS anon_10, coalesce(CASE WHEN ($9::BIGINT > 9223372036854775807 - (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $9::BIGINT END, $10::BIGINT, (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS coalesce_1, (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS anon_11, CASE WHEN ($12::BIGINT > 9223372036854775807 - (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $12::BIGINT END AS anon_12, 0
+WHERE (EXISTS (SELECT *
+FROM added)) OR (EXISTS (SELECT *
+FROM replaced)) RETURNING 1)
+ SELECT CASE WHEN (EXISTS (SELECT *
+FROM job)) THEN $15::VARCHAR ELSE (SELECT alkstore.__alkstore_records.version
+FROM alkstore.__alkstore_records
+WHERE alkstore.__alkstore_records.key = $13::VARCHAR AND alkstore.__alkstore_records.version = (SELECT found.version
+FROM found
+WHERE (SELECT count(*) AS count_3
+FROM alkstore.__alkstore_jobs
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = (found.version || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND NOT (current_setting('transaction_isolation') IN ('repeatable read', 'serializable') AND (xmax <> '0' AND xmax <> xmin))) > 0) FOR UPDATE) END AS anon_1, CASE WHEN (EXISTS (SELECT *
+FROM job)) THEN (SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_4
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($18::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) END AS anon_13;
+
+-- IN_LINE
+WITH clock AS MATERIALIZED
+(SELECT (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS time),
+job AS
+(INSERT INTO alkstore.__alkstore_jobs (queue, payload, headers, state, priority, run_at, created_at, expires_at, attempts, max_attempts, visibility_timeout_s, backoff_base_s, dead_letter_retention_s, wait_reason, wait_since, wait_until) VALUES ($6::VARCHAR, $7::BYTEA, $8::VARCHAR, 'delayed', $9::BIGINT, CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
+FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
+FROM clock)) + $10::BIGINT END, (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), CASE WHEN ($12::BIGINT > 9223372036854775807 - (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($11::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $12::BIGINT END, 0, $13::BIGINT, $14::BIGINT, $15::BIGINT, $16::BIGINT, $17::VARCHAR, coalesce($18::BIGINT, ((SELECT clock.time
+FROM clock))), CASE WHEN ($10::BIGINT > 9223372036854775807 - ((SELECT clock.time
+FROM clock))) THEN 9223372036854775807 ELSE ((SELECT clock.time
+FROM clock)) + $10::BIGINT END) RETURNING alkstore.__alkstore_jobs.id)
+ INSERT INTO alkstore.__alkstore_records (key, value, version, owner) SELECT $2::VARCHAR || lpad(CAST(job.id AS TEXT), 19, '0') AS anon_2, $3::VARCHAR AS anon_3, $4::VARCHAR AS anon_4, $5::VARCHAR AS anon_5
+FROM job UNION ALL SELECT $19::VARCHAR AS anon_6, $20::VARCHAR AS anon_7, $21::VARCHAR AS anon_8, $22::VARCHAR AS anon_9 RETURNING (SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) AS anon_1;
