@@ -4,8 +4,10 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import partial
+from itertools import cycle
 from threading import Thread
 from typing import Any
+from uuid import uuid4
 
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import App, current_job
@@ -15,6 +17,9 @@ from benchmarks.databases import sqlite_path
 from benchmarks.harness import QUEUE
 from benchmarks.peers.adapters import SLOTS, STEPS, TASK_SLOTS, Client, Tasks, Workflows, blocking
 from benchmarks.workers import running
+
+JOB_OPTIONS = ("unique_key", "lock", "group")
+LIMITS: dict[str, Any] = {"rate_limit": "100000/s", "global_concurrency": 1000}
 
 
 @asynccontextmanager
@@ -38,10 +43,28 @@ async def connect(
             )
 
 
-def tasks(url: str, names: list[str], function: Callable[..., None], **_: Any) -> Tasks:
-    """Declare the tasks on an App with default settings."""
-    app = App(url, concurrency=TASK_SLOTS)
-    calls = [app.task(function, name=name).enqueue_sync for name in names]
+def _enqueue_with(task: Any, option: str, **arguments: Any) -> object:
+    return task.using(**{option: uuid4().hex}).enqueue_sync(**arguments)
+
+
+def tasks(
+    url: str, names: list[str], function: Callable[..., None], *, option_every: int = 0, **_: Any
+) -> Tasks:
+    """Declare the tasks on an App with default settings.
+
+    With `option_every`, finished jobs are kept, and one task in that many has an option that never
+    makes a job wait. This needs release 0.4.
+    """
+    settings: dict[str, Any] = {"keep_finished": "7d"} if option_every else {}
+    app = App(url, concurrency=TASK_SLOTS, **settings)
+    options = cycle([*JOB_OPTIONS, *LIMITS])
+    calls: list[Callable[..., object]] = []
+    for number, name in enumerate(names):
+        option = next(options) if option_every and number % option_every == 0 else ""
+        limit = {option: LIMITS[option]} if option in LIMITS else {}
+        task = app.task(function, name=name, **limit)
+        per_job = option in JOB_OPTIONS
+        calls.append(partial(_enqueue_with, task, option) if per_job else task.enqueue_sync)
     return Tasks(calls, lambda: asyncio.run(app.run()))
 
 
