@@ -210,7 +210,10 @@ class Limiter:
             await self._changed.wait()
             while self._final_counts() or not self._free():
                 if self._spare:
+                    used = dict(self._used)
                     await asyncio.sleep(SPARE_S)
+                    if used != self._used and self._free_ahead() > 0:
+                        continue  # Jobs keep starting, and the next reservation confirms this one.
                 async with retrier:
                     until, timeout = await self._refresh()
                     self._allow(self._free(), self._free_ahead())

@@ -64,6 +64,7 @@ class Prefetch:
         """Whether the last claim suggests that there are more jobs than free slots."""
         self._rate = self._counted_at = self._claim_seconds = 0.0
         self._counted = 0
+        self._dry_until = 0.0
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
         """The most free slots to keep for a claim. The others go on starting held jobs."""
@@ -95,8 +96,8 @@ class Prefetch:
         if not depth:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
-        enough = depth * 3 // 4 if self.slots_to_keep else depth // 2
-        has_enough = held and sum(map(len, self.shards)) > enough
+        enough = max(depth * (0.75 if self.slots_to_keep else 0.5), 2 * rate * self._claim_seconds)
+        has_enough = held and sum(map(len, self.shards)) > min(enough, depth)
         if not depth or has_enough or held.bytes >= self._slots.claim_bytes / 2:
             return 0
         left = max(len(held) - int(rate * self._claim_seconds), 0)
@@ -179,6 +180,12 @@ class Prefetch:
         self.slots_to_keep = keep if misses or is_short else 0
         self.count(len(runs), len(misses))
         self._measure_rate()
+        self._dry_until = 0.0
+
+    def ran_dry(self) -> None:
+        """Leave the wait for the next claim out of the rate, or claims would stay too small."""
+        self._measure_rate()
+        self._dry_until = self._counted_at + HOLD_S
 
     def count(self, jobs: int, misses: int) -> None:
         """Update the share of misses."""
@@ -193,7 +200,7 @@ class Prefetch:
         """Update and return the jobs that end per second, averaged over about `QUICK_S`."""
         now, ended = asyncio.get_running_loop().time(), self._slots.ended
         if (elapsed := now - self._counted_at) > 0:
-            weight = -math.expm1(-elapsed / QUICK_S)
+            weight = 0 if now < self._dry_until else -math.expm1(-elapsed / QUICK_S)
             self._rate += ((ended - self._counted) / elapsed - self._rate) * weight
             self._counted, self._counted_at = ended, now
         return self._rate
