@@ -39,24 +39,30 @@ async def store(postgres_url, clock, monkeypatch):
         yield store
 
 
+@pytest.fixture
+def used(store, monkeypatch):
+    """How often each statement was sent."""
+    compiler, used = type(store._runtime.engine._compiler), Counter()
+    compiled = compiler._compiled
+
+    def counting(self, statement):
+        used[statement] += 1
+        return compiled(self, statement)
+
+    monkeypatch.setattr(compiler, "_compiled", counting)
+    return used
+
+
 async def claim(store, shares):
     """Return the ids of the jobs of one claim."""
     return [job.id for job in (await store._runtime.session().claim_many(shares, "w")).jobs]
 
 
 @shapes
-async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, shares, monkeypatch):
+async def test_a_burst_is_promoted_in_steps_and_sorted_once(store, sql, clock, shares, used):
     """No claim updates more than two steps' worth, and only the first reads all due jobs."""
     ids = await store.queue("a").enqueue_many([1] * 120, EnqueueOpts(delay=1))
     await clock.advance(1)
-    compiler, used = store._runtime.engine._compiler, Counter()
-    compiled = type(compiler)._compiled
-
-    def counting(self, statement):
-        used[statement] += 1
-        return compiled(self, statement)
-
-    monkeypatch.setattr(type(compiler), "_compiled", counting)
     found = []
     while len(found) < 90:
         found += await claim(store, shares)
@@ -109,3 +115,56 @@ async def test_a_claim_that_waited_for_a_promotion_takes_the_best(store, sql, cl
         waiting = group.create_task(claim(store, [Share({"a": 1}, 1)]))
         await until(lambda: sql.fetchval(blocked))
     assert waiting.result() == urgent[:1]
+
+
+async def spread(store, queues, count):
+    """Enqueue jobs due in a second in random queues. Return their ids and shares for 30 jobs."""
+    rng, names = random.Random(1), [f'q"{n}' for n in range(queues)]
+    async with store.begin_tx() as tx:
+        opts = EnqueueOpts(delay=1)
+        ids = [await tx.enqueue_tx(rng.choice(names), 1, opts) for _ in range(count)]
+        await tx.commit()
+    return ids, [Share(dict.fromkeys(names, 30), 30)]
+
+
+async def test_many_queues_are_promoted_together(store, clock, used):
+    """A claim from 100 queues takes three statements if jobs have come due, and otherwise one."""
+    ids, shares = await spread(store, 100, 100)
+    await clock.advance(1)
+    for start in range(0, 100, 30):
+        used.clear()
+        assert await claim(store, shares) == ids[start : start + 30]
+        assert used.total() == (1 if start else 3)
+
+
+async def test_a_burst_among_many_queues_keeps_the_order(store, sql, clock, monkeypatch):
+    """Neither a burst, a locked job nor the limit on queues per statement hides a better job."""
+    monkeypatch.setattr(promotion, "MOST_QUEUES", 3)
+    (held, *ids), shares = await spread(store, 8, 30)
+    await store.queue('q"1').enqueue_many([1] * 200, EnqueueOpts(delay=1))
+    urgent = await store.queue('q"1').enqueue(1, EnqueueOpts(delay=2, priority=1))
+    await clock.advance(2)
+    async with sql.transaction():
+        await sql.execute(f"SELECT FROM {JOBS} WHERE id = $1 FOR UPDATE", held)
+        assert await claim(store, shares) == [urgent, *ids]
+
+
+@pytest.mark.parametrize("promotes", [True, False])
+async def test_a_claim_holds_no_queue_while_it_waits_for_one(store, sql, clock, used, promotes):
+    """It waits once for a promotion of many queues, and misses none of their jobs."""
+    ids, shares = await spread(store, 20, 30)
+    await clock.advance(1)
+    names = list(shares[0].queues)
+    key = f"hashtextextended(unnest($1::text[]), {promotion._seed})"
+    blocked = "SELECT count(*) FROM pg_locks WHERE pg_backend_pid() = ANY(pg_blocking_pids(pid))"
+    used.clear()
+    async with asyncio.TaskGroup() as group, sql.transaction():
+        await sql.execute(f"SELECT pg_advisory_xact_lock({key})", names[10:])
+        if promotes:
+            await sql.execute(f"UPDATE {JOBS} SET state='ready' WHERE queue = ANY($1)", names[10:])
+        waiting = group.create_task(claim(store, shares))
+        await until(lambda: sql.fetchval(blocked))
+        locks = await sql.fetch(f"SELECT pg_try_advisory_xact_lock({key})", names)
+        assert all(is_free for (is_free,) in locks)
+    assert waiting.result() == ids
+    assert (used[promotion.PROMOTE_FEW], used[promotion.PROMOTE]) == (2, 1)

@@ -69,7 +69,7 @@ PLANS = {
     "trim": (streams.TRIM, {STREAM, BY_OFFSET}),
 }
 PLANS |= {
-    "probe many": (share_statements.PROBE, {DELAYED, PROCESSING, EXPIRY}),
+    "promote few": (promotion.PROMOTE_FEW, {DELAYED, BY_ID}),
     "claim each": (share_statements.CLAIM_EACH, PLANS["claim"][1]),
     "claim merged": (share_statements.CLAIM_MERGED, PLANS["claim"][1]),
     "claim each resumed": (share_statements.CLAIM_EACH_RESUMED, PLANS["claim behind"][1]),
@@ -218,7 +218,7 @@ async def test_indexes(planned):
                 wrong.append(f"{name}:\n{plan}")
             # Above this cost, a connection with default settings compiles each execution with JIT.
             cost = float(re.search(r"cost=[\d.]+?\.\.([\d.]+)", plan)[1])
-            if name.startswith(("claim each", "claim merged")) and cost > 100_000:
+            if name.startswith(("claim each", "claim merged", "promote few")) and cost > 100_000:
                 wrong.append(f"{name} costs too much:\n{plan}")
     assert not wrong, "\n\n".join(wrong)
 

@@ -19,7 +19,7 @@ from alkstore_core.sql.rows import claimed_from_row
 from alkstore_postgres._ops import claims
 from alkstore_postgres._ops import share_statements as statements
 from alkstore_postgres._ops.claim_cursor import NEVER, ClaimCursor, ClaimCursors
-from alkstore_postgres._ops.promotion import promote
+from alkstore_postgres._ops.promotion import promote_each
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -50,8 +50,10 @@ class Report(NamedTuple):
     Queues are identified by their position in the request, from 1. An empty list is `None`.
     """
 
-    clear: bool
-    """False if nothing was claimed because due jobs or expiries must be handled first."""
+    blocked: list[tuple[int, bool, bool, bool]] | None
+    """For each queue to prepare first: its number, and whether it has due jobs, expired claims and
+    expired jobs. If there is such a queue, nothing was claimed.
+    """
 
     empty: list[int] | None
     held: list[int] | None
@@ -142,15 +144,14 @@ def claim_many(cursors: Cursors | None, progress: Progress, worker_id: str) -> O
             progress.jobs = [job for job in progress.jobs if not claims.is_spent(job)]
         if progress.bytes_left() <= 0 or not (wanted := progress.remaining()):
             return
-        if not (yield from _claim(cursors, progress, wanted, worker_id, check=check)):
-            limits = {queue: limit for queue, limit, _, _ in wanted}
-            blocked = (yield statements.PROBE, {"each_queue": _text_array(limits)}).rows
-            frontiers = {} if cursors is None else cursors.frontiers
-            for queue, due, lapses, expiries in blocked:
-                yield from claims.prepare(queue, max(CHUNK, progress.limit), lapses, expiries)
-                if due:
-                    most = progress.limit if limits[queue] == CHUNK else limits[queue]
-                    yield from promote(frontiers, queue, most, len(blocked))
+        blocked = yield from _claim(cursors, progress, wanted, worker_id, check=check)
+        limits = {}
+        for n, due, lapses, expiries in blocked:
+            queue, most, _, _ = wanted[n - 1]
+            yield from claims.prepare(queue, max(CHUNK, progress.limit), lapses, expiries)
+            if due:
+                limits[queue] = progress.limit if most == CHUNK else most
+        yield from promote_each({} if cursors is None else cursors.frontiers, limits)
         check = False
 
 
@@ -161,11 +162,10 @@ def _claim(
     worker_id: str,
     *,
     check: bool,
-) -> Op[bool]:
+) -> Op[list[tuple[int, bool, bool, bool]]]:
     """Run one claim statement and update `progress`.
 
-    With `check`, claim nothing and return false if a queue has due jobs, expired jobs or expired
-    claims to handle first.
+    With `check`, claim nothing and return `Report.blocked` if a queue must be prepared first.
     """
     queues, limits, shares, rooms = zip(*wanted, strict=True)
     fronts = {} if cursors is None else cursors.of(queues)
@@ -197,8 +197,8 @@ def _claim(
     jobs = [claimed_from_row(row[:-1], row[-1], worker_id) for row in rows if row[0] is not None]
     progress.jobs += jobs
     report = Report(*json.loads(next(row[-1] for row in rows if row[0] is None)))
-    if not report.clear:
-        return False
+    if report.blocked:
+        return report.blocked
     if cursors is not None:
         checked = jobs[0].claimed_at if check and jobs else None
         fresh = ClaimCursor(0, 0, 0, 0, now := time.monotonic(), scan_seconds=now - start)
@@ -223,7 +223,7 @@ def _claim(
             progress.empty.add(queue)
         elif count < quota and floor is not None:
             progress.contended[queue] = floor
-    return True
+    return []
 
 
 def _new_places(

@@ -17,14 +17,14 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sqlalchemy import BigInteger, func, literal_column, or_, select, tuple_, union_all, update
 
-from alkstore_core.sql.dialect import FOREVER, NOW, unindexed
-from alkstore_core.sql.expressions import ONE, ZERO, argument, claim_order, of_queue, up_to
+from alkstore_core.sql.dialect import FOREVER, NOW, Elements, unindexed
+from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, claim_order, of_queue, up_to
 from alkstore_core.sql.ops.claims import CHUNK
 from alkstore_core.sql.tables import DELAYED, READY, jobs
 from alkstore_postgres._ops.expressions import among, in_index_order, locked, materialized
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from sqlalchemy import CTE, Select
     from sqlalchemy.sql.elements import ColumnElement
@@ -40,6 +40,12 @@ RESERVE: Final = 4
 The next batch is made ready when 1/`RESERVE` of those jobs are left, so that concurrent claims do
 not run out of jobs.
 """
+
+FEW: Final = 50
+"""Queues with fewer due jobs than this are promoted together, in one statement."""
+
+MOST_QUEUES: Final = 100
+"""The most queues in that statement. Each takes a place in the server's shared lock table."""
 
 LIFE_SECONDS: Final = 5.0
 """Seconds for which a saved `Frontier` is used, before all due jobs are read again."""
@@ -119,6 +125,29 @@ PROMOTE_TIED = _promote(
 )
 
 
+def _promote_few() -> Select[Any]:
+    """Build a statement that makes all due jobs ready in those `queues` that have few of them.
+
+    It returns each such queue and whether it got the queue's lock. It holds many locks, so to rule
+    out deadlocks it waits for none.
+    """
+    queues, most = Elements("queues"), literal_column(str(FEW), BigInteger)
+    first = select(jobs.c.id).where(jobs.c.queue == queues.text, jobs.c.state == DELAYED, *_due)
+    first = first.order_by(jobs.c.run_at).limit(most).offset(ZERO).correlate(queues.table)
+    ids = func.array(first.scalar_subquery()).label("ids")
+    due = materialized(select(queues.text.label("queue"), ids), "due").c
+    is_ours = func.pg_try_advisory_xact_lock(func.hashtextextended(due.queue, _seed))
+    tried = select(*due, is_ours.label("is_ours")).where(func.cardinality(due.ids) < most)
+    few = materialized(tried, "few").c
+    chosen = among(jobs.c.id, select(func.unnest(few.ids)).where(few.is_ours))
+    held = locked(jobs, chosen, unindexed(jobs.c.state) == DELAYED, *_due, skip=True)
+    promoted = update(jobs).where(among(jobs.c.id, held)).values(state=READY).cte("promoted")
+    return select(few.queue, few.is_ours).add_cte(promoted)
+
+
+PROMOTE_FEW = _promote_few()
+
+
 def _ready(*range_: ColumnElement[bool]) -> Select[Any]:
     found = select(jobs.c.id).where(of_queue, jobs.c.state == READY, unexpired, *range_)
     return select(up_to("limit", in_index_order(found.order_by(*claim_order), jobs)).subquery())
@@ -147,6 +176,22 @@ CHECK_FRONTIER = select(
         _is_due(jobs.c.run_at > _run_at, jobs.c.priority > _priority),
     ).label("overtaken"),
 )
+
+
+def promote_each(frontiers: dict[str, Frontier], limits: Mapping[str, int]) -> Op[None]:
+    """Do what `promote` does for each queue and its limit, usually in one statement."""
+    together = [queue for queue in limits if queue not in frontiers]
+    alone = [queue for queue in limits if queue in frontiers]
+    while len(together) > 1:
+        batch, together = together[:MOST_QUEUES], together[MOST_QUEUES:]
+        few = {row[0]: row[1] for row in (yield PROMOTE_FEW, {"queues": as_json(batch)}).rows}
+        alone += [queue for queue in batch if queue not in few]
+        if busy := [queue for queue, is_ours in few.items() if not is_ours]:
+            # Wait for the claim that holds the first lock. It probably holds the others too.
+            yield from promote(frontiers, busy[0], limits[busy[0]], len(limits))
+            together += busy[1:]
+    for queue in together + alone:
+        yield from promote(frontiers, queue, limits[queue], len(limits))
 
 
 def promote(frontiers: dict[str, Frontier], queue: str, limit: int, queues: int = 1) -> Op[None]:

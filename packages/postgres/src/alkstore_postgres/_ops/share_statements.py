@@ -222,11 +222,9 @@ def _probe(*, resumed: bool) -> Select[Any]:
     given = (_rows("queue", "checked") if resumed else _rows("queue")).subquery("given")
     found = obstacles(_job, given.c.queue, given.c.checked if resumed else None)
     due, lapsed, *expired = (job.is_not(None) for job in found)
-    flags = select(given.c.queue, due, lapsed, or_(*expired)).select_from(given)
-    return flags.where(or_(due, lapsed, *expired))
-
-
-PROBE = _probe(resumed=False)
+    flags = select(given.c.n, due.label("due"), lapsed.label("lapsed"), or_(*expired).label("old"))
+    each = materialized(flags, "flags").c
+    return select(*each).where(bindparam("check", type_=Boolean), each.due | each.lapsed | each.old)
 
 
 def _claim(*, merged: bool, resumed: bool) -> CompoundSelect[Any]:
@@ -236,9 +234,9 @@ def _claim(*, merged: bool, resumed: bool) -> CompoundSelect[Any]:
     `resumed`, the scans start at saved positions. The statement returns one row per claimed job,
     ending with the job's queue, and one extra row that holds only a `claim_shares.Report` as JSON.
     """
-    blocked = and_(bindparam("check", type_=Boolean), _probe(resumed=resumed).exists())
-    checked = materialized(select(not_(blocked).label("clear")), "checked")
-    clear = select(checked.c["clear"]).scalar_subquery()
+    checked = materialized(select(_json(_probe(resumed=resumed)).label("blocked")), "checked")
+    blocked = select(checked.c.blocked).scalar_subquery()
+    clear = blocked.is_(None)
 
     wanted = _wanted(resumed=resumed).subquery("wanted")
     each = wanted.c
@@ -271,7 +269,7 @@ def _claim(*, merged: bool, resumed: bool) -> CompoundSelect[Any]:
 
     started = heads.c.id.is_not(None)
     report = func.json_build_array(
-        clear,
+        blocked,
         select(func.json_agg(heads.c.n)).where(not_(started)).scalar_subquery(),
         select(func.json_agg(held.n)).scalar_subquery(),
         counts,
