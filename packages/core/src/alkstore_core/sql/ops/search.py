@@ -128,8 +128,9 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
     # Unlike `convert_from`, `encode` cannot fail, and it leaves ASCII letters as they are.
     payload = by_dialect(func.encode(c.payload, _literal("escape")), sqlite=cast(c.payload, Text))
     key = c.id if by_id else c.id + ZERO
+    # SQLite tests in this order, and the times are the cheapest way to reject a row.
     found = select(*(c[column.name] for column in jobs.c), died_at).where(
-        *(*conditions, key < _before_id, wanted, latest, c.created_at < argument("until")),
+        *(c.created_at < argument("until"), latest, *conditions, key < _before_id, wanted),
         _has_needles(payload, c.headers, c.last_error),
     )
     return select(
