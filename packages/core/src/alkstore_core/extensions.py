@@ -6,7 +6,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 from urllib.parse import quote, unquote
 
 from attrs import frozen
@@ -19,18 +19,29 @@ from alkstore_core.integers import check_duration
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi import Topic
 from alkstore_core.store import Store
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_name
 from alkstore_core.wakes import WakeReceiver
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Iterable
+    from collections.abc import AsyncGenerator, AsyncIterator, Iterable
     from datetime import timedelta
 
     from alkstore_core._store.tx_methods import TxOps
     from alkstore_core.spi import RecordWrite, Session, StoredRecord
     from alkstore_core.values import Job
 
-__all__ = ["Deaths", "Entry", "KeyValues", "prune_expired", "purge_pending", "stream_wakes"]
+__all__ = [
+    "Deaths",
+    "Entry",
+    "KeyValues",
+    "paced",
+    "prune_expired",
+    "purge_pending",
+    "stream_wakes",
+]
+
+_T = TypeVar("_T")
 
 _MAX_KEY: Final = 1024
 
@@ -152,6 +163,7 @@ class Deaths:
         self._queue = check_name("queue", queue)
         self._horizons = Horizons()
 
+    @commits_in_steps
     async def unreported(self) -> list[Job]:
         """Return some or all of the unreported dead jobs. Their payloads may be empty."""
         records, queues = self._records, (self._queue,)
@@ -177,6 +189,15 @@ def _marker(job: Job) -> RecordWrite:
     return marker("", job.id, job.created_at)
 
 
+def paced(store: Store, items: Iterable[_T]) -> AsyncIterator[_T]:
+    """Yield the items of a loop that writes. On SQLite, a long loop pauses for other writers.
+
+    Use it outside transactions.
+    """
+    return Records(store).paced(items)
+
+
+@commits_in_steps
 async def purge_pending(store: Store, queue: str) -> int:
     """Delete a queue's ready and delayed jobs, in batches, and return how many."""
     source, records, count, after = store.queue(queue), Records(store), 0, 0
@@ -185,8 +206,10 @@ async def purge_pending(store: Store, queue: str) -> int:
         count += (deleted := await purge(queue, CHUNK))
         if deleted < CHUNK:
             break
+    pacer = records.runtime.pacer()
     while jobs := await source.jobs("pending", PAGE, after):
-        count += sum(await asyncio.gather(*(source.cancel(job.id) for job in jobs)))
+        async with pacer:
+            count += sum(await asyncio.gather(*(source.cancel(job.id) for job in jobs)))
         after = jobs[-1].id
     return count
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._store.records import PAGE, new_id, record
+from alkstore_core._store.records import new_id, record
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
@@ -56,8 +56,8 @@ class Notices(NamedTuple):
         versions = [
             (each.key, each.version) for each in self.readings[: -1 if keep_latest else None]
         ]
-        for start in range(0, len(versions), PAGE):
-            await (await records.writer()).discard_records(versions[start : start + PAGE])
+        async for batch in records.batches(versions):
+            await (await records.writer()).discard_records(batch)
 
 
 def _time(reading: StoredRecord) -> int:

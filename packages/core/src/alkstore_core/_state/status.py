@@ -13,6 +13,7 @@ from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
 from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
 from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
+from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
@@ -230,8 +231,11 @@ async def cancel(
     """
     deleted = await _cancel(records, job, ttl, keep)
     parents = [ref_of(job)] if deleted else []
+    pacer = records.runtime.pacer()
     while parents:
-        parents = await cancel_children(records, parents)
+        with after_commits():
+            async with pacer:
+                parents = await cancel_children(records, parents)
     return deleted is not None
 
 

@@ -161,8 +161,7 @@ async def end_waits(records: Records, waiting: Sequence[tuple[Job, Wait]]) -> se
     The caller must try those again: nothing is announced if that transaction rolls back.
     """
     busy: set[str] = set()
-    for start in range(0, len(waiting), PAGE):
-        some = waiting[start : start + PAGE]
+    async for some in records.batches(waiting, PAGE):
         ends = [
             WaitEnd(job.queue, job.id, job.run_at, since if reason in PLACEHOLDERS else None)
             for job, (reason, since, _) in some

@@ -110,6 +110,14 @@ class Records:
                 SHORT_TRANSACTION.reset(token)
             yield await stack.enter_async_context(tx._use_session())  # noqa: SLF001
 
+    def paced(self, items: Iterable[T]) -> AsyncIterator[T]:
+        """Yield the items of a loop that writes, with pauses for other writers if it runs long."""
+        return self.runtime.pacer().each(items)
+
+    def batches(self, items: Sequence[T], size: int = PAGE) -> AsyncIterator[Sequence[T]]:
+        """Like `paced`, but yield up to `size` items at a time."""
+        return self.paced(items[start : start + size] for start in range(0, len(items), size))
+
     async def are_supported(self) -> bool:
         """Return whether the engine and its schema can store records."""
         return await supports_records(self.reader())

@@ -185,7 +185,7 @@ class _Runner:
             (s.next_fire_at - now for s in schedules if s.next_fire_at > now), default=RENEW_S
         )
         pause = min(pause, RENEW_S)
-        for start in range(0, len(due), GROUP):
+        async for start in self._runtime.pacer().each(range(0, len(due), GROUP)):
             if self._renewal_due():
                 return 0
             pause = min(pause, await self._fire_group(due[start : start + GROUP], now))

@@ -19,8 +19,10 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import Cursor, Search
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import outbox_behind
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
@@ -127,6 +129,7 @@ class Plan:
             max((each.ended_at for each in self._targets), default=0),
         )
 
+    @commits_in_steps
     async def apply(self) -> BulkResult:
         """Act on each job, committing in small batches."""
         # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
@@ -136,13 +139,13 @@ class Plan:
         try:
             if self._action == "rerun":
                 reruns = await Reruns.read(records)
-                for batch in _batches([each.ref for each in targets]):
+                async for batch in records.batches([each.ref for each in targets], BATCH):
                     done += await reruns.many(batch)
             elif self._action == "delete":
-                for some in _batches(targets):
+                async for some in records.batches(targets, BATCH):
                     done += await _erase(records, some)
             else:
-                for target in targets:
+                async for target in records.paced(targets):
                     done += await self._change(records, target)
         except BaseException as error:
             error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
@@ -193,10 +196,13 @@ async def _descendants(records: Records, parents: dict[str, str | None]) -> list
 async def _erase(records: Records, targets: Sequence[_Target]) -> int:
     """Delete kept jobs, and first their errors, results and saved values."""
     session, prefixes = await records.writer(), list(chain(*map(_prefixes, targets)))
+    pacer = records.runtime.pacer()
     for prefix, first in zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True):
         after = ""
         while first and (page := await session.scan_previews(prefix, after, PAGE, 1)):
-            await session.discard_records([(each.record.key, each.record.version) for each in page])
+            sized = [((stored.key, stored.version), size or 0) for stored, size in page]
+            async for batch in pacer.each(in_batches(sized, RECORD_BATCH_BYTES)):
+                await session.discard_records(batch)
             after = page[-1].record.key
     return await session.forget_finished([each.ref for each in targets])
 

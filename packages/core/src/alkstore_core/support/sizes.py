@@ -9,6 +9,9 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
+BATCH_BYTES: Final = 16 * 1024 * 1024
+"""Payload bytes that one transaction deletes or moves, unless a single row is larger."""
+
 RECORD_BATCH_BYTES: Final = 4 * 1024 * 1024
 """The maximum bytes of records per read or delete statement, unless a single record is larger."""
 

@@ -152,7 +152,7 @@ async def _redrive(
 async def _redriven_in(
     store: Store, jobs: Selection, numbers: Sequence[int]
 ) -> AsyncGenerator[tuple[int, int | None]]:
-    for number in numbers:
+    async for number in Records(store).paced(numbers):
         if job := await jobs.get_job(number):
             await _mention_dead_ends(store, [job])
         yield number, await jobs.redrive(number)
@@ -186,10 +186,10 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
     Stop on reaching an id that this call created. Otherwise a redriven job that dies again at once
     would be redriven forever.
     """
-    last, end = 0, None
+    last, end, pacer = 0, None, Records(store).runtime.pacer()
     while page := await source.dead_jobs(_PAGE, last):
         await _mention_dead_ends(store, [job for job in page if end is None or job.id < end])
-        for job in page:
+        async for job in pacer.each(page):
             if end is not None and job.id >= end:
                 return
             new = await source.redrive(job.id)

@@ -14,6 +14,7 @@ from alkstore_core import (
     QueueOpts,
 )
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli._open_store import opened, run
@@ -192,7 +193,8 @@ async def _enqueue(
                 else _into_queue(store, await destination(store, name), opts, queue_options)
             )
             rest = iter(payloads)
-            while chunk := [*itertools.islice(rest, batch)]:
+            chunks = iter(lambda: [*itertools.islice(rest, batch)], [])
+            async for chunk in Records(store).paced(chunks):
                 tally.begin([line for line, _ in chunk])
                 try:
                     ids = await put([payload for _, payload in chunk])

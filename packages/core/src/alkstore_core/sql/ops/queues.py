@@ -30,7 +30,7 @@ from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from sqlalchemy import Delete
+    from sqlalchemy import Delete, Select
     from sqlalchemy.sql.elements import ColumnElement
 
     from alkstore_core.jobspec import JobSpec
@@ -121,9 +121,15 @@ RELEASE = RELEASE_UNSEEN.where(unlapsed)
 DELETE_JOB = delete(jobs).where(jobs.c.id == argument("id"), of_queue)
 
 
+def plain_ids(state: ColumnElement[str]) -> Select[int]:
+    """Select up to `limit` jobs that are in this state and have no headers."""
+    return up_to("limit", job_ids(of_queue, jobs.c.state == state, jobs.c.headers.is_(None)))
+
+
 def _purge(state: ColumnElement[str]) -> Delete:
-    chosen = up_to("limit", job_ids(of_queue, jobs.c.state == state, jobs.c.headers.is_(None)))
-    return delete(jobs).where(in_rows(jobs.c.id, chosen.with_for_update(skip_locked=True)))
+    return delete(jobs).where(
+        in_rows(jobs.c.id, plain_ids(state).with_for_update(skip_locked=True))
+    )
 
 
 PURGE_READY = _purge(READY)

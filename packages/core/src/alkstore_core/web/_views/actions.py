@@ -58,7 +58,7 @@ class Actions:
         jobs = await source.select(self._store)
         fresh: list[int] = []
         gone = futile = 0
-        for job_id in ids:
+        async for job_id in Records(self._store).paced(ids):
             try:
                 futile += len(
                     await read_dead_ends(Records(self._store), [await jobs.get_job(job_id)])
@@ -139,8 +139,11 @@ def _chosen(fields: Form) -> list[int]:
 
 
 def _so_far(fresh: list[int], gone: int, job_id: int, error: AlkstoreError) -> str:
+    fate = "Whether that job was redriven is unknown"
+    if getattr(error, "not_written", False):
+        fate = "That job was not redriven"
     return (
         f"{len(fresh)} redriven and {gone} already gone when the database failed at job {job_id}: "
-        f"{error}. Whether that job was redriven is unknown; those after it were not. "
+        f"{error}. {fate}; those after it were not. "
         "Reload the list to see what is left."
     )

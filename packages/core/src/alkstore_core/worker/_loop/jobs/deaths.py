@@ -94,6 +94,7 @@ async def report_deaths(
     for queue in sorted(await records.reader().queues_to_sweep(alerting)) if alerting else ():
         await expire_jobs(records, queue)
     since = min(map(horizons.of, queues), default=now)
+    pacer = records.runtime.pacer()
     while page := await records.reader().list_unreported(queues, since, PAGE):
         unmarked = {
             _marker(job).key: job
@@ -103,9 +104,10 @@ async def report_deaths(
         }
         async for known in records.get_many(list(unmarked)):
             del unmarked[known.key]
-        for job in unmarked.values():
+        async for job in pacer.each(unmarked.values()):
             count += await _uninterrupted(_report(records, routes[job.queue].executor, job))
-        marked = await (await records.writer()).mark_reported([job.id for job in page])
+        async with pacer:
+            marked = await (await records.writer()).mark_reported([job.id for job in page])
         if not marked:
             await horizons.advance(records, now)
         if not marked or len(page) < PAGE:

@@ -87,6 +87,7 @@ class ScheduleRunner:
         self._tasks = {task.name: task for task in tasks}
         self._remote: dict[str, RemoteTask] = {}
         self._writing = writing
+        self._pacer = records.runtime.pacer()
         self._periodic = {periodic_key(task.name): task for task in periodic}
         self._reads = dict.fromkeys(self._periodic, 0)
         """When to read each periodic task's record next. Without an entry, only after a notice."""
@@ -248,9 +249,10 @@ class ScheduleRunner:
 
     @contextlib.asynccontextmanager
     async def _transaction(self, lease: str) -> AsyncGenerator[Session | None]:
-        with self._writing():
-            async with leased(self._records, lease) as session:
-                yield session
+        async with self._pacer:
+            with self._writing():
+                async with leased(self._records, lease) as session:
+                    yield session
         mark = self._records.store.mark()
         if session is not None:
             self._refused_since.pop(lease, None)

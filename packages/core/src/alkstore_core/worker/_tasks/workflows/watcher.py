@@ -280,8 +280,8 @@ class Watcher:
             obsolete.remove(prize := self._prize)
             self._prize = None
             self._score(won=await (await self._records.writer()).delete_record(*prize))
-        for start in range(0, len(obsolete), 4 * PAGE):
-            await (await self._records.writer()).discard_records(obsolete[start : start + 4 * PAGE])
+        async for batch in self._records.batches(obsolete, 4 * PAGE):
+            await (await self._records.writer()).discard_records(batch)
 
     def _score(self, *, won: bool) -> None:
         self._losses = 0 if won else min(self._losses + 1, len(DELAYS_S) - 1)
