@@ -1,15 +1,20 @@
 """Results and chords, without workers."""
 
 import pickle
+import sqlite3
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
 import pytest
-from celery import Celery, group, signals
+from celery import Celery, chord, group, signals
 from celery.app.task import Context
 from celery.exceptions import WorkerLostError
 from celery_rig import until
+from kombu import serialization
 from kombu.exceptions import EncodeError
+from kombu.utils import json
 
 from alkstore_celery import _chords
 
@@ -93,7 +98,7 @@ def test_a_chord_sends_its_body_once(rig):
     assert ["([0, 1, 2, 3, 4, 5, 6, 7],)"] == bodies(rig)
 
 
-def test_a_publish_signal_uses_the_chords_connection(postgres_url, rigs):
+def test_a_publish_signal_needs_no_second_connection(postgres_url, rigs):
     """A receiver that marks the body as sent must not wait for the pool's only connection."""
     rig = rigs(f"{postgres_url}?pool_size=1", settings={"result_backend_max_retries": 0})
     backend = rig.app.backend
@@ -109,6 +114,87 @@ def test_a_publish_signal_uses_the_chords_connection(postgres_url, rigs):
     finally:
         signals.after_task_publish.disconnect(mark_as_sent)
     assert ("SENT", ["([0],)"]) == (backend.get_state("body"), bodies(rig))
+
+
+@pytest.mark.parametrize("broker", [{}, {"broker_url": "memory://"}])
+@pytest.mark.parametrize("fails", [False, True])
+def test_application_code_runs_without_the_write_lock(tmp_path, rigs, request, broker, fails):
+    """Receivers, routers, serializers and errbacks can write on a connection of their own."""
+    free, locked = set(), set()
+
+    def probe(name, then=lambda *_, **__: None):
+        def call(*args, **kwargs):
+            with closing(sqlite3.connect(tmp_path / "app.db")) as own:
+                try:
+                    own.execute("BEGIN IMMEDIATE")
+                    free.add(name)
+                except sqlite3.OperationalError:
+                    locked.add(name)
+            return then(*args, **kwargs)
+
+        return call
+
+    serialization.register("own", probe("dumps", json.dumps), probe("loads", json.loads), "x/own")
+    request.addfinalizer(lambda: serialization.unregister("own"))
+    settings = {
+        "task_serializer": "own",
+        "result_serializer": "own",
+        "result_accept_content": ["own"],
+    }
+    settings |= {"task_routes": [probe("router")], **broker}
+    rig = rigs(f"sqlite:///{tmp_path}/app.db", settings=settings)
+    for signal in (signals.before_task_publish, signals.after_task_publish):
+        signal.connect(receiver := probe(signal.name))
+        request.addfinalizer(lambda s=signal, r=receiver: s.disconnect(r))
+    errback = rig.app.task(probe("errback"), name="errback", shared=False)
+    backend, body = rig.app.backend, rig.sig("echo").set(task_id="body").on_error(errback.s())
+    backend.set_chord_size("g", 2)
+    for n in range(2):
+        part = Context(id=f"t{n}", group="g", group_index=n, chord=body)
+        backend.store_result(part.id, None, "STARTED")
+        if fails and n:
+            backend.mark_as_failure(part.id, KeyError(), request=part)
+        else:
+            backend.mark_as_done(part.id, n, part)
+            backend.mark_as_done(part.id, "again", part)
+            assert n == rig.app.AsyncResult(part.id).result
+    last = {"errback"} if fails else {"router", "before_task_publish", "after_task_publish"}
+    assert (set(), {"dumps", "loads", *last}) == (locked, free)
+
+
+def test_an_overtaken_sender_writes_nothing(rig):
+    """Neither its messages nor the state of a chord in its body are committed."""
+    backend, overtaken = rig.app.backend, []
+
+    def report(inner):
+        body = chord([rig.sig("echo"), rig.sig("echo")], rig.sig("echo"), app=rig.app)
+        backend.mark_as_done("t", inner, Context(id="t", group="g", group_index=0, chord=body))
+
+    def overtake(**_):
+        if not overtaken:
+            overtaken.append(True)
+            report(2)
+
+    backend.set_chord_size("g", 1)
+    signals.after_task_publish.connect(overtake)
+    try:
+        report(1)
+    finally:
+        signals.after_task_publish.disconnect(overtake)
+    assert 2 == len(bodies(rig))
+    assert 2 == len(rig.store.call(_chords.values(rig.store.wrapped).scan, "chord/"))
+
+
+def test_another_broker_gets_the_body_once(url, rigs, monkeypatch):
+    """A second run of the last task waits while the first is sending."""
+    rig = rigs(url, settings={"broker_url": "memory://"})
+    both, lease, sent = threading.Barrier(2), type(rig.app.backend)._leasing, []
+    monkeypatch.setattr(type(rig.app.backend), "_leasing", lambda *a: (both.wait(90), lease(*a))[1])
+    monkeypatch.setattr(rig.app, "send_task", lambda *_, **__: sent.append(len(rig.store.locks())))
+    rig.app.backend.set_chord_size("g", 1)
+    with ThreadPoolExecutor(2) as pool:
+        list(pool.map(lambda index: finish(rig, index), [0, 0]))
+    assert ([1], []) == (sent, rig.store.locks())
 
 
 def test_a_nested_group_does_not_shrink_its_chord(rig):

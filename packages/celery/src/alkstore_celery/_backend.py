@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import math
-from typing import TYPE_CHECKING, Any
+import uuid
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from celery import maybe_signature, states
 from celery.exceptions import ChordError
@@ -14,14 +17,16 @@ from kombu.utils.encoding import bytes_to_str
 from alkstore_celery._background import log
 from alkstore_celery._chords import Chord, Progress
 from alkstore_celery._database import retryable
-from alkstore_celery._results import ResultBackend, from_json, held_results, to_json, ttl_of
-from alkstore_celery._transactions import Scope
+from alkstore_celery._held_results import HeldResult, StateChangedError, held_results
+from alkstore_celery._results import ResultBackend, from_json, to_json, ttl_of
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Awaitable, Callable, Generator, Sequence
 
-    from alkstore_celery._results import Write
+    from alkstore_celery._database import Write
     from alkstore_core import Store
+
+T = TypeVar("T")
 
 
 class Backend(ResultBackend):
@@ -29,6 +34,9 @@ class Backend(ResultBackend):
 
     The last task of a chord's header sends the body, without polling. If the broker has the same
     URL, the body is sent and the chord is marked as finished in one commit.
+
+    Application code, such as signal receivers, routers, serializers and errbacks, never runs in
+    the backend's transactions. On SQLite, its own writes would wait for their lock.
     """
 
     def apply_chord(self, header_result_args: Any, body: Any, **_: Any) -> None:  # noqa: ARG002
@@ -73,8 +81,8 @@ class Backend(ResultBackend):
         token = held_results.set([] if is_part else None)
         try:
             super().mark_as_done(task_id, result, request, *args, **kwargs)
-            for write in held_results.get() or ():  # A subclass has counted the task in its way.
-                self._write(write, canvas=False)
+            for held in held_results.get() or ():  # A subclass has counted the task in its way.
+                self._store(held.name, held.value, held.ttl)
         finally:
             held_results.reset(token)
 
@@ -82,52 +90,88 @@ class Backend(ResultBackend):
         """Record a header task's outcome. If it was the last, send the chord's body or fail it."""
         if not request.group or not request.id:
             return
-        chord, results = self._chord(request.group), held_results.get() or ()
+        chord, results = self._chord(request.group), held_results.get() or []
         held_results.set(None)
         outcome = [request.id, state, self.encode_result(result, state)]
         part = [getattr(request, "group_index", None), to_json(self.encode(outcome))]
 
-        async def add(store: Store) -> Progress:
-            async with store.transaction() as tx:
-                progress = await chord.add_part(tx, str(request.id), part)
-                for write in () if progress.is_due else results:
-                    await write(tx)
-                return progress
+        async def add(tx: Any) -> Progress:
+            progress = await chord.add_part(tx, str(request.id), part)
+            for held in () if progress.is_due else results:
+                await held.write(tx)
+            return progress
 
-        def finish(body: Any, arguments: list[Any]) -> bool:
-            return self._retry(
-                lambda: retryable(lambda: self._send_body(chord, body, arguments, results))
-            )
+        if self._commit(add, results).is_due:
+            self._finish(chord, request, results)
 
-        if not self._retry(lambda: self.database.call(add)).is_due:
-            return
+    def _finish(self, chord: Chord, request: Any, results: list[HeldResult]) -> None:
+        """Send or fail the body, unless another caller does. Write `results` in either case."""
+
+        async def close(messages: Sequence[Write] | None, tx: Any) -> bool:
+            is_mine = messages is not None and await chord.close(tx)
+            for held in results:
+                await held.write(tx)
+            for write in messages if is_mine and messages else ():
+                await write(tx)
+            return is_mine
+
         body = maybe_signature(request.chord, app=self.app)
-        try:
-            arguments = self._header_values(*self._retry(lambda: self.database.call(chord.read)))
-            finish(body, arguments)
-        except Exception as error:  # noqa: BLE001 - stored as the result of the chord's body
-            log.exception("Chord %r raised: %r", request.group, error)
-            if finish(None, []):
-                failure = (
-                    error if isinstance(error, ChordError) else _failure("Callback error:", error)
-                )
-                self.chord_error_from_stack(body, failure)
+        with contextlib.ExitStack() as stack:
+            try:
+                if not self._shares_broker:
+                    stack.enter_context(self._leasing(chord))
+                messages = self._retry(lambda: retryable(lambda: self._send_body(chord, body)))
+                self._commit(functools.partial(close, messages), results)
+            except Exception as error:  # noqa: BLE001 - stored as the result of the chord's body
+                log.exception("Chord %r raised: %r", request.group, error)
+                if self._commit(functools.partial(close, ()), results):
+                    is_wrapped = isinstance(error, ChordError)
+                    failure = error if is_wrapped else _failure("Callback error:", error)
+                    self.chord_error_from_stack(body, failure)
 
-    def _send_body(
-        self, chord: Chord, body: Any, arguments: list[Any], results: Sequence[Write]
-    ) -> bool:
-        """Mark a chord as finished and, in the same transaction, send `body` unless it is `None`.
+    def _commit(self, work: Callable[[Any], Awaitable[T]], results: list[HeldResult]) -> T:
+        """Run `work` in a transaction. Drop from `results` any whose task has already succeeded."""
 
-        Return false, sending nothing, if another caller has already finished the chord. The last
-        task's `results` are written in either case.
+        async def run(store: Store) -> T:
+            async with store.transaction() as tx:
+                return await work(tx)
+
+        while True:
+            try:
+                return self._retry(lambda: self.database.call(run))
+            except StateChangedError as changed:
+                held, old = changed.args
+            if old and self._is_success(old.value):
+                results.remove(held)
+            held.old = old
+
+    def _send_body(self, chord: Chord, body: Any) -> Sequence[Write] | None:
+        """Send a chord's body, and return the writes that must commit when the chord is closed.
+
+        Return `None` if the chord is no longer due.
         """
-        with self.database.store().transaction() as tx, Scope(tx, self.database.url):
-            is_mine: bool = tx.call(chord.close)
-            for write in results:
-                tx.call(write)
-            if is_mine and body is not None:
-                body.delay(arguments)
-        return is_mine
+        if (outcomes := self.database.call(chord.read)) is None:
+            return None
+        arguments = self._header_values(*outcomes)
+        with self.database.holding() if self._shares_broker else contextlib.nullcontext(()) as held:
+            body.delay(arguments)
+        return held
+
+    @functools.cached_property
+    def _shares_broker(self) -> bool:
+        with self.app.connection_for_write() as connection:
+            broker = getattr(connection.transport, "database", None)
+        return getattr(broker, "url", None) == self.database.url
+
+    @contextlib.contextmanager
+    def _leasing(self, chord: Chord) -> Generator[None]:
+        """Keep others from sending the body too. A message to another broker cannot roll back."""
+        owner = uuid.uuid4().hex
+        release = self._retry(lambda: self.database.call(lambda store: chord.lease(store, owner)))
+        try:
+            yield
+        finally:
+            self.database.call(lambda _: release())
 
     def _header_values(self, header: Any, parts: list[Any]) -> list[Any]:
         found = {}

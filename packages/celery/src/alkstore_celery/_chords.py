@@ -2,17 +2,26 @@
 
 from __future__ import annotations
 
+import asyncio
+import contextlib
 import math
 import time
-from typing import TYPE_CHECKING, Any
+import uuid
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
 import attrs
 
 from alkstore_celery._database import values
+from alkstore_core import AlkstoreError
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
+
+    from alkstore_core import Store
+
+LEASE_S: Final = 10
+"""How long a killed process keeps others from sending a chord's body to another broker."""
 
 
 @attrs.define
@@ -90,16 +99,39 @@ class Chord:
             await keys.delete(key)
         return progress
 
-    async def read(self, target: Any) -> tuple[Any, list[Any]]:
-        """Return the header's structure, or `None` if not saved, and the header tasks' outcomes."""
-        found = {entry.key: entry.value for entry in await values(target).scan(self._parts)}
+    async def read(self, target: Any) -> tuple[Any, list[Any]] | None:
+        """Return the header's saved structure, if any, and its outcomes. `None` means not due."""
+        keys = values(target)
+        found = {entry.key: entry.value for entry in await keys.scan(self._parts)}
+        # Check afterwards, because closing the chord deletes the outcomes.
+        if not ((entry := await keys.get(self._key)) and Progress(**entry.value).is_due):
+            return None
         return found.pop(self._parts, None), list(found.values())
+
+    async def lease(self, store: Store, owner: str) -> Callable[[], Awaitable[None]]:
+        """Wait for the sole right to send the body. Return the function that releases it."""
+        name = f"celery/chord/{uuid.uuid5(uuid.NAMESPACE_URL, self._key)}"  # Of bounded length.
+        while not (lock := await store.try_lock(name, owner, LEASE_S)):  # noqa: ASYNC110
+            await asyncio.sleep(0.1)
+
+        async def renew() -> None:
+            while store.is_open:
+                await asyncio.sleep(LEASE_S / 4)
+                with contextlib.suppress(AlkstoreError):
+                    await lock.renew(LEASE_S)
+
+        async def release() -> None:
+            renewing.cancel()
+            with contextlib.suppress(AlkstoreError):  # The lease expires by itself.
+                await lock.release()
+
+        renewing = asyncio.create_task(renew())
+        return release
 
     async def close(self, tx: Any) -> bool:
         """If all header tasks have finished, mark the chord as closed and delete their outcomes.
 
-        Return true if this call closed it. Only one caller gets true, and must send the chord's
-        body.
+        Return true if this call closed it. Only one caller gets true.
         """
         keys = values(tx)
         while (entry := await keys.get(self._key)) and Progress(**entry.value).is_due:

@@ -6,6 +6,7 @@ import contextlib
 import importlib
 import os
 import re
+from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from alkstore_celery import _outages as outages
@@ -18,6 +19,8 @@ from alkstore_core.sync import SyncStore
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator
 
+    Write = Callable[[Any], Awaitable[object]]
+
 T = TypeVar("T")
 
 SCHEME: Final = "alkstore+"
@@ -28,6 +31,8 @@ _QUERY_SECRET: Final = re.compile(r"([?&](?:\w*password|listen_url)=)[^&]*")
 # Keyed by process id and URL. A forked child keeps its parent's entries, because garbage-collecting
 # those stores would close the parent's connections.
 _stores: dict[tuple[int, str], SyncStore[Any]] = {}
+
+_held: ContextVar[dict[object, list[Write]]] = ContextVar("held_writes")
 
 
 class UnavailableError(DatabaseError):
@@ -103,7 +108,7 @@ class Database:
     def open_transaction(self) -> Any:
         """Return the transaction or connection that the caller has open, or else `None`."""
         scope = transactions.current.get()
-        if scope and scope.covers(self.url):
+        if scope and scope.is_active:
             return scope.tx
         if self.is_django and (connection := _django_connection()).in_atomic_block:
             return connection
@@ -115,6 +120,28 @@ class Database:
         if tx is not None and not transactions.is_ending_task():
             return tx
         return _django_connection() if self.is_private else None
+
+    @contextlib.contextmanager
+    def holding(self) -> Generator[list[Write]]:
+        """Collect the block's messages and canvas state, for the caller to commit afterwards.
+
+        No transaction is open meanwhile, so application code in the block can use the database.
+        What it sends in a transaction or `using` block of its own is not collected.
+        """
+        writes: list[Write] = []
+        token = _held.set(held := {self._context(): writes})
+        try:
+            yield writes
+        finally:
+            held.clear()  # A thread that has inherited the context may outlive the block.
+            _held.reset(token)
+
+    def held_writes(self) -> list[Write] | None:
+        """Return the list of the `holding` block that applies to the caller, if there is one."""
+        return held.get(self._context()) if (held := _held.get(None)) else None
+
+    def _context(self) -> object:
+        return self.url, transactions.current.get(), id(self.open_transaction())
 
     def can_poll_in_transaction(self) -> bool:
         """Return whether the caller is in an `atomic` block that sees other commits at once."""
@@ -151,13 +178,15 @@ class Database:
                     return value
         return self.call(work)
 
-    def write(self, work: Callable[[Any], Awaitable[object]], *, join: bool) -> None:
+    def write(self, work: Write, *, join: bool, hold: bool = False) -> None:
         """Run `work`, in the caller's transaction if `join` is true and there is one.
 
         Otherwise it runs directly on the store. In an asynchronous transaction, the work is
-        deferred until the `using` block ends.
+        deferred until the `using` block ends. With `hold`, a `holding` block collects it.
         """
-        if (tx := self.transaction() if join else None) is None:
+        if hold and (held := self.held_writes()) is not None:
+            held.append(work)
+        elif (tx := self.transaction() if join else None) is None:
             self.call(work)
         elif hasattr(handle := self._handle(tx), "call"):
             with _despite_rollback(tx):
@@ -202,7 +231,8 @@ def retryable(function: Callable[[], T]) -> T:
     except (InvalidArgument, NotSupported):
         raise
     except (DatabaseError, Closed) as error:
-        raise UnavailableError(str(error)) from error
+        # That sentence is about one write, but an earlier write or try may have committed.
+        raise UnavailableError(str(error).removesuffix(". Nothing was written")) from error
 
 
 def _needs_rollback(tx: Any) -> bool:

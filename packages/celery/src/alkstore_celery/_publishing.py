@@ -94,9 +94,14 @@ class PublishingChannel(virtual.Channel):
         )
         store, tx = database.store().wrapped, database.transaction()
 
+        routed: set[str | None] = {routing_key}
+        if (is_held := database.held_writes() is not None) and read_bindings is not None:
+            # Route now, because routing can call the application's log handlers.
+            routed = self._route(database.read(read_bindings), exchange, routing_key)
+
         async def send(target: Any) -> None:
-            queues: set[str | None] = {routing_key}
-            if read_bindings is not None:
+            queues = routed
+            if read_bindings is not None and not is_held:
                 queues = self._route(await read_bindings(target), exchange, routing_key)
             for name in queues:
                 if name is None:
@@ -108,8 +113,8 @@ class PublishingChannel(virtual.Channel):
                 else:
                     await _enqueue_tx(target, queue, payload, opts)
 
-        database.write(send, join=tx is not None)
-        if tx is not None:
+        database.write(send, join=tx is not None, hold=True)
+        if tx is not None or is_held:
             uncommitted.mark(database)
 
     def _broadcast(self, payload: Any, exchange: str, routing_key: str) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import math
 import time
-from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from celery import states
@@ -20,13 +19,12 @@ from alkstore_celery import _outages as outages
 from alkstore_celery import _transactions as transactions
 from alkstore_celery import _uncommitted as uncommitted
 from alkstore_celery._database import SCHEME, Database, UnavailableError, masked, values
+from alkstore_celery._held_results import HeldResult, held_results
 from alkstore_core import Store
 from alkstore_core.extensions import prune_expired
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable, Iterator
-
-    Write = Callable[[Any], Awaitable[None]]
 
 T = TypeVar("T")
 
@@ -36,9 +34,6 @@ PRUNE_EVERY: Final = 200
 
 A batch can delete more rows than these writes add, so expired results do not pile up.
 """
-
-held_results: Final[ContextVar[list[Write] | None]] = ContextVar("held_results", default=None)
-"""If set, the write of a result is added to this list, for the caller to run in its transaction."""
 
 
 def to_json(encoded: str | bytes) -> Any:
@@ -112,9 +107,7 @@ class ResultBackend(KeyValueStoreBackend):
         names = list(map(_name, keys))
         is_group = bool(names) and self._is_group(names[0])
         # Prefer the caller's connection, because a pooler may have no second one.
-        join = self._shares_transaction() and (
-            is_group or self._owns_transaction() or self.database.can_poll_in_transaction()
-        )
+        join = self._shares_transaction() and (is_group or self.database.can_poll_in_transaction())
         found = self._retry(
             lambda: self.database.read(lambda to: values(to).get_many(names), join=join)
         )
@@ -227,22 +220,27 @@ class ResultBackend(KeyValueStoreBackend):
         name, value = _name(self.get_key_for_task(task_id)), to_json(self.encode(meta))
         expires = self.app.conf.get("result_failure_expires") if state == states.FAILURE else None
         ttl = ttl_of(self.expires if expires is None else self.prepare_expires(expires))
+        if (held := held_results.get()) is None:
+            self._store(name, value, ttl)
+        else:
+            held.append(HeldResult(name, value, ttl))
+            if self._is_time_to_prune():
+                self._retry(lambda: self.database.call(prune_expired))
+        return result
 
+    def _store(self, name: str, value: Any, ttl: int | None) -> None:
         async def store(target: Any) -> None:
             keys, old = values(target), None
             while not await keys.swap(name, old, value, ttl):
                 old = await keys.get(name)
                 # If a task is delivered twice, the second run must not overwrite a stored success.
-                if old and self.decode(from_json(old.value))["status"] == states.SUCCESS:
+                if old and self._is_success(old.value):
                     return
 
-        if (held := held_results.get()) is None:
-            self._write(store, canvas=False)
-        else:
-            held.append(store)
-            if self._is_time_to_prune():
-                self._retry(lambda: self.database.call(prune_expired))
-        return result
+        self._write(store, canvas=False)
+
+    def _is_success(self, stored: Any) -> bool:
+        return bool(self.decode(from_json(stored))["status"] == states.SUCCESS)
 
     def _is_time_to_prune(self) -> bool:
         self._writes += 1
@@ -262,18 +260,9 @@ class ResultBackend(KeyValueStoreBackend):
                 await prune_expired(target)
             await work(target)
 
-        must_join = canvas or self.database.is_sqlite or self._owns_transaction()
+        must_join = canvas or self.database.is_sqlite
         join = must_join and self._shares_transaction()
-        self._retry(lambda: self.database.write(write, join=join))
-
-    def _owns_transaction(self) -> bool:
-        """Return whether the caller is in the backend's own transaction, sending a chord's body.
-
-        Receivers of Celery's publish signals run there. Their calls must join it, or they would
-        wait forever for a second connection when the pool has none.
-        """
-        scope, url = transactions.current.get(), self.database.url
-        return scope is not None and scope.url == url and scope.covers(url)
+        self._retry(lambda: self.database.write(write, join=join, hold=canvas))
 
     def _shares_transaction(self) -> bool:
         """Return whether the result backend may join the caller's transaction.
@@ -282,7 +271,7 @@ class ResultBackend(KeyValueStoreBackend):
         the results are in a different database.
         """
         scope = transactions.current.get()
-        if scope is None or not scope.covers(self.database.url) or scope.url is not None:
+        if scope is None or not scope.is_active:
             return True
         return bool(self.app.conf.broker_write_url == SCHEME + self.database.url)
 

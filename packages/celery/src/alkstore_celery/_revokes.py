@@ -15,6 +15,7 @@ from alkstore_celery._background import log
 from alkstore_celery._database import values
 from alkstore_celery._messages import task_id_of
 from alkstore_core import Store
+from alkstore_core.extensions import paced
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -93,7 +94,7 @@ async def prune(store: Store) -> None:
         for name in await store.queues():
             for job in await store.queue(name).jobs(limit=1):
                 oldest = min(oldest, job.created_at)
-    for entry in old:
+    async for entry in paced(store, old):
         if entry.value < oldest:
             # Let it expire instead of deleting it, in case the task has just been revoked again.
             await keys.swap(entry.key, entry, entry.value, ttl=1)

@@ -47,9 +47,8 @@ def is_ending_task() -> bool:
 class Scope:
     """The context manager that `using` returns."""
 
-    def __init__(self, tx: Any, url: str | None = None) -> None:
+    def __init__(self, tx: Any) -> None:
         self.tx: Any = tx
-        self.url: str | None = url
         self._token: contextvars.Token[Scope | None] | None = None
         self._deferred: list[tuple[Any, bool, Callable[[Any], Awaitable[object]]]] | None = None
         self._root: object = None
@@ -92,11 +91,11 @@ class Scope:
                 )
             await work(handle)
 
-    def covers(self, url: str) -> bool:
-        """Return whether the `using` block is still running and applies to this database."""
-        # Check that the block is still running: an asyncio task that was started in the block
-        # inherits its context and may outlive it.
-        return self._token is not None and self.url in {None, url}
+    @property
+    def is_active(self) -> bool:
+        """Whether the `using` block is still running."""
+        # An asyncio task that was started in the block inherits its context and may outlive it.
+        return self._token is not None
 
     def defer(self, handle: Any, work: Callable[[Any], Awaitable[object]]) -> None:
         """Queue `work(handle)` to run when the `async with` block ends.

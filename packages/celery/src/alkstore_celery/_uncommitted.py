@@ -76,7 +76,7 @@ def mark(database: Database) -> None:
         return
     _publishing.set(())
     entry = _Sent(database, f"sent/{uuid.uuid4().hex}", time.monotonic())
-    database.write(lambda tx: values(tx).put(entry.marker, 0, MARKER_TTL), join=True)
+    database.write(lambda tx: values(tx).put(entry.marker, 0, MARKER_TTL), join=True, hold=True)
     if (sent := _sent.get()) is None:
         _sent.set(sent := OrderedDict())
     sent.update(dict.fromkeys(ids, entry))
