@@ -68,6 +68,7 @@ SETTLING_ARGUMENTS = {
     **dict.fromkeys(("claim_id", "record_job", "deletion_job", "follow_up_job"), "{7,8}"),
     **dict.fromkeys(("claim_queue", "follow_up_queue"), "{q,q}"),
     **dict.fromkeys(("record_key", "deletion_key"), "{k7,k8}"),
+    "copies": "{}",
     "claim_time": "{NULL,NULL}",
     "ending_action": "{dead,retry}",
     "deletion_version": "{v,v}",
@@ -81,6 +82,7 @@ SETTLING = {
         for name in (
             "ACK",
             "ACK_ALIKE",
+            "KEEP_ALIKE",
             "ACK_AND_PUT",
             "ACK_AND_DELETE",
             "SETTLE",

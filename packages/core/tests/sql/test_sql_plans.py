@@ -48,6 +48,8 @@ PLANS = {
     "locate waits": (waits.LOCATE_WAITS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
     "locate delayed": (waits.LOCATE_DELAYED, {BY_ID, f"{DELAYED} (queue=? AND run_at>?)"}),
     "end waits": (waits.END_WAITS, {BY_ID}),
+    "settle: KEEP": (settling.KEEP, {BY_ID}),
+    "settle: KEEP_ALIKE": (settling.KEEP_ALIKE, {BY_ID}),
     "settle: WAIT": (settling.WAIT, {BY_ID}),
     "promote to": (job_control.PROMOTE_TO, {BY_ID}),
     **{

@@ -16,10 +16,10 @@ from psycopg.types.json import JsonDumper
 from alkstore_core import EnqueueOpts, JobState, NotSupported, copy_store, open_store, otel
 from alkstore_core._runtime.timed_claim import claim_of
 from alkstore_core._store.records import Records, channel, new_id
-from alkstore_core.headers import REF_HEADER
+from alkstore_core.headers import REF_HEADER, encode_ref
 from alkstore_core.jobs import JobHandle
 from alkstore_core.jobspec import JobSpec
-from alkstore_core.spi import Claim, FollowUp, RecordWrite, Session, Settlement, Topic
+from alkstore_core.spi import Claim, FollowUp, PlainFinish, RecordWrite, Session, Settlement, Topic
 from alkstore_core.sql import JoinedSyncTx
 from alkstore_core.sql.session import SqlSession
 from alkstore_mem import MemStore
@@ -136,6 +136,29 @@ async def test_plain_acks_are_fenced(session, clock, queues, alike):
     assert await session.settle(batch[::-1]) == 7 - len(kept)
     assert kept == {j.id for j in (expired, *jobs) if await session.get_job(j.queue, j.id)}
     assert await session.settle([]) == 0
+
+
+async def test_plain_finishes_in_any_batch(session):
+    """Each is kept with its own values if its claim is live, whatever else the batch has."""
+    for other in ("plain", "not kept", "row", "retry", "stale", "same ref"):
+        refs, batch = [new_id() for _ in range(4)], []
+        refs[0] = refs[3] if other == "same ref" else refs[0]
+        for n, ref in enumerate(refs):
+            job = await running(session, f"{other}{n}", headers=encode_ref(ref))
+            shared = (f"{TEXT}{n}", "7" if n % 2 else None, 2**63 - 1 - n, json.dumps([TEXT, n]))
+            finish = PlainFinish(ref, job, 1_700_000_000.001 + n, 1_700_000_009.0, shared)
+            batch.append(ending(job, finished=finish))
+        changes = {
+            "not kept": {"finished": None},
+            "row": {"finished": batch[0].finished_job},
+            "retry": {"action": "retry"},
+            "stale": {"claim": Claim(batch[0].claim.id, 2)},
+        }
+        batch[0] = batch[0]._replace(**changes.get(other, {}))
+        batch[1] = batch[1]._replace(queue="wrong")
+        assert await session.settle(batch) == 3 - (other == "stale")
+        kept = batch[2:] + batch[: other in {"plain", "row"}]
+        assert {*await session.get_finished(refs)} == {each.finished_job for each in kept}, other
 
 
 @pytest.mark.parametrize("action", ACTIONS)

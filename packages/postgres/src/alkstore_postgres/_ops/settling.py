@@ -33,7 +33,7 @@ from sqlalchemy import (
     tuple_,
     update,
 )
-from sqlalchemy.dialects.postgresql import BYTEA
+from sqlalchemy.dialects.postgresql import BYTEA, JSONB
 from sqlalchemy.sql.expression import Grouping
 
 from alkstore_core.spi import FinishedJob
@@ -46,6 +46,7 @@ from alkstore_core.sql.ops.settling import (
     distinct_rounds,
     finished_of,
     plain_acks,
+    split_finished,
     uses_records,
     wait_of,
 )
@@ -112,6 +113,8 @@ class Shape(NamedTuple):
     """Send arrays as text: an application's connection may be set up to send lists as JSON."""
     waits: bool = False
     finished: bool = False
+    copies: bool = False
+    """Keep finished jobs by copying their rows."""
 
 
 class _Builder:
@@ -157,7 +160,8 @@ class _Builder:
         columns = (func.unnest(self.array(group, field)).label(field) for field in fields)
         return select(*columns).subquery(f"given_{group}")
 
-    def endings(self, *, waits: bool) -> list[CTE]:
+    def endings(self, *, waits: bool) -> tuple[Delete, list[CTE]]:
+        """Return the deletion of the acknowledged jobs, and the writes for other outcomes."""
         action, delay, error = (self.item("ending", field) for field in _ENDING)
         ack, dead, retry, refund = (
             action == literal_column(f"'{name}'", Text)
@@ -179,8 +183,7 @@ class _Builder:
         changed = update(jobs).where(self.is_live, ~ack, ~dead).values(changes)
         if waits:
             changed = changed.where(self.item("wait", "reason").is_(None))
-        return [
-            delete(jobs).where(self.is_live, ack).cte("acked"),
+        return delete(jobs).where(self.is_live, ack), [
             insert(dead_jobs).from_select(list(buried), select(*buried.values())).cte("buried"),
             changed.cte("changed"),
         ]
@@ -223,6 +226,18 @@ class _Builder:
         rows = select(*finished.as_row(given).values()).where(among(given.job_id, self.live))
         return finished.keep_rows(rows).cte("kept")
 
+    def copies(self, ack: Delete) -> Insert:
+        """Run `ack`, and keep the jobs whose ids are keys of the JSON object `copies`."""
+        # asyncpg encodes arrays slowly. The subquery makes Postgres parse the JSON only once.
+        copies = select(cast(bindparam("copies", type_=Text), JSONB)).scalar_subquery()
+        sent = copies.op("->")(cast(jobs.c.id, Text)).label("sent")
+        gone = ack.returning(*jobs.c, sent).cte("acked")
+        kinds: Any = (Double, Double, Text, Text, BigInteger, Text)
+        item = gone.c.sent.op("->>")
+        values = [cast(item(literal_column(str(n))), kind) for n, kind in enumerate(kinds)]
+        rows = finished.from_jobs(gone.c, ref_in(gone), values)
+        return finished.keep_rows(rows.where(gone.c.sent.is_not(None)))
+
 
 @functools.cache
 def statement(shape: Shape) -> Select[Any] | Delete:
@@ -236,7 +251,9 @@ def statement(shape: Shape) -> Select[Any] | Delete:
     ack = delete(jobs).where(build.is_live)
     if shape == Shape(as_text=shape.as_text):
         return ack
-    writes = build.endings(waits=shape.waits) if shape.endings else [ack.cte("acked")]
+    ack, writes = build.endings(waits=shape.waits) if shape.endings else (ack, [])
+    if not shape.copies:
+        writes.insert(0, ack.cte("acked"))
     if shape.waits:
         writes.append(build.waits())
     if shape.records:
@@ -247,6 +264,8 @@ def statement(shape: Shape) -> Select[Any] | Delete:
         writes.append(build.follow_ups())
     if shape.finished:
         writes.append(build.finished())
+    if shape.copies:
+        writes.append(build.copies(ack).cte("copied"))
     count = func.count()
     woken = ZERO if shape.notify is None else case((count > ZERO, shape.notify.scalar_subquery()))
     return select(count, woken).select_from(build.live).add_cte(*writes)
@@ -257,23 +276,17 @@ def _extend() -> Update:
     return chosen.values(queues.extended).returning(jobs.c.id)
 
 
-def _keep_alike() -> Insert:
-    build = _Builder(alike=True)
-    gone = delete(jobs).where(build.is_live).returning(*jobs.c).cte("acked")
-    times = (build.item("plain", field, gone.c.id) for field in ("started_at", "finished_at"))
-    return finished.keep_rows(finished.from_jobs(gone.c, ref_in(gone), times))
-
-
 EXTEND = _extend()
-KEEP_ALIKE = _keep_alike()
-ACK_ALIKE = delete(jobs).where(_Builder(alike=True).is_live)
+_alike = _Builder(alike=True)
+ACK_ALIKE = delete(jobs).where(_alike.is_live)
+KEEP_ALIKE = _alike.copies(ACK_ALIKE)
 
 # The common variants of the statement, and one with every optional part. They are named here for
 # the golden SQL file and the query plan tests.
 ACK = statement(Shape())
 ACK_AND_PUT = statement(Shape(records=True, notify=NOTIFY_ALL))
 ACK_AND_DELETE = statement(Shape(deletions=True))
-ACK_AND_KEEP = statement(Shape(finished=True))
+ACK_AND_KEEP = statement(Shape(finished=True, copies=True))
 WAIT = statement(Shape(endings=True, records=True, notify=TRY_NOTIFY_ALL, waits=True))
 SETTLE = statement(
     Shape(endings=True, records=True, deletions=True, follow_ups=True, notify=TRY_NOTIFY_ALL)
@@ -289,8 +302,11 @@ def settle(
     """
     ordered = sorted(named_settlements(settlements), key=itemgetter(1))
     channels, defer = wake
-    if not (channels or as_text) and (acks := plain_acks(ordered)) and acks.alike:
-        return (yield from _ack_alike(acks, ordered[0]))
+    copies, others = split_finished(ordered)
+    # `KEEP_ALIKE` counts the kept jobs, so it serves only if all are kept.
+    is_plain = not (channels or as_text or others) and len(copies) in {0, len(ordered)}
+    if is_plain and (acks := plain_acks(ordered)) and acks.alike:
+        return (yield from _ack_alike(acks, ordered[0], copies))
     given = _claims(ordered)
     if endings := any(each.action != "ack" for each in ordered):
         given |= _arrays("ending", _ENDING, [_ending(each) for each in ordered])
@@ -308,16 +324,19 @@ def settle(
         for queue, payload, spec in each.jobs
     ]
     given |= _arrays("follow_up", _FOLLOW_UP, follow_ups)
-    kept = finished_of(ordered)
+    kept = finished_of(others)
     given |= _arrays("finished", FinishedJob._fields, kept)
     if as_text:
         given = _as_text(given)
+    if copies:
+        given["copies"] = _as_object(copies)
     notify = None
     if channels:
         notify = NOTIFY_ALL if defer is None else TRY_NOTIFY_ALL
         given["channels"] = as_json(channels)
     parts = ("record_key" in given, "deletion_key" in given, bool(follow_ups))
-    result = yield statement(Shape(endings, *parts, notify, as_text, has_waits, bool(kept))), given
+    shape = Shape(endings, *parts, notify, as_text, has_waits, bool(kept), bool(copies))
+    result = yield statement(shape), given
     if not result.rows:
         return result.count
     ((count, xid),) = result.rows
@@ -328,11 +347,10 @@ def settle(
     return int(count)
 
 
-def _ack_alike(acks: Acks, first: Settlement) -> Op[int]:
+def _ack_alike(acks: Acks, first: Settlement, copies: dict[int, Any]) -> Op[int]:
     row = {**(acks.alike or {}), "claim_id": acks.ids, "claim_queue": acks.queues}
-    if kept := acks.kept:
-        times = {"plain_started_at": kept.started_at, "plain_finished_at": kept.finished_at}
-        return (yield KEEP_ALIKE, row | times | kept.shared).count
+    if copies:
+        return (yield KEEP_ALIKE, row | {"copies": _as_object(copies)}).count
     if len(acks.ids) == 1:
         return (yield from ack_in_queue(first.queue, (first.claim,)))
     return (yield ACK_ALIKE, row).count
@@ -363,6 +381,10 @@ def _arrays(group: str, fields: Sequence[str], rows: Sequence[Sequence[Any]]) ->
     """Transpose rows into one array parameter per field. Without rows, return no parameters."""
     columns = zip(fields, zip(*rows, strict=True), strict=bool(rows))
     return {f"{group}_{field}": values for field, values in columns}
+
+
+def _as_object(values: dict[int, Any]) -> str:
+    return as_json([values])[1:-1]
 
 
 def _as_text(arrays: dict[str, Any]) -> dict[str, Any]:

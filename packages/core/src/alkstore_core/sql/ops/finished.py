@@ -36,9 +36,6 @@ if TYPE_CHECKING:
 MAX_ROWS: Final = 64
 """The most jobs that one statement stores. Each power of two up to this has a statement."""
 
-SHARED: Final = ("kept_task", "kept_queue", "kept_until", "kept_details")
-"""The parameters for `PlainFinish.shared`."""
-
 _c = finished_jobs.c
 _JSON: Final = ("arguments", "headers", "details")
 
@@ -66,12 +63,10 @@ def replacing(new: Insert) -> Insert:
 
 
 def from_jobs(
-    job: ColumnCollection[str, Any], ref: ColumnElement[str], times: Iterable[ColumnElement[Any]]
+    job: ColumnCollection[str, Any], ref: ColumnElement[str], sent: Iterable[ColumnElement[Any]]
 ) -> Select[Any]:
-    """Select the rows of `PlainFinish` jobs. The parameters in `SHARED` are the same for all."""
-    task, queue, keep_until, details = (
-        bindparam(name, type_=BigInteger if name == "kept_until" else Text) for name in SHARED
-    )
+    """Select the rows of `PlainFinish` jobs. `sent` has their two times and `shared` columns."""
+    *times, task, queue, keep_until, details = sent
     text = func.convert_from(job.payload, literal_column("'UTF8'"))
     given = (
         *(ref, job.id, task, queue, literal_column("'succeeded'", Text)),

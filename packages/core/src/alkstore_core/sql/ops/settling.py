@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from operator import attrgetter
-from types import NoneType
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sqlalchemy import (
@@ -69,26 +67,24 @@ _live = (
     ),
 )
 
-ACK = delete(jobs).where(*_live)
-# A faster ack for jobs that were claimed together, as most batches are. They share the attempt
+# A faster check for jobs that were claimed together, as most batches are. They share the attempt
 # number and claim time, and often the queue.
-ACK_ALIKE = delete(jobs).where(
+_live_alike = (
     *_claimed,
     jobs.c.attempts == argument("attempt"),
     jobs.c.claimed_at == func.coalesce(argument("time"), jobs.c.claimed_at),
     or_(unindexed(jobs.c.queue) == argument("queue"), _fence(jobs.c.queue)),
 )
-_times = Elements("times")
-KEEP_ALIKE = finished.keep_rows(
-    finished.from_jobs(jobs.c, ref_in(jobs), map(_times.text_at, (1, 2)))
-    .select_from(_times.table.join(jobs, jobs.c.id == _times.integer_at(0)))
-    .where(
-        *_claimed[1:],
-        jobs.c.attempts == argument("attempt"),
-        jobs.c.claimed_at == func.coalesce(argument("time"), jobs.c.claimed_at),
-        unindexed(jobs.c.queue) == argument("queue"),
-    )
+
+_copies = Elements("copies")
+_copied = finished.from_jobs(jobs.c, ref_in(jobs), map(_copies.text_at, range(1, 7))).select_from(
+    _copies.table.join(jobs, jobs.c.id == _copies.integer_at(0))
 )
+KEEP = finished.keep_rows(_copied.where(*_live[1:]))
+KEEP_ALIKE = finished.keep_rows(_copied.where(*_live_alike[1:]))
+
+ACK = delete(jobs).where(*_live)
+ACK_ALIKE = delete(jobs).where(*_live_alike)
 ACK_EACH = ACK.returning(jobs.c.id)
 LIVE = select(jobs.c.id).where(*_live)
 EXTEND = update(jobs).where(*_live).values(queues.extended).returning(jobs.c.id)
@@ -129,15 +125,6 @@ DELETE_RECORDS = delete(records).where(
 )
 
 
-class Kept(NamedTuple):
-    """Jobs to keep that are all a `PlainFinish` with the same shared columns."""
-
-    started_at: Sequence[float]
-    finished_at: Sequence[float]
-    shared: dict[str, Any]
-    """The values of the parameters in `finished.SHARED`."""
-
-
 class Acks(NamedTuple):
     """Jobs to acknowledge with no other writes. Job `ids[i]` is in queue `queues[i]`."""
 
@@ -145,29 +132,17 @@ class Acks(NamedTuple):
     ids: Sequence[int]
     alike: dict[str, int | None] | None
     """The attempt number and claim time if all the claims share them, otherwise `None`."""
-    kept: Kept | None = None
 
 
 def plain_acks(settlements: Sequence[Settlement]) -> Acks | None:
-    """Convert the outcomes to `Acks`. Return `None` if they do more than that can describe."""
+    """Convert the outcomes to `Acks`. Return `None` if they do more than ack and keep jobs."""
     names, claims, actions, _, _, *writes = zip(*settlements, strict=True)
     if actions.count("ack") < len(actions) or any(map(any, writes)):
         return None
     ids, attempts = zip(*claims, strict=True)
     times = {getattr(claim, "claimed_at", None) for claim in claims}
     alike = len(times) == 1 and attempts.count(attempts[0]) == len(attempts)
-    acks = Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
-    plain = list(map(attrgetter("finished"), settlements))
-    kinds = set(map(type, plain))
-    if kinds == {NoneType}:
-        return acks
-    if not (alike and kinds == {PlainFinish} and names.count(names[0]) == len(names)):
-        return None
-    refs, _, started_at, finished_at, shared = zip(*plain, strict=True)
-    if shared.count(shared[0]) < len(shared) or len(set(refs)) < len(refs):
-        return None
-    parameters = dict(zip(finished.SHARED, shared[0], strict=True))
-    return acks._replace(kept=Kept(started_at, finished_at, parameters))
+    return Acks(names, ids, {"attempt": attempts[0], "time": times.pop()} if alike else None)
 
 
 def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
@@ -175,6 +150,25 @@ def wait_of(settlement: Settlement) -> tuple[str | None, int | None]:
     if settlement.action == "release" and settlement.wait:
         return settlement.wait
     return None, None
+
+
+def split_finished(
+    settlements: Sequence[Settlement],
+) -> tuple[dict[int, tuple[Any, ...]], list[Settlement]]:
+    """Divide the jobs to keep into those that SQL can copy from their own rows, and the others.
+
+    Map the id of each of the former to the values that `finished.from_jobs` needs.
+    """
+    copies, others, refs = {}, [], set()
+    for each in settlements:
+        if (kept := each.finished) and each.action == "ack":
+            refs.add(kept.ref)
+            if type(kept) is PlainFinish:
+                copies[each.claim.id] = kept[2:4] + kept.shared
+            else:
+                others.append(each)
+    # Leave jobs with the same ref to `finished_of`, which keeps only the last one.
+    return (copies, others) if len(refs) == len(copies) + len(others) else ({}, list(settlements))
 
 
 def finished_of(settlements: Sequence[Settlement]) -> list[FinishedJob]:
@@ -194,24 +188,22 @@ def settle(settlements: Sequence[Settlement], stores_waits: bool = False) -> Op[
     An outcome is skipped if the job's claim is no longer live.
     """
     settlements = named_settlements(settlements)
-    if acks := plain_acks(settlements):
-        names, chosen, alike, copied = acks
-        if alike is None:
-            return (yield ACK, _fences(settlements)).count
-        row = {**alike, "ids": as_json(chosen), "queue": names[0], "fences": "[]"}
-        if names.count(names[0]) < len(names):
-            row["fences"] = as_json([f"{i} {name}" for i, name in zip(chosen, names, strict=True)])
-        if copied:
-            times = as_json(zip(chosen, copied.started_at, copied.finished_at, strict=True))
-            yield KEEP_ALIKE, {**row, **copied.shared, "times": times}
-        return (yield ACK_ALIKE, row).count
-    fences = _fences(settlements)
+    copies, others = split_finished(settlements)
+    acks = None if others else plain_acks(settlements)
+    if acks and acks.alike:
+        keep, ack, fences = KEEP_ALIKE, ACK_ALIKE, _fences_alike(acks) | acks.alike
+    else:
+        keep, ack, fences = KEEP, ACK, _fences(settlements)
+    if copies:
+        yield keep, {**fences, "copies": as_json([(id_, *sent) for id_, sent in copies.items()])}
+    if acks:
+        return (yield ack, fences).count
     all_acks = all(each.action == "ack" for each in settlements)
     ids = {id_ for (id_,) in (yield ACK_EACH if all_acks else LIVE, fences).rows}
     live = [each for each in settlements if each.claim.id in ids]
     if not all_acks:
         yield from _end(live, stores_waits)
-    if kept := finished_of(live):
+    if kept := finished_of([each for each in others if each.claim.id in ids]):
         yield from finished.keep(kept)
     yield from _put([write for each in live for write in each.records])
     if deletions := [deletion for each in live for deletion in each.deletions]:
@@ -249,7 +241,7 @@ def distinct_rounds(claims: Sequence[tuple[str, Claim]]) -> Iterable[Iterable[in
     return [group.values() for group in rounds]
 
 
-def _fences(claims: Sequence[tuple[str, Claim]] | Sequence[Settlement]) -> dict[str, str]:
+def _fences(claims: Sequence[tuple[str, Claim]] | Sequence[Settlement]) -> dict[str, Any]:
     ids, fences = [], []
     for each in claims:
         claim = each[1]
@@ -257,6 +249,14 @@ def _fences(claims: Sequence[tuple[str, Claim]] | Sequence[Settlement]) -> dict[
         ids.append(claim[0])
         fences.append(f"{claim[0]} {claim[1]} {'-' if time is None else time} {each[0]}")
     return {"ids": as_json(ids), "fences": as_json(fences)}
+
+
+def _fences_alike(acks: Acks) -> dict[str, Any]:
+    names, ids, _ = acks
+    row = {"ids": as_json(ids), "queue": names[0], "fences": "[]"}
+    if names.count(names[0]) < len(names):
+        row["fences"] = as_json([f"{id_} {name}" for id_, name in zip(ids, names, strict=True)])
+    return row
 
 
 def _end(live: Sequence[Settlement], stores_waits: bool) -> Op[None]:
