@@ -82,7 +82,7 @@ class HeldJobs:
         placed = set(with_slots)
         # A job that has waited for its lock or group sorts before the others. At the end of the
         # line, it would hold up the jobs that wait for it.
-        for run in reversed(checked) if line else ():
+        for run in reversed(runs) if line and checked else ():
             if run not in placed and _goes_before(run, line[0][1]):
                 line.appendleft((line[0][0], run))
                 placed.add(run)
@@ -185,8 +185,9 @@ class HeldJobs:
 
 def _goes_before(run: Run, other: Run) -> bool:
     """Return whether a job is before another of the same queue in the claim order."""
-    first, second = ((-job.priority, job.run_at, job.id) for job in (run.job, other.job))
-    return run.route.group is other.route.group and first < second
+    a, b = run.job, other.job
+    is_before = (-a.priority, a.run_at, a.id) < (-b.priority, b.run_at, b.id)
+    return is_before and run.route.group is other.route.group
 
 
 def _now() -> float:

@@ -119,7 +119,7 @@ class Prefetch:
             if self._qualifies(route):
                 return min(count, route.executor.allowed_ahead)
             excluded.add(route.queue)
-            return min(route.room(), slots + 1)
+            return min(self._room(route), slots + 1)
 
         def group_room(group: QueueGroup) -> int:
             most = group.room() if group.limit < size else count
@@ -137,7 +137,7 @@ class Prefetch:
             return max(sum(times) / len(times), SHORTEST_S)
 
         groups = [each for each in groups if each.limit >= size or each.room() > 0]
-        groups = [each for each in groups if any(map(self._has_room, each.ready))]
+        groups = [each for each in groups if any(self._room(route) > 0 for route in each.ready)]
         rank = min([group.rank for group in groups], default=0)
         groups = [group for group in groups if group.rank == rank]
         # Each queue in a claim costs several index scans, so take a few jobs from each.
@@ -205,8 +205,10 @@ class Prefetch:
             self._counted, self._counted_at = ended, now
         return self._rate
 
-    def _has_room(self, route: Route) -> bool:
-        return self._qualifies(route) or route.room() > 0
+    def _room(self, route: Route) -> int:
+        """Return how many jobs a queue's own limits allow, even if its jobs fill all slots now."""
+        executor = route.executor
+        return route.room() if route.capacity < self._size or executor.resting else executor.allowed
 
     def _qualifies(self, route: Route) -> bool:
         executor, size = route.executor, self._size
