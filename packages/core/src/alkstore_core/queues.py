@@ -195,7 +195,8 @@ class JobSource:
     async def cancel(self, job_id: int) -> bool:
         """Delete a pending or running job and return whether it existed.
 
-        This does not notify its worker. For a task's job, use `TaskRef.cancel` or `Fleet.cancel`.
+        This does not notify its worker, so a job that is already claimed may still start and
+        finish. For a task's job, use `TaskRef.cancel` or `Fleet.cancel`.
         """
         number = check_i64("job_id", job_id)
         if deleted := await self._delete(number):

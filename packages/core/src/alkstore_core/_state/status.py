@@ -28,6 +28,9 @@ if TYPE_CHECKING:
 
 State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
 
+Cancelled = Literal["removed", "requested"]
+"""What a cancel did. After `requested`, a worker has the job and may still start and finish it."""
+
 TASK_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
 """The `State` for each `Job.standing` that is not pending."""
 
@@ -223,8 +226,8 @@ async def cancelled_refs(records: Records) -> frozenset[str]:
 
 async def cancel(
     records: Records, job: Job, ttl: int = keys.STATUS_TTL, keep: Retention | None = None
-) -> bool:
-    """Cancel a job, and return false if it had already finished.
+) -> Cancelled | None:
+    """Cancel a job, and return `None` if it had already finished.
 
     A waiting job is deleted and its descendants are cancelled. For a running job, ask its worker to
     stop it. `keep` describes the job's task, if this process has it.
@@ -236,7 +239,7 @@ async def cancel(
         with after_commits():
             async with pacer:
                 parents = await cancel_children(records, parents)
-    return deleted is not None
+    return None if deleted is None else "removed" if deleted else "requested"
 
 
 async def _cancel(records: Records, job: Job, ttl: int, keep: Retention | None) -> bool | None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from alkstore_core._state.selection import Selection, select
 from alkstore_core._store.records import Records
 from alkstore_core.errors import InvalidArgument
@@ -23,10 +21,6 @@ class FleetAccess:
             )
         self._store = store
         self._records = Records(store)
-
-    if TYPE_CHECKING:
-
-        async def cancel(self, queue: str | JobSource, job_id: int) -> bool: ...
 
     async def _select(self, queue: str | JobSource) -> Selection:
         source = self._source(queue)

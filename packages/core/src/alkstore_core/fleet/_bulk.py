@@ -7,7 +7,7 @@ import sys
 from itertools import chain
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
 
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._job_records.history import ATTEMPT, ERROR
@@ -16,6 +16,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.status import read_status
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._filter import STATES
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import Cursor, Search
@@ -28,6 +29,7 @@ from alkstore_core.values import Job
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
+    from alkstore_core._state.status import Cancelled
     from alkstore_core._store.records import Records
     from alkstore_core.fleet._access import FleetAccess
     from alkstore_core.fleet._filter import JobFilter
@@ -54,6 +56,8 @@ class BulkResult:
     done: int
     skipped: int
     """The jobs that had changed by their turn, or could not run again."""
+    running: int = field(default=0, eq=False)
+    """How many cancelled jobs in `done` a worker had claimed. They may still start and finish."""
 
 
 class Bound(NamedTuple):
@@ -135,7 +139,7 @@ class Plan:
         # New jobs must keep the order of their groups. Cancelling starts with the newest instead,
         # because cancelling the first job of a group lets the next one start.
         targets = self._targets if self._action == "cancel" else self._targets[::-1]
-        records, done = self._fleet._records, 0  # noqa: SLF001
+        records, done, running = self._fleet._records, 0, 0  # noqa: SLF001
         try:
             if self._action == "rerun":
                 reruns = await Reruns.read(records)
@@ -146,13 +150,15 @@ class Plan:
                     done += await _erase(records, some)
             else:
                 async for target in records.paced(targets):
-                    done += await self._change(records, target)
+                    changed = await self._change(records, target)
+                    done += bool(changed)
+                    running += changed == "requested"
         except BaseException as error:
             error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
             raise
-        return BulkResult(done, self.count - done)
+        return BulkResult(done, self.count - done, running)
 
-    async def _change(self, records: Records, target: _Target) -> bool:
+    async def _change(self, records: Records, target: _Target) -> Cancelled | bool | None:
         store, outbox = records.store, outbox_behind(target.queue)
         queue = store.queue(target.queue) if outbox is None else store.outbox(outbox).backing
         if self._action == "redrive":
@@ -162,7 +168,7 @@ class Plan:
         if job is None and target.parent:  # It may have been cancelled with its parent.
             status, _ = await read_status(records, target.ref, with_result=False)
             return status.state == "cancelled"
-        return await self._fleet.cancel(queue, (job or target).id)
+        return await cancel_job(records, queue, (job or target).id)
 
 
 def _batches(items: Sequence[T]) -> Iterator[Sequence[T]]:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
-from alkstore_core._state import keys, status
+from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.run_now import run_now
@@ -18,6 +18,7 @@ from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument, NotSupported
 from alkstore_core.fleet import _reading as reading
 from alkstore_core.fleet._access import FleetAccess, stored_ref
+from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._search import find_kept
 from alkstore_core.fleet._search_api import FleetSearch
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
@@ -27,6 +28,7 @@ from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.spi import Topic
 from alkstore_core.spi.compat.adapter import optional
+from alkstore_core.support.failed_writes import commits_in_steps
 from alkstore_core.support.names import check_name
 from alkstore_core.support.quoting import quoted
 from alkstore_core.tasks._refs.signals import Signal
@@ -92,14 +94,10 @@ class Fleet(FleetSearch, FleetAccess):
         """Cancel a job. Return false if it has finished, is dead or does not exist.
 
         A task's job is cancelled as by `TaskRef.cancel`. Any other job is deleted; if it is
-        running, its worker notices at the next heartbeat.
+        running, its worker notices at the next heartbeat. Either way, a job that a worker has
+        already claimed may still start and finish after this returns true.
         """
-        source = await self._locate(queue, job_id)
-        job = await source.get_job(job_id)
-        if job is not None and ref_of(job):
-            with contextlib.suppress(NotSupported):
-                return await status.cancel(self._records, job)
-        return await source.cancel(job_id)
+        return bool(await cancel_job(self._records, await self._locate(queue, job_id), job_id))
 
     async def run_now(self, queue: str | JobSource, job_id: int) -> bool:
         """Make a delayed job or a pending retry ready. Return false for any other job.
@@ -339,6 +337,7 @@ class Fleet(FleetSearch, FleetAccess):
             taken = await signal.write(session)
         return await signal.has_job(self._records) if taken is None else taken
 
+    @commits_in_steps
     async def _set_schedule_paused(
         self, name: str, kind: ScheduleKind | None, *, paused: bool
     ) -> bool | None:

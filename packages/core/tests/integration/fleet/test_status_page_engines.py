@@ -12,7 +12,7 @@ import httpx
 import pytest
 from old_schemas import old_postgres
 
-from alkstore_core import EnqueueOpts, StopToken, open_store
+from alkstore_core import EnqueueOpts, JobSource, StopToken, open_store
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Session
@@ -212,6 +212,36 @@ async def test_acting_on_no_more_than_was_counted(store, page):
         await page.get(f"/jobs?text=boom&since=30000d&action={action}")
         assert outcome in await page.post(*page.urls("^act-on-jobs"))
     assert [job.error for job in await Fleet(store).search()] == ["other"]
+
+
+@pytest.mark.parametrize("is_task", [False, True])
+async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
+    """A job that a worker claims just before the cancel is not reported as cancelled."""
+
+    async def work(number: int) -> None:
+        pass
+
+    queue, get_job = store.queue("q"), JobSource.get_job
+    enqueue = App(store).task(work, name="q").enqueue if is_task else queue.enqueue
+    held = []
+
+    async def read_then_claim(source, job_id):
+        job = await get_job(source, job_id)
+        held.extend(await queue.claim_batch("w", 1))
+        return job
+
+    await enqueue(1)
+    with monkeypatch.context() as patch:
+        patch.setattr(JobSource, "get_job", read_then_claim)
+        assert "may still finish" in await page.post("cancel?queue=q&id=1")
+    await held[0].ack()
+
+    for number in range(3):
+        await enqueue(number)
+    await queue.claim_one("w")
+    await page.get("/jobs?queue=q&action=cancel")
+    answer = await page.post(*page.urls("^act-on-jobs"))
+    assert "2 jobs were cancelled. 1 that a worker had claimed was asked to stop" in answer
 
 
 async def test_controls(store, page):

@@ -54,12 +54,21 @@ def test_pause(store):
     assert "did you mean 'mail'" in cli("pause mial")
 
 
+def test_cancelling_claimed_jobs(store):
+    """A job that a worker holds is not reported as cancelled."""
+    store.queue("q").enqueue_many(range(5))
+    store.queue("q").claim_batch("w", 3)
+    assert "may still run" in cli("cancel q 1")
+    assert cli("cancel q 2 --json") == {"id": 2, "running": True}
+    assert "2 jobs cancelled, 1 asked to stop" in cli("search --cancel --all --yes")
+
+
 def test_run_now_and_cancel(store):
     """Each command acts once, and exits with 1 when there is nothing to act on."""
     store.queue("q").enqueue(1, EnqueueOpts(delay=999))
     assert cli("run-now q 1") == "job 1 is ready\n"
     assert "it is ready" in cli("run-now q 1", 1)
-    assert cli("cancel q 1 --json") == {"id": 1}
+    assert cli("cancel q 1 --json") == {"id": 1, "running": False}
     assert "no pending or running job 1" in cli("cancel q 1", 1)
     assert "no schedule or periodic task" in cli("run-now s", 1)
     store.schedule("s", "@every 1d", "q", None)
@@ -136,7 +145,7 @@ def test_a_job_by_its_ref(store):
     assert cli(f"jobs t --id {ref.id} --json")["id"] == 1
     assert "belongs to 't'" in cli(f"cancel other {ref.id}", 1)
     assert "Invalid value for 'ID'" in cli("cancel t nonsense", 2)
-    assert cli(f"cancel t {ref.id} --json") == {"id": 1}
+    assert cli(f"cancel t {ref.id} --json") == {"id": 1, "running": False}
     assert cli(f"jobs t --id {ref.id} --json")["state"] == "cancelled"
     assert "has ended: cancelled" in cli(f"run-now t {ref.id}", 1)
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"

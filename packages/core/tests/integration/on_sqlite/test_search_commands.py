@@ -61,7 +61,9 @@ def test_actions(refs):
     new = printed(f"rerun {refs[2]}")[0]["new_ref"]
     assert "has not finished" in cli(f"rerun {new}", 1)
     assert printed(f"search --ref {new}")[0]["waiting_for"]["kind"] == "no_worker"
-    assert printed("search --delete --all --yes") == [{"action": "delete", "done": 3, "skipped": 0}]
+    assert printed("search --delete --all --yes") == [
+        {"action": "delete", "done": 3, "skipped": 0, "running": 0}
+    ]
 
 
 def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):

@@ -10,6 +10,7 @@ from rich.text import Text
 
 from alkstore_core._display.states import state_label
 from alkstore_core._state.selection import select
+from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
@@ -20,6 +21,7 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import outbox_behind
 
@@ -66,12 +68,13 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
 
     A pending job does not start. A running async task is interrupted immediately. A plain (def)
     task is interrupted only if it has interrupt=True; otherwise it continues, and can check
-    current_job().cancelled.
+    current_job().cancelled. A prefetched job counts as running, and may still start.
 
     An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
-    number = run(_cancel(url, queue, number, outbox=outbox))
-    _report(f"job {number} cancelled", {"id": number}, as_json=as_json)
+    number, running = run(_cancel(url, queue, number, outbox=outbox))
+    text = "was asked to stop; a worker has it, so it may still run" if running else "cancelled"
+    _report(f"job {number} {text}", {"id": number, "running": running}, as_json=as_json)
 
 
 @click.command("run-now")
@@ -153,15 +156,17 @@ async def _set_paused(
     return f"{kind} {name!r} {done if changed else unchanged}", fields
 
 
-async def _cancel(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
+async def _cancel(
+    url: str | None, name: str, given: int | str, *, outbox: bool
+) -> tuple[int, bool]:
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
         name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
-        if not await Fleet(store).cancel(await jobs.locate(number), number):
+        if not (result := await cancel_job(Records(store), await jobs.locate(number), number)):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no pending or running job {number}")
-    return number
+    return number, result == "requested"
 
 
 async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:

@@ -240,4 +240,5 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
     else:
         why = "changed meanwhile" + (", or cannot run again now" if action == "rerun" else "")
         skipped = f", {result.skipped} skipped ({why})" if result.skipped else ""
-        click.echo(f"{some(result.done, 'job')} {verb}{skipped}")
+        running = f", {result.running} asked to stop (may still run)" if result.running else ""
+        click.echo(f"{some(result.done - result.running, 'job')} {verb}{running}{skipped}")

@@ -97,10 +97,11 @@ class TaskRef(Generic[R_co]):
             return call_sync(store, functools.partial(self._result, task, timeout))
 
     async def cancel(self) -> bool:
-        """Cancel the job. Return true, or false if the job had already finished.
+        """Ask for the job to be cancelled. Return true, or false if the job had already finished.
 
         A pending job is removed and a running async function is cancelled. A plain function
-        keeps running, and can check `CurrentJob.cancelled`.
+        keeps running, and can check `CurrentJob.cancelled`. A job that a worker has prefetched may
+        still start and succeed. Its `status` is `running` until that is decided.
 
         Raises:
             InvalidArgument: This ref came from one task, but the job belongs to a different task.
@@ -188,8 +189,8 @@ class TaskRef(Generic[R_co]):
                 "through that task's ref, or through app.ref(id)"
             )
         if task is None:
-            return await cancel(records, job)
-        return await cancel(records, job, task.status_ttl, task.keep)
+            return bool(await cancel(records, job))
+        return bool(await cancel(records, job, task.status_ttl, task.keep))
 
     async def _task_name(self, records: Records) -> str:
         queue = await read_queue(records, self._ref) if is_ref(self._ref) else None

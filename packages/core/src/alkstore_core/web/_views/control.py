@@ -6,7 +6,9 @@ from typing import TYPE_CHECKING
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
@@ -46,9 +48,9 @@ class Controls:
         source = await self._source(request, visit)
         job_id = reading.required("id", request.query_params.get("id"))
         jobs = await (await source.select(self._store)).locate(job_id)
-        if not await Fleet(self._store).cancel(jobs, job_id):
+        if not (result := await cancel_job(Records(self._store), jobs, job_id)):
             raise HTTPException(409, f"Job {job_id} was not cancelled: it has already ended.")
-        running = await jobs.get_job(job_id) is not None
+        running = result == "requested"
         return self._report(source, f"{'cancelling' if running else 'cancelled'}:{job_id}")
 
     async def run_now(self, request: Request, visit: Visit) -> Response:

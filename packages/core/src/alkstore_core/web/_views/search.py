@@ -106,8 +106,8 @@ class SearchPages:
             if notes := " ".join(getattr(error, "__notes__", ())):
                 raise PartlyDone(f"{notes} Then it failed: {error}") from error
             raise
-        skipped = confirmed - result.done
-        done = self._access.sign(f"matching:{ACTIONS[action]}:{result.done}:{skipped}")
+        counts = f"{result.done - result.running}:{confirmed - result.done}:{result.running}"
+        done = self._access.sign(f"matching:{ACTIONS[action]}:{counts}")
         # Return to the filters as they were typed, without the times that the count has fixed.
         back = _fields(QueryParams(query.get("back", request.url.query)))
         return see_other(url("jobs", **back, done=done))

@@ -1,0 +1,35 @@
+"""Cancel any kind of job, and report whether it can still run."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING
+
+from alkstore_core._job_records.schedule_runs import save_endings
+from alkstore_core._state import status
+from alkstore_core._store.records import ref_of
+from alkstore_core.errors import NotSupported
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.queues import JobSource
+
+
+async def cancel_job(records: Records, source: JobSource, job_id: int) -> status.Cancelled | None:
+    """Cancel a job. Return `None` if it has finished, is dead or does not exist."""
+    if (job := await source.get_job(job_id)) is None:
+        return None
+    is_claimed = job.state is JobState.PROCESSING
+    with contextlib.suppress(NotSupported):
+        if ref_of(job):
+            return await status.cancel(records, job)
+        # The delete decides, because a worker may have claimed the job since it was read.
+        async with records.transaction() as session:
+            if await session.delete_unclaimed(job.queue, job.id):
+                await save_endings(session, (job,), "cancelled")
+                return "removed"
+        is_claimed = True
+    if not await source.cancel(job_id):
+        return None
+    return "requested" if is_claimed else "removed"
