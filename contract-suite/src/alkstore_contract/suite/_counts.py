@@ -230,4 +230,5 @@ async def upkeep(case: Case) -> None:
     expect_equal(await session.sweep_unclaimed(on.name, _MANY), _MANY, "sweep_unclaimed")
     expect_equal(len(await session.list_deaths(on.name, 0, _MANY, 0)), _MANY, "list_deaths")
     expect_equal(len(await session.locate_jobs(refs)), _MANY, "locate_jobs")
+    expect_equal(len(await session.ended_refs(refs)), _MANY, "ended_refs")
     expect_equal(len(await session.locate_latest_many(refs)), _MANY, "locate_latest_many")

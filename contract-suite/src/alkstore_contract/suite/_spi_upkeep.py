@@ -134,6 +134,20 @@ async def locate_jobs(case: Case, mode: str) -> None:
     expect_equal(await session.locate_jobs([ref(8)]), [], "an unknown ref")
 
 
+@_prop("spi.ended_refs", cases=EXTREME, since="0.4")
+async def ended_refs(case: Case, mode: str) -> None:
+    """`ended_refs` returns the refs of dead, expired and missing jobs."""
+    on = await direct(case, mode)
+    await on.dead(headers=with_ref(0))
+    await on.claimed(headers=with_ref(1), expires=None)
+    await on.insert(headers=with_ref(2), expires=None)
+    await on.insert(headers=with_ref(3), expires=None, delay=WIDE)
+    await on.insert(headers=with_ref(4), expires=1)
+    await case.advance(1)
+    found = await on.session.ended_refs([ref(number) for number in range(6)])
+    expect_equal(found, {ref(0), ref(4), ref(5)}, "ended refs")
+
+
 @_prop("spi.list_deaths", cases=EXTREME)
 async def list_deaths(case: Case, mode: str) -> None:
     """`list_deaths` pages by id through the jobs that died at `since` or later."""

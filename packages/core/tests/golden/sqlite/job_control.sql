@@ -16,6 +16,13 @@ FROM __alkstore_dead_jobs
 WHERE (__alkstore_dead_jobs.id IN (SELECT __alkstore_dead_jobs.id
 FROM json_each(:refs) AS refs LEFT OUTER JOIN __alkstore_dead_jobs ON (+__alkstore_dead_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_dead_jobs.headers < '{"alkstore-ref":#' AND __alkstore_dead_jobs.headers > ('{"alkstore-ref":"' || refs.value || '"') AND __alkstore_dead_jobs.headers < ('{"alkstore-ref":"' || refs.value || '#'))));
 
+-- ENDED_REFS
+SELECT refs.value AS value_1
+FROM json_each(:refs) AS refs
+WHERE (SELECT count(*) AS count_1
+FROM __alkstore_jobs
+WHERE (+__alkstore_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_jobs.headers < '{"alkstore-ref":#' AND __alkstore_jobs.headers > ('{"alkstore-ref":"' || refs.value || '"') AND __alkstore_jobs.headers < ('{"alkstore-ref":"' || refs.value || '#')) AND coalesce(__alkstore_jobs.expires_at > :now, 1) = 1) = 0;
+
 -- SNOOZE
 UPDATE __alkstore_jobs SET state='delayed', run_at=CASE WHEN (:delay > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + :delay END, attempts=(__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE __alkstore_jobs.id IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1
 FROM json_each(:claims) AS claims) AND (__alkstore_jobs.id, __alkstore_jobs.attempts) IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1, json_extract(claims.value, '$[1]') AS json_extract_2

@@ -12,6 +12,7 @@ from alkstore_core import Closed, DatabaseError
 from alkstore_core._process.timers import Backoff
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.tasks._refs import waiters
+from alkstore_core.worker import TaskCancelled
 
 
 class TestOutcomes(OnEveryEngine):
@@ -89,6 +90,49 @@ class TestWaiters(OnEveryEngine):
         results = await asyncio.gather(*(ref.result(0) for ref in refs * 2))
         assert results == [[number] for number in range(200)] * 2
         assert (len(reads), len(set(map(id, results)))) == (1, 400)
+
+    @pytest.mark.parametrize("recent", [0, 3600])
+    async def test_reads_follow_ended_jobs(self, app, monkeypatch, recent):
+        """Jobs that still wait are not read again, and no notification between sweeps is lost."""
+        for name, value in (("RECENT_S", recent), ("RECHECK_S", 3600)):
+            monkeypatch.setattr(waiters, name, value)
+        task = app.task(lambda: 1, keep_result=60)
+        refs = await app.enqueue_many([task.bind() for _ in range(20)])
+        reads = []
+        iter_outcomes = waiters.iter_outcomes
+        monkeypatch.setattr(
+            waiters, "iter_outcomes", lambda *given: reads.extend(given[2]) or iter_outcomes(*given)
+        )
+        results = [asyncio.ensure_future(ref.result()) for ref in refs]
+        await until(lambda: len(reads) >= len(refs))
+        for ref, result in zip(refs[:3], results, strict=False):
+            await ref.cancel()
+            with pytest.raises(TaskCancelled):
+                await result
+        assert set(reads[len(refs) :]) <= {ref.id for ref in refs[:3]}
+        await asyncio.wait([result for result in results if result.cancel()])
+
+    async def test_old_waiters_do_not_delay_new_ones(self, app, monkeypatch):
+        """Between sweeps, a notification checks only the jobs of recent callers."""
+        for name, value in (("RECENT_S", 0), ("SWEEP_S", 10**6), ("RECHECK_S", 3600)):
+            monkeypatch.setattr(waiters, name, value)
+        task, reads = app.task(lambda: 1, keep_result=60), []
+        old, new, iter_outcomes = await task.enqueue(), await task.enqueue(), waiters.iter_outcomes
+        monkeypatch.setattr(
+            waiters, "iter_outcomes", lambda *given: reads.extend(given[2]) or iter_outcomes(*given)
+        )
+        waiting = asyncio.ensure_future(old.result())
+        await until(lambda: len(reads) == 2)
+        waiter = waiters._Waiter
+        monkeypatch.setattr(waiters, "_Waiter", lambda ref, since: waiter(ref, since + 3600))
+        result = asyncio.ensure_future(new.result())
+        await until(lambda: new.id in reads)
+        await new.cancel()
+        with pytest.raises(TaskCancelled):
+            await result
+        assert reads.count(old.id) == 2
+        waiting.cancel()
+        await asyncio.wait([waiting])
 
     async def test_timeout_covers_a_silent_database(self, app, store, monkeypatch):
         """Even the first read cannot hold a caller indefinitely."""

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from sqlalchemy import case, delete, select, tuple_, union_all, update
+from sqlalchemy import case, delete, func, select, true, tuple_, union_all, update
 
 from alkstore_core.sql.dialect import NOW, Elements, hashed, in_rows, later, unindexed
 from alkstore_core.sql.expressions import (
+    ZERO,
     argument,
     as_json,
     job_columns,
@@ -19,7 +20,7 @@ from alkstore_core.sql.expressions import (
     without_payload,
 )
 from alkstore_core.sql.ops.queues import given_back
-from alkstore_core.sql.refs import has_any_ref
+from alkstore_core.sql.refs import has_any_ref, has_ref
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import DELAYED, READY, dead_jobs, jobs
 
@@ -42,6 +43,9 @@ FIND_JOBS = union_all(
 LOCATE_JOBS = union_all(
     *(without_payload(table).where(has_any_ref(table, _refs)) for table in (jobs, dead_jobs))
 )
+_unexpired = func.coalesce(jobs.c.expires_at > NOW, true())
+_live = select(func.count()).where(has_ref(jobs, _refs.text), _unexpired).select_from(jobs)
+ENDED_REFS = select(_refs.text).where(_live.correlate(_refs.table).scalar_subquery() == ZERO)
 SNOOZE = (
     update(jobs)
     .where(under_claims(), unlapsed)
@@ -75,6 +79,11 @@ def find_jobs(refs: Sequence[str]) -> Op[list[Job]]:
 def locate_jobs(refs: Sequence[str]) -> Op[list[Job]]:
     """Read the live and dead jobs with these refs, without their payloads."""
     return [job_from_row(row) for row in (yield LOCATE_JOBS, {"refs": as_json(refs)}).rows]
+
+
+def ended_refs(refs: Sequence[str]) -> Op[set[str]]:
+    """Return the refs that have no live, unexpired job."""
+    return {ref for (ref,) in (yield ENDED_REFS, {"refs": as_json(refs)}).rows}
 
 
 def snooze(queue: str, claims: Sequence[Claim], delay: int) -> Op[int]:

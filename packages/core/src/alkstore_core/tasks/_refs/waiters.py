@@ -6,8 +6,8 @@ import asyncio
 import contextlib
 import copy
 import logging
-import time
 from collections import defaultdict
+from itertools import takewhile
 from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
@@ -33,12 +33,23 @@ RECHECK_S: Final = 5.0
 FIRST_READ_S: Final = 2.0
 """The first check for a result may take this many seconds, even if the timeout is shorter."""
 
+FEW: Final = 8
+"""Up to this many jobs are read directly. Of more, a first query picks those that have ended."""
+
+RECENT_S: Final = 2.0
+"""For this many seconds after a caller starts to wait, every notification checks its job."""
+
+SWEEP_S: Final = 1.0
+SWEEP_WAITERS: Final = 250
+"""This many or more older waiters are checked once in `SWEEP_S`, and fewer that much more often."""
+
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 @define(eq=False)
 class _Waiter:
     ref: str
+    since: float
     outcome: dict[str, Any] | Exception | None = None
     checked: asyncio.Event = Factory(asyncio.Event)
     ended: asyncio.Event = Factory(asyncio.Event)
@@ -53,20 +64,25 @@ class _Waiter:
 class _Watcher:
     """Reads the results of one task's jobs for the callers that are waiting for them.
 
-    It reads once when a caller starts to wait, and again on each notification.
+    It reads once when a caller starts to wait, and again after notifications. These name only the
+    task, so the database has to look up every awaited job. To bound that work, callers that have
+    waited for a while are checked only in *sweeps*, whose rate falls as their number grows.
     """
 
     def __init__(self, records: Records, task: str) -> None:
         self._records = records
         self._task = task
-        self.waiting: set[_Waiter] = set()
+        self.waiting: dict[_Waiter, None] = {}
+        """The waiters, oldest first."""
         self._new: set[_Waiter] = set()
+        self._added = asyncio.Event()
         self._checking: asyncio.Task[None] | None = None
         self._listening: asyncio.Task[None] | None = None
 
     def add(self, waiter: _Waiter) -> None:
-        self.waiting.add(waiter)
+        self.waiting[waiter] = None
         self._new.add(waiter)
+        self._added.set()
         if self._checking is None or self._checking.done():
             self._checking = start_task(self._check_new())
 
@@ -98,22 +114,47 @@ class _Watcher:
             while True:
                 async with retrier, self._records.listen(keys.result_channel(self._task)) as wakes:
                     await self._follow(wakes)
-                await asyncio.sleep(after_close.take())
+                    await asyncio.sleep(after_close.take())
         except Exception as error:  # noqa: BLE001 - the waiters raise it.
             for waiter in self.waiting:
                 waiter.end(error)
 
     async def _follow(self, wakes: Subscription) -> None:
+        now = asyncio.get_running_loop().time
+        sweep_at = now()
         while True:
-            began = time.monotonic()
-            await self._check(self.waiting)
+            began = now()
+            self._added.clear()
+            recent = self._since(began - RECENT_S)
+            older = len(self.waiting) - len(recent)
+            if sweeps := began >= sweep_at or not older:
+                sweep_at = began + SWEEP_S * min(older / SWEEP_WAITERS, 1)
+            await self._check(await self._maybe_ended(list(self.waiting) if sweeps else recent))
             # A busy task sends notifications constantly. Pause for as long as the check took, so
             # that checking does not monopolize the event loop and the database.
-            await asyncio.sleep(min(time.monotonic() - began, 1))
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(RECHECK_S):
+            await asyncio.sleep(min(now() - began, 1))
+            if not recent:
+                # Leave notifications pending until there is a job to check.
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout_at(sweep_at):
+                        await self._added.wait()
+            try:
+                async with asyncio.timeout_at(now() + RECHECK_S if sweeps else sweep_at):
                     if await wakes.wait() is Fired.CLOSED:
                         return
+            except TimeoutError:
+                sweep_at = began  # A timer may fire slightly early.
+
+    def _since(self, time: float) -> list[_Waiter]:
+        return list(takewhile(lambda waiter: waiter.since > time, reversed(self.waiting)))
+
+    async def _maybe_ended(self, waiters: list[_Waiter]) -> list[_Waiter]:
+        if len(waiters) <= FEW:
+            return waiters
+        refs, ended = list({waiter.ref for waiter in waiters}), set()
+        for start in range(0, len(refs), PAGE):
+            ended |= await self._records.reader().ended_refs(refs[start : start + PAGE])
+        return [waiter for waiter in waiters if waiter.ref in ended]
 
     async def _check(self, waiters: Iterable[_Waiter]) -> None:
         by_ref: dict[str, list[_Waiter]] = defaultdict(list)
@@ -143,7 +184,7 @@ async def wait_for_outcome(
     deadline = None if seconds is None else loop.time() + seconds
     key = (records.store, task, loop)
     watcher = _watchers[key] = _watchers.get(key) or _Watcher(records, task)
-    watcher.add(waiter := _Waiter(ref))
+    watcher.add(waiter := _Waiter(ref, loop.time()))
     try:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(None if seconds is None else max(seconds, FIRST_READ_S)):
@@ -153,7 +194,7 @@ async def wait_for_outcome(
                 async with asyncio.timeout_at(deadline):
                     await waiter.ended.wait()
     finally:
-        watcher.waiting.remove(waiter)
+        del watcher.waiting[waiter]
         if not watcher.waiting:
             del _watchers[key]
             watcher.close()
