@@ -22,7 +22,7 @@ async def test_backoff_grows_and_resets():
             if error is not None:
                 raise error
     assert reported == errors
-    assert waits == [0.1, 0.2, 0.4, 0.8, 1.6, 3.2, 5.0, 5.0, 0.1]
+    assert waits == [0.1, 0.2, 0.4, 0.8, 1.6, 2.0, 2.0, 2.0, 0.1]
 
 
 @pytest.mark.parametrize("kind", [NotSupported, Closed, KeyError, asyncio.CancelledError])

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from alkstore_core import DatabaseError, StopToken
+from alkstore_core._process.timers import Backoff
 from alkstore_core._store.records import Records, channel
 from alkstore_core._store.requests import SCHEDULES
 from alkstore_core.spi import Fired, Topic
@@ -202,6 +203,18 @@ async def test_an_outage_ends_in_a_reconnect_wake(tables, monkeypatch):
     tables.failing = False
     async with asyncio.timeout(10):
         assert Fired.RECONNECTED is await subscription.wait()
+
+
+async def test_a_long_outage_does_not_delay_the_next_poll(tables, monkeypatch):
+    """A poll's delay and a worker's own backoff together stay below five seconds."""
+    pauses, sleep = [], asyncio.sleep
+    subscription = await tables.signals.subscribe(S)
+    tables.failing = True
+    with monkeypatch.context() as patch:
+        patch.setattr(asyncio, "sleep", lambda seconds: pauses.append(seconds) or sleep(0))
+        await looked(tables, 40)
+    subscription.close()
+    assert max(pauses) + Backoff.LONGEST < 5
 
 
 async def test_a_restarted_server_is_looked_at_again(own_server):

@@ -26,7 +26,7 @@ from alkstore_postgres._connection.poolers import Connector
 from alkstore_postgres._connection.urls import application_name, describe, places
 from alkstore_postgres._diagnosis import diagnose
 from alkstore_postgres._identity import Home
-from alkstore_postgres._indexes import OPEN_WAIT_S, build_or_warn, missing_indexes
+from alkstore_postgres._indexes import OPEN_WAIT_S, build_indexes, build_or_warn, missing_indexes
 from alkstore_postgres._notify.catch_up import CatchUp
 from alkstore_postgres._notify.gate import notify_with
 from alkstore_postgres._notify.notifier import Notifier, notify_committed
@@ -34,7 +34,7 @@ from alkstore_postgres._notify.polling import DEFAULT_INTERVAL, poll
 from alkstore_postgres._notify.rechecks import Rechecks
 from alkstore_postgres._notify.signals import PostgresSignals
 from alkstore_postgres._ops.batches import BATCHING
-from alkstore_postgres._schema import ensure_schema, records_gate
+from alkstore_postgres._schema import LOCK_TIMEOUT, ensure_schema, records_gate
 from alkstore_postgres._session import STEPWISE, JoinedSession, PostgresSession
 from alkstore_postgres._transactions import Transactions
 from alkstore_postgres._vacuum import VACUUM_OPS, Vacuum
@@ -74,6 +74,7 @@ class PostgresEngine(SqlEngine):
     """One schema of a database, used by this process through one pool."""
 
     single_writer = False
+    fences_failed_writes = True
     reads_named_fields = True
     notify_limit = NOTIFY_LIMIT
 
@@ -233,9 +234,13 @@ class PostgresEngine(SqlEngine):
         engine, time_limit = self._connections.engine, self._connections.time_limit
         if time_limit is not None:
             time_limit += opts.statement_timeout + GRACE
-        await check_server(engine, self._describe, time_limit)
+        self._connections.adapt_to(await check_server(engine, self._describe, time_limit))
         revision = await ensure_schema(
-            engine, opts.schema, migrate=opts.migrate, time_limit=time_limit
+            engine,
+            opts.schema,
+            migrate=opts.migrate,
+            time_limit=time_limit,
+            required=self.must_upgrade,
         )
         self._records_gate, self._revision = records_gate(opts.schema, revision), int(revision)
         self.stores_waits = self._revision >= WAITS_REVISION
@@ -283,6 +288,9 @@ class PostgresEngine(SqlEngine):
             await lease.give_back()
             engine = self._connections.engine
             connect = partial(connect_like, engine) if lease.bare else self._connect_unpooled
+            if self.must_upgrade:
+                await build_indexes(connect, self.schema, LOCK_TIMEOUT, revision=revision)
+                return
             building = build_or_warn(connect, self.schema, revision)
             self._index_build = start_task(building, name="alkstore index build")
             await asyncio.wait([self._index_build], timeout=OPEN_WAIT_S)

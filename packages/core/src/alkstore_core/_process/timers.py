@@ -75,11 +75,12 @@ async def until_stopped_or(stop: StopToken, what: Coroutine[Any, Any, None]) -> 
 class Backoff:
     """The delay before a retry while the database is unavailable, in real seconds.
 
-    It doubles with each retry, up to `LONGEST`.
+    It doubles with each retry, up to `LONGEST`. Work must resume within five seconds of an outage's
+    end, which allows for two delays: the first retry may fail on a connection that has died.
     """
 
     FIRST = 0.1
-    LONGEST = 5.0
+    LONGEST = 2.0
 
     def __init__(self) -> None:
         self.delay: float = self.FIRST

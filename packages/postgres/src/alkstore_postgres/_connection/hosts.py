@@ -39,7 +39,7 @@ _CLOSED_STATES: Final = ("57P", "08", "53")
 
 _FITNESS: Final = text(
     "SELECT current_setting('server_encoding'), pg_is_in_recovery(), "
-    "current_setting('default_transaction_read_only') = 'on'"
+    "current_setting('default_transaction_read_only') = 'on', version()"
 )
 
 
@@ -57,6 +57,7 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
     is_direct = False
     """Whether the connection is proved to have a session to itself, with the store's settings."""
     _type_lookups = 0
+    _server_caps: Any
 
     async def prepare(self, query: str, *, name: str | None = None, **options: Any) -> Any:
         """Prepare a statement for SQLAlchemy. On a session that may be shared, it gets no name."""
@@ -70,9 +71,19 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
             return await super().prepare(query, name="", **options)
         return statement
 
-    async def _introspect_types(self, *args: Any) -> Any:
+    async def _introspect_types(self, oids: Any, timeout: float | None) -> Any:  # noqa: ASYNC109
         self._type_lookups += 1
-        return await super()._introspect_types(*args)
+        caps = self._server_caps
+        if self.is_direct or not self.is_in_transaction():
+            return await super()._introspect_types(oids, timeout)
+        # asyncpg would turn JIT off with `set_config`, which pins the session in RDS Proxy. JIT
+        # stays off until the transaction ends, as it always is on a direct connection.
+        await self.execute("SET LOCAL jit = off", timeout=timeout)
+        self._server_caps = caps._replace(jit=False)
+        try:
+            return await super()._introspect_types(oids, timeout)
+        finally:
+            self._server_caps = caps
 
     async def close(self, *, timeout: float | None = None) -> None:  # noqa: ASYNC109 - asyncpg's
         """Close gracefully, or abort after `timeout` seconds (one by default)."""
@@ -217,8 +228,8 @@ def is_standby(connection: asyncpg.Connection) -> bool:
     return _setting_is_on(connection, "in_hot_standby")
 
 
-async def check_server(engine: AsyncEngine, describe: str, time_limit: float | None = None) -> None:
-    """Check within `time_limit` seconds that the database can hold a store.
+async def check_server(engine: AsyncEngine, describe: str, time_limit: float | None = None) -> str:
+    """Check within `time_limit` seconds that the database can hold a store. Return its `version()`.
 
     Raises:
         DatabaseError: it cannot be reached, is not in UTF8, is a standby, or is read-only.
@@ -226,7 +237,7 @@ async def check_server(engine: AsyncEngine, describe: str, time_limit: float | N
     """
     with database_errors(f"cannot use the {describe}"):
         async with asyncio.timeout(time_limit), engine.connect() as connection, connection.begin():
-            encoding, recovering, read_only = (await connection.execute(_FITNESS)).one()
+            encoding, recovering, read_only, version = (await connection.execute(_FITNESS)).one()
     if encoding != "UTF8":
         raise DatabaseError(
             f"cannot use the {describe}: its encoding is {encoding}, which cannot store all "
@@ -242,6 +253,7 @@ async def check_server(engine: AsyncEngine, describe: str, time_limit: float | N
             f"cannot use the {describe}: {_READ_ONLY}: set default_transaction_read_only to off, "
             "for the server, the database or the role, wherever it is on"
         )
+    return str(version)
 
 
 def _setting_is_on(connection: asyncpg.Connection, setting: str) -> bool:

@@ -48,15 +48,18 @@ T = TypeVar("T")
 
 _BEGIN: Final = "BEGIN ISOLATION LEVEL READ COMMITTED"
 
-BEGIN: Final = (
-    f"{_BEGIN}; SET LOCAL idle_in_transaction_session_timeout = '10s'; "
-    "SET LOCAL tcp_user_timeout = '30s'"
-)
+BEGIN: Final = f"{_BEGIN}; SET LOCAL idle_in_transaction_session_timeout = '10s'"
 """Begins a transaction that runs no application code.
 
-Such a transaction idles only if the process is frozen, so the timeouts let the server abort it and
+Such a transaction idles only if the process is frozen, so the timeout lets the server abort it and
 release its row locks.
 """
+
+# Does the same if the process freezes while the server is sending it a large result.
+_TCP_TIMEOUT: Final = "; SET LOCAL tcp_user_timeout = '30s'"
+
+# Parts of `version()` on the platforms where each such SET only logs "not supported".
+_NO_TCP_TIMEOUT: Final = ("darwin", "bsd", "solaris", "windows", "mingw", "Visual C++")
 
 # Restores the planner's defaults in a transaction that also runs the application's statements.
 _DEFAULT_PLANS: Final = "SET LOCAL plan_cache_mode = auto; SET LOCAL enable_seqscan = on"
@@ -170,7 +173,7 @@ class Connections:
         self._describe = describe
         self.time_limit = time_limit
         """Seconds to wait for a connection before raising an error."""
-        self.begin_call = BEGIN
+        self._begin_apart = self.begin_call = BEGIN
         """The SQL that begins an operation's own transaction."""
         if own:
             # Behind a pooler, the session has no such setting.
@@ -180,13 +183,19 @@ class Connections:
         self._apart: AsyncEngine | None = None
         self._guard = OverflowGuard()
 
+    def adapt_to(self, version: str) -> None:
+        """Add the settings that a server with this `version()` supports. Call it once."""
+        if not any(platform in version for platform in _NO_TCP_TIMEOUT):
+            self._begin_apart += _TCP_TIMEOUT
+            self.begin_call += _TCP_TIMEOUT
+
     def is_starved(self) -> bool:
         """Return whether calls can go on only if a connection outside the pool is closed."""
         return _is_full(self._pool.blocking_refusal)
 
     def begin(self, raw: asyncpg.Connection) -> str:
         """Return the SQL that begins a transaction shared with the application's statements."""
-        statements = [BEGIN if APART.get() else _BEGIN]
+        statements = [self._begin_apart if APART.get() else _BEGIN]
         if self.own and raw.is_direct:
             statements.append(_DEFAULT_PLANS)
         if (lease := CURRENT_LEASE.get()) is not None:

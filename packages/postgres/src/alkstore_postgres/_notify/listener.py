@@ -13,6 +13,7 @@ from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced_context
 from alkstore_postgres._connection.dedicated import configure_long_lived
+from alkstore_postgres._connection.poolers import holds
 from alkstore_postgres._notify.probe import DeafError, Probe, UnsentError
 
 if TYPE_CHECKING:
@@ -44,6 +45,7 @@ CLOSE_TIMEOUT: Final = 1.0
 """Seconds to wait for a graceful close."""
 
 _CLOSED: Final = "the store was closed"
+_IDLES_OUT: Final = "current_setting('idle_session_timeout') <> '0'"
 
 NO_CHANNELS: Final = (
     "listen() is unavailable with poll_interval or through a pooler in transaction mode, because "
@@ -179,7 +181,9 @@ class Listener:
             probe = Probe(connection, self._borrow, self._reply_timeout)
             await probe.start(is_direct=is_direct, is_new=not self._has_worked)
             self._has_worked = True
-            await self._serve(connection, probe)
+            # The timeout cannot be turned off on a session that a pooler may pass on.
+            idles_out = not is_direct and await self._ask(holds(connection, _IDLES_OUT))
+            await self._serve(connection, probe, idles_out=idles_out)
         except BaseException:
             # Abort, because a graceful close would hang on an unresponsive server.
             connection.terminate()
@@ -188,7 +192,9 @@ class Listener:
         with contextlib.suppress(Exception):
             await connection.close(timeout=CLOSE_TIMEOUT)
 
-    async def _serve(self, connection: asyncpg.Connection, probe: Probe) -> None:
+    async def _serve(
+        self, connection: asyncpg.Connection, probe: Probe, *, idles_out: bool
+    ) -> None:
         listening: set[str] = set()
         now = asyncio.get_running_loop().time
         next_poll, next_check = now(), now() + self._liveness
@@ -201,6 +207,8 @@ class Listener:
             if waiting or now() >= next_poll:
                 async with asyncio.timeout(self._reply_timeout):
                     await self._poll(connection)
+                    if idles_out:
+                        await connection.execute("SELECT 1")
                 next_poll = now() + POLL_INTERVAL
             self._up = True
             # Polling must go on until the channels of all subscribers are active.
@@ -217,11 +225,11 @@ class Listener:
             if now() >= next_check and not self._closed:
                 if not self._requests and not any(self._wanted()):
                     return
-                try:
+                # Polling would need the pool too, and closing would lose notifications.
+                with contextlib.suppress(UnsentError):
                     await probe.check()
-                except UnsentError:
-                    # Polling would need the pool too, and closing would lose notifications.
-                    await self._ask(connection.execute("SELECT 1"))
+                # To a pooler, a client that only receives notifications may count as idle.
+                await self._ask(connection.execute("SELECT 1"))
                 next_check = now() + self._liveness
 
     async def _update_channels(self, connection: asyncpg.Connection, listening: set[str]) -> None:

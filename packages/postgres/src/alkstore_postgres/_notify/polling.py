@@ -33,8 +33,11 @@ _log = logging.getLogger(__name__)
 DEFAULT_INTERVAL: Final = 0.5
 """Seconds between polls, unless `poll_interval` is set."""
 
-MAX_DELAY: Final = 30.0
-"""The longest pause between polls, in seconds, while the database does not answer."""
+MAX_DELAY: Final = 2.0
+"""The longest pause between polls, in seconds, while the database does not answer.
+
+It also bounds how late a store that listens resumes work, because that polls until it reconnects.
+"""
 
 Seen = tuple[str, dict[Topic, Any]]
 """A poll's result: the server's snapshot, and a value for each topic that may have changed.

@@ -11,14 +11,16 @@ import contextlib
 import secrets
 from typing import TYPE_CHECKING, Final
 
+import asyncpg
+
 from alkstore_core import DatabaseError
+from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.support.names import RESERVED_PREFIX
+from alkstore_postgres._connection.pool import classify
 from alkstore_postgres._connection.poolers import holds
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    import asyncpg
 
     Borrow = Callable[[], contextlib.AbstractAsyncContextManager[asyncpg.Connection]]
 
@@ -99,6 +101,15 @@ class Probe:
             if sender is None and isinstance(error, TimeoutError):
                 raise
             raise UnsentError(str(error) or "timed out") from error
+        except (
+            asyncpg.PostgresError,
+            asyncpg.InterfaceError,
+            asyncpg.InternalClientError,
+        ) as error:
+            # The sender's session may have just ended, for example by `idle_session_timeout`.
+            if classify(error) is not Fault.CONNECTION:
+                raise
+            raise UnsentError(str(error)) from error
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(min(ARRIVAL_TIMEOUT, self._timeout)):
                 await self._arrived.wait()

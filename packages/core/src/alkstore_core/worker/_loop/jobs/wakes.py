@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
 import logging
 import math
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._process.timers import Backoff, Retrier
-from alkstore_core.support.logs import LOOP_LOGGER
+from alkstore_core.support.logs import LOOP_LOGGER, OutageLog
 from alkstore_core.worker._loop.runner import wakes_ended
 
 if TYPE_CHECKING:
-    from alkstore_core.errors import DatabaseError
     from alkstore_core.support.logs import Events
     from alkstore_core.worker._loop.jobs.intake import Intake
     from alkstore_core.worker._loop.jobs.standby import Standby
@@ -44,9 +42,10 @@ class Wakes:
         self._intake = intake
         self._standby = standby
         self._label = label
-        self._event = events
         self._most_repeats = BACKLOG_WAKES if mutes_backlogs else math.inf
-        self._logged_at = -math.inf
+        # In an outage the subscriptions to all queues fail together, so they share one log.
+        text = "%s: cannot listen for new jobs, retrying: %s"
+        self._outage = OutageLog(_log, events("wakes.refused"), text, label)
 
     async def listen(self, route: Route) -> None:
         """Tell the worker whenever this route's queue may have new jobs, until cancelled.
@@ -55,7 +54,7 @@ class Wakes:
             Closed: The store was closed, or its database was replaced.
 
         """
-        retrier: Retrier = Retrier(lambda error: self._failed(error, retrier.delay))
+        retrier = Retrier(self._outage)
         while True:
             async with retrier:
                 await self._until_backlog(route, retrier)
@@ -64,6 +63,7 @@ class Wakes:
     async def _until_backlog(self, route: Route, backoff: Backoff) -> None:
         async with route.source.wakes() as wakes:
             backoff.reset()
+            self._outage.recovered()
             self._intake.poll(route)
             repeats = 0
             while repeats < self._most_repeats:
@@ -71,11 +71,3 @@ class Wakes:
                     raise wakes_ended(self._label)
                 repeats = repeats + 1 if route in route.group.ready else 0
                 self._standby.wake(route)
-
-    def _failed(self, error: DatabaseError, pause: float) -> None:
-        # In an outage the subscriptions to all queues fail together. Log once per round of retries,
-        # not once per queue.
-        if (now := asyncio.get_running_loop().time()) >= self._logged_at + pause / 2:
-            self._logged_at, extra = now, self._event("wakes.refused")
-            text = "%s: cannot listen for new jobs, retrying: %s"
-            _log.warning(text, self._label, error, extra=extra)

@@ -1,0 +1,89 @@
+"""The store suits the proxies, timeouts and platforms that servers come with."""
+
+import asyncio
+from urllib.parse import urlsplit
+
+import pytest
+from pgbouncer import PgBouncer
+from proxy import Proxy
+from sqlalchemy import text
+from waiting import until
+
+from alkstore_core import App, StopToken
+from alkstore_postgres import PostgresOpts, PostgresStore, _engine
+from alkstore_postgres._notify import listener, probe
+
+POOLED = PostgresOpts(pgbouncer=True, poll_interval=0.02)
+
+
+class Recorder(Proxy):
+    """Keeps everything that passes through."""
+
+    traffic = b""
+
+    async def _pump(self, reader, writer):
+        while data := await reader.read(65536):
+            self.traffic += data
+            writer.write(data)
+            await writer.drain()
+        raise ConnectionResetError
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("store")
+async def test_jobs_need_no_set_config(postgres_url):
+    """Neither running jobs nor looking up types pins a session in RDS Proxy."""
+    async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
+        app, stop = App(store), StopToken()
+        task = app.task(name="one", keep_result=60)(lambda: 1)
+        refs = await app.enqueue_many([task.bind(), task.bind()])
+        worker = asyncio.create_task(app.run(stop=stop, signals=False))
+        assert [1, 1] == [await ref.result(60) for ref in refs]
+        stop.stop()
+        await worker
+        async with store.transaction() as tx:
+            assert [1.5] == await tx.connection.scalar(text("SELECT CAST('{1.5}' AS real[])"))
+    assert b"typeinfo_tree" in proxy.traffic
+    assert 0 == proxy.traffic.count(b"set_config")
+
+
+@pytest.mark.parametrize("platform", ["x86_64-pc-linux-gnu", "aarch64-apple-darwin24.2.0"])
+async def test_tcp_user_timeout_only_where_it_exists(postgres_url, monkeypatch, platform):
+    """Another server would log a line for each transaction."""
+    version = f"PostgreSQL 17.2 on {platform}, compiled by clang, 64-bit"
+    monkeypatch.setattr(_engine, "check_server", lambda *_: asyncio.sleep(0, version))
+    async with Recorder(postgres_url) as proxy, PostgresStore(proxy.url, opts=POOLED) as store:
+        await store.queue("q").enqueue(1)
+    assert ("linux" in platform) == (b"tcp_user_timeout" in proxy.traffic)
+
+
+@pytest.mark.slow
+async def test_a_quiet_listener_keeps_its_session_busy(postgres_url, sql, monkeypatch):
+    """Behind a session pooler, it queries between its tests if the server ends idle sessions."""
+    monkeypatch.setattr(listener, "POLL_INTERVAL", 0.01)
+    database = urlsplit(postgres_url).path[1:]
+    await sql.execute(f"ALTER DATABASE \"{database}\" SET idle_session_timeout = '1h'")
+    with PgBouncer(postgres_url, {"pool_mode": "session"}) as pooler:
+        async with Recorder(pooler.url) as proxy:
+            opts = PostgresOpts(listen_url=proxy.url)
+            async with PostgresStore(postgres_url, opts=opts) as store:
+                store._runtime.engine.signals._listener._liveness = 3600
+                async with store.listen("news"):
+                    proxy.traffic = b""
+                    await until(lambda: proxy.traffic.count(b"SELECT 1") > 10)
+
+
+async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
+    """The pool's session may time out just as it sends the test notification."""
+    store._runtime.engine.signals._listener._liveness = 0.01
+    holds, senders = probe.holds, []
+
+    def end_session(sender, _):
+        senders.append(sender)
+        return holds(sender, "pg_terminate_backend(pg_backend_pid())")
+
+    async with store.listen("news"):
+        with monkeypatch.context() as patch:
+            patch.setattr(probe, "holds", end_session)
+            await until(lambda: len(senders) > 1)
+        assert not store._runtime.engine.signals._listener.is_failing
