@@ -20,6 +20,8 @@ async def app(request, monkeypatch):
     monkeypatch.setattr(branches, "GRACE_S", 3600)
     monkeypatch.setattr(branches, "MAX_GRACE_S", 3600)
     monkeypatch.setattr(branches, "LOCK_SHARE", 0)
+    if request.param and not isinstance(asyncio.get_running_loop(), asyncio.BaseEventLoop):
+        pytest.skip("uvloop cannot call the eager task factory on Python 3.13")
     asyncio.get_running_loop().set_task_factory(request.param)
     async with MemStore(clock=ManualClock(1_700_000_000)) as store, asyncio.timeout(60):
         yield App(store)

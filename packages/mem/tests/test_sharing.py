@@ -77,7 +77,7 @@ async def test_a_rollback_wakes_nobody(store, other):
 async def test_a_cancelled_notify_is_whole_or_absent(store, other):
     """A call that is cancelled before its turn has woken nobody."""
     async with other.listen("c") as wakes, store.queue("q").wakes() as work:
-        cancelled = asyncio.create_task(store.queue("q").enqueue(1))
+        cancelled = asyncio.Task(store.queue("q").enqueue(1))  # Never eager.
         await asyncio.sleep(0)
         cancelled.cancel()
         await asyncio.wait([cancelled])
