@@ -136,10 +136,8 @@ class Prefetch:
             times = [min(route.executor.duration.seconds, QUICK_S) for route in group.ready]
             return max(sum(times) / len(times), SHORTEST_S)
 
-        groups = [each for each in groups if each.limit >= size or each.room() > 0]
-        groups = [each for each in groups if any(self._room(route) > 0 for route in each.ready)]
-        rank = min([group.rank for group in groups], default=0)
-        groups = [group for group in groups if group.rank == rank]
+        if slow or any(group.rank for group in groups):
+            groups = self._rivals(groups)
         # Each queue in a claim costs several index scans, so take a few jobs from each.
         shares = divide(groups, count, room, group_room, max(size, count // 16), cost)
         # The queues that depend on free slots go first, or the others could use up all of them.
@@ -204,6 +202,13 @@ class Prefetch:
             self._rate += ((ended - self._counted) / elapsed - self._rate) * weight
             self._counted, self._counted_at = ended, now
         return self._rate
+
+    def _rivals(self, groups: Collection[QueueGroup]) -> list[QueueGroup]:
+        """Return the queues that compete for slots: those of the best rank that can use one."""
+        able = [each for each in groups if each.limit >= self._size or each.room() > 0]
+        able = [each for each in able if max(map(self._room, each.ready)) > 0]
+        rank = min([group.rank for group in able], default=0)
+        return [group for group in able if group.rank == rank]
 
     def _room(self, route: Route) -> int:
         """Return how many jobs a queue's own limits allow, even if its jobs fill all slots now."""
