@@ -8,7 +8,6 @@ import logging
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
-import asyncpg
 from sqlalchemy import event, exc
 
 from alkstore_core import DatabaseError
@@ -16,9 +15,10 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
-from alkstore_core.sql.drivers.faults import commit_failed, refused
+from alkstore_core.sql.drivers.faults import commit_error, refused
 from alkstore_core.sql.op import Driver, Mode, Op
-from alkstore_core.support.spawning import as_future
+from alkstore_core.support.failed_writes import not_committed, not_written
+from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.driver import TRIES, execute
 from alkstore_postgres._connection.lease import GRACE
@@ -30,6 +30,7 @@ from alkstore_postgres._session import PostgresTxSession
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
+    import asyncpg
     from sqlalchemy.ext.asyncio import AsyncEngine
     from sqlalchemy.pool import ConnectionPoolEntry
 
@@ -87,7 +88,10 @@ class Transactions:
         """
         tries = TRIES
         while True:
-            connection, raw = await self._connections.check_out(_start)
+            try:
+                connection, raw = await self._connections.check_out(_start)
+            except DatabaseError as error:
+                raise not_written(error) from error.__cause__
             connection.on_return = partial(self._connections.take_back, raw)
             watch = RollbackWatch(raw)
             if raw.is_closed():
@@ -112,7 +116,7 @@ class Transactions:
                 if not isinstance(error, Exception):
                     raise
                 if not was_dead or not tries:
-                    raise refused(self._describe, error) from error
+                    raise not_written(refused(self._describe, error)) from error
         record = await connection.get_raw_connection()
         plans = PlanMonitor.of(record.info, self._schema)
         session = PostgresTxSession(
@@ -130,7 +134,7 @@ class Transactions:
         self, connection: TxConnection, raw: asyncpg.Connection, watch: RollbackWatch
     ) -> None:
         if not await connection.wait_for_invalidation():
-            raise DatabaseError("nothing was committed: this transaction's connection was lost")
+            raise not_committed("this transaction's connection was lost")
         try:
             watch.check()
             # This sends nothing, but runs the application's `commit` listeners.
@@ -154,20 +158,15 @@ class Transactions:
             status = await raw.execute("COMMIT", timeout=self._timeout)
         except Exception as error:
             await _give_up(connection, raw)
-            answered = isinstance(error, asyncpg.PostgresError)
-            if answered and classify(error) is not Fault.CONNECTION:
-                # The server rejected the commit (a deferred constraint, say) and rolled back.
-                raise refused(self._describe, error) from error
-            raise commit_failed(self._describe, error) from error
+            raise commit_error(self._describe, error) from error
         try:
             await connection.close()
         except Exception:  # noqa: BLE001 - a pool listener failed after the commit
             _log.exception("cannot return a connection to the pool")
             raw.terminate()
         if status != "COMMIT":
-            raise DatabaseError(
-                "nothing was committed: a statement in this transaction had failed, and Postgres "
-                "rolled it back"
+            raise not_committed(
+                "a statement in this transaction had failed, and Postgres rolled it back"
             )
 
     async def _roll_back(self, connection: TxConnection, raw: asyncpg.Connection) -> None:
@@ -284,7 +283,7 @@ class RawDriver(Driver):
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:  # noqa: ARG002
         """Run an operation to completion, even if the caller is cancelled. `mode` is ignored."""
         with untraced():
-            return await to_the_end(as_future(self._run(op, *args)))
+            return await to_the_end(start_task(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         self._watch.check()
@@ -304,4 +303,4 @@ class RawDriver(Driver):
                     await _finish_cancelling(self._raw)
                 # Abort the connection, because a ROLLBACK could hang as well.
                 self._raw.terminate()
-            raise refused(self._describe, error) from error
+            raise not_written(refused(self._describe, error)) from error

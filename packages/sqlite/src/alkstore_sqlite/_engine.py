@@ -54,6 +54,7 @@ class SqliteEngine(SqlEngine):
     """
 
     single_writer = True
+    fences_failed_writes = True
     reads_named_fields = True
     notify_limit = None
 
@@ -227,7 +228,11 @@ class SqliteEngine(SqlEngine):
 
     def _connect_first(self) -> sqlite3.Connection:
         self._revision = ensure_schema(
-            self.path, self._connect, self.busy_timeout, migrate=self._opts.migrate
+            self.path,
+            self._connect,
+            self.busy_timeout,
+            migrate=self._opts.migrate,
+            required=self.must_upgrade,
         )
         self._records_gate = records_gate(self._revision)
         self.stores_waits = self._revision >= WAITS_REVISION

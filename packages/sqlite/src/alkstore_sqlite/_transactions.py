@@ -15,10 +15,11 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
 from alkstore_core.sql.drivers.fairness import LockFairness
-from alkstore_core.sql.drivers.faults import commit_failed, locked, refused
+from alkstore_core.sql.drivers.faults import commit_error, locked, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
 from alkstore_core.sql.session import SqlTxSession
-from alkstore_core.support.spawning import as_future
+from alkstore_core.support.failed_writes import not_written
+from alkstore_core.support.spawning import start_task
 from alkstore_sqlite._connections import BusyRetry, classify
 from alkstore_sqlite._prepare import BEGIN, in_transaction, no_transaction, watch_connections
 
@@ -101,8 +102,8 @@ class Transactions:
             # RuntimeError means that aiosqlite could not start its thread.
             if isinstance(error, exc.SQLAlchemyError | sqlite3.Error | RuntimeError):
                 if classify(error) is Fault.BUSY:
-                    raise locked(self._path, self._busy_timeout, error) from error
-                raise refused(self._path, error) from error
+                    raise not_written(locked(self._path, self._busy_timeout, error)) from error
+                raise not_written(refused(self._path, error)) from error
             raise
         session = SqlTxSession(
             AiosqliteDriver(own, self._compiler, self._now, self._path),
@@ -168,7 +169,7 @@ class Transactions:
             await connection.commit()
         except (exc.SQLAlchemyError, sqlite3.Error) as error:
             await connection.invalidate()
-            raise commit_failed(self._path, error) from error
+            raise commit_error(self._path, error) from error
         except Exception:
             # COMMIT was never sent, so the transaction may still be open. Discard the connection
             # instead of returning it to the pool.
@@ -237,7 +238,7 @@ class AiosqliteDriver(Driver):
 
     async def run(self, mode: Mode, op: Callable[..., Op[T]], *args: Any) -> T:  # noqa: ARG002
         """Run an operation to completion, even if the caller is cancelled. `mode` is ignored."""
-        return await to_the_end(as_future(self._run(op, *args)))
+        return await to_the_end(start_task(self._run(op, *args)))
 
     async def _run(self, op: Callable[..., Op[T]], *args: Any) -> T:
         if not in_transaction(self._connection):
@@ -248,7 +249,7 @@ class AiosqliteDriver(Driver):
         except AlkstoreError:
             raise
         except Exception as error:
-            raise refused(self._path, error) from error
+            raise not_written(refused(self._path, error)) from error
 
     async def _execute(self, request: Request) -> Result:
         sql, arguments, gives_rows = request
