@@ -100,6 +100,7 @@ async def test_purge_searches_without_the_write_lock(store, clock, path, sql, mo
 async def test_bulk_deletes_are_bounded_by_bytes(store, clock, writes, monkeypatch):
     """Five large rows take three transactions to sweep, purge or trim."""
     monkeypatch.setattr(_cleanup, "BATCH_BYTES", 25_000)
+    monkeypatch.setattr(_cleanup, "MAX_DEFERRALS", 0)
     queue, stream, payloads = store.queue("q"), store.stream("s"), ["x" * 10_000] * 5
     await queue.enqueue_many(payloads, EnqueueOpts(expires=1))
     await asyncio.gather(*map(stream.publish, payloads))

@@ -24,7 +24,7 @@ WHERE alkstore.__alkstore_finished_jobs.ref > $1::VARCHAR AND alkstore.__alkstor
  LIMIT $3::BIGINT OFFSET 0;
 
 -- FIND_OLD
-SELECT alkstore.__alkstore_finished_jobs.ref
+SELECT alkstore.__alkstore_finished_jobs.ref, (pg_column_size(alkstore.__alkstore_finished_jobs.arguments) + coalesce(pg_column_size(alkstore.__alkstore_finished_jobs.details), 0)) AS anon_1
 FROM alkstore.__alkstore_finished_jobs
 WHERE alkstore.__alkstore_finished_jobs.keep_until <= (SELECT coalesce($1::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_finished_jobs.keep_until
  LIMIT $2::BIGINT OFFSET 0;

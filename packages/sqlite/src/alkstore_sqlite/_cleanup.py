@@ -1,48 +1,47 @@
 """Bulk deletes that hold the write lock only briefly.
 
 Rows are found and measured on the read connection, then deleted in batches of bounded size.
+Every batch goes through the pacer.
 """
 
 from __future__ import annotations
 
-import asyncio
-import time
-from functools import partial
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+import functools
+import sqlite3
+from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import BigInteger, bindparam, delete, func, or_, select
 
 from alkstore_core.sql.dialect import Elements
-from alkstore_core.sql.expressions import argument, as_json, up_to
+from alkstore_core.sql.expressions import ZERO, argument, as_json, up_to
+from alkstore_core.sql.older_schemas import since_revision
 from alkstore_core.sql.op import Mode
-from alkstore_core.sql.ops import dead_letters, streams
+from alkstore_core.sql.ops import dead_letters, finished, queues, record_pruning, streams
 from alkstore_core.sql.session import SqlSession
-from alkstore_core.sql.tables import dead_jobs, events, jobs
-from alkstore_core.support.sizes import in_batches
+from alkstore_core.sql.tables import (
+    DELAYED,
+    FINISHED_REVISION,
+    READY,
+    dead_jobs,
+    events,
+    finished_jobs,
+    jobs,
+)
+from alkstore_core.support.pacer import Pacer
+from alkstore_core.support.sizes import BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+    from collections.abc import Callable, Iterator, Mapping, Sequence
 
     from sqlalchemy import Executable
 
     from alkstore_core.sql.op import Op, Result
 
-T = TypeVar("T")
-
-BATCH_BYTES: Final = 16 * 1024 * 1024
-"""Payload bytes that one transaction deletes or moves, unless a single row is larger."""
-
 WINDOW: Final = 5_000
 """The most dead jobs that one read examines, so that a long search does not delay other reads."""
 
-RUN_SECONDS: Final = 0.2
-"""Seconds for which batches are written back to back before a pause lets other writers in."""
-
-PAUSE_SECONDS: Final = 0.11
-"""The length in seconds of the pause that lets other writers take the write lock.
-
-It must exceed 0.1 s, the retry interval of SQLite's own busy handler, which applications use.
-"""
+MAX_DEFERRALS: Final = 16
+"""How often a batch is put off because it got the lock during a pause. Then it runs anyway."""
 
 _before = bindparam("before", type_=BigInteger)
 _old = or_(_before.is_(None), dead_jobs.c.died_at < _before)
@@ -66,12 +65,24 @@ RETIRED = dead_letters.retired_ids.add_columns(_dead_size)
 EXPIRED = dead_letters.PAST_EXPIRY.add_columns(func.length(jobs.c.payload))
 UNCLAIMED = dead_letters.UNCLAIMED_PAST_EXPIRY.add_columns(func.length(jobs.c.payload))
 TRIMMED = streams.trimmed.add_columns(func.length(events.c.payload))
+PLAIN = [queues.plain_ids(s).add_columns(func.length(jobs.c.payload)) for s in (READY, DELAYED)]
+
+_kept, _kept_size = finished_jobs.c, finished.size
+if sqlite3.sqlite_version_info >= (3, 43):  # `octet_length` measures a text without reading it.
+    _arguments, _details = (
+        func.coalesce(func.octet_length(c), ZERO) for c in (_kept.arguments, _kept.details)
+    )
+    _kept_size = _arguments + _details
+OLD_FINISHED = finished.FIND_OLD.with_only_columns(_kept.ref, _kept_size)
+FORGOTTEN = select(_kept.ref, _kept_size).where(_kept.ref.in_(select(Elements("refs").text)))
 
 
 class AutoSession(SqlSession):
     """The auto-commit session of a SQLite store."""
 
-    _run_began = _run_ended = 0.0
+    @functools.cached_property
+    def _pacer(self) -> Pacer:
+        return Pacer()
 
     async def purge_dead(self, queue: str, before: int | None, limit: int) -> int:
         await self._wait_for_writers()
@@ -86,66 +97,77 @@ class AutoSession(SqlSession):
             wanted = limit - purged
             rows = await self._rows(OLD_DEAD, **window, end=end, before=before, limit=wanted)
             for ids in _batches(rows):
-                chosen = {"ids": as_json(ids)}
-                dropped = await self._paced(
-                    self._driver.run, Mode.WRITE, _execute, DROP_DEAD, chosen
-                )
-                purged += dropped.count
+                purged += await self._paced(_drop_dead, ids)
             after = rows[-1][0] if len(rows) == wanted else end
         return purged
 
     async def purge_retired(self, queue: str, limit: int) -> int:
         await self._wait_for_writers()
         rows = await self._rows(RETIRED, queue=queue, limit=limit)
-        return await self._remove(rows, partial(super().purge_retired, queue))
+        return await self._remove(rows, dead_letters.purge_retired, queue)
 
     async def sweep(self, queue: str, limit: int) -> int:
         await self._wait_for_writers()
         rows = await self._rows(EXPIRED, queue=queue, limit=limit)
-        return await self._remove(rows, partial(super().sweep, queue))
+        return await self._remove(rows, dead_letters.sweep, queue)
 
     async def sweep_unclaimed(self, queue: str, limit: int) -> int:
         # Workers call this often, for each of their queues. So skip `_wait_for_writers`, which
         # takes the write lock even if there are no jobs to sweep.
         rows = await self._rows(UNCLAIMED, queue=queue, limit=limit)
-        return await self._remove(rows, partial(super().sweep_unclaimed, queue))
+        return await self._remove(rows, dead_letters.sweep_unclaimed, queue)
 
     async def trim(self, stream: str, horizon: int, limit: int) -> int:
         await self._wait_for_writers()
         rows = await self._rows(TRIMMED, stream=stream, horizon=horizon, limit=limit)
-        return await self._remove(rows, partial(super().trim, stream, horizon))
+        return await self._remove(rows, streams.trim, stream, horizon)
+
+    async def purge_plain(self, queue: str, limit: int) -> int:
+        await self._wait_for_writers()
+        rows = [row for each in PLAIN for row in await self._rows(each, queue=queue, limit=limit)]
+        return await self._remove(rows[:limit], queues.purge_plain, queue)
+
+    @since_revision(FINISHED_REVISION)
+    async def prune_finished(self, limit: int) -> int:
+        return await self._remove(await self._rows(OLD_FINISHED, limit=limit), finished.prune)
+
+    @since_revision(FINISHED_REVISION)
+    async def forget_finished(self, refs: Sequence[str]) -> int:
+        rows = await self._rows(FORGOTTEN, refs=as_json(refs))
+        return sum([await self._paced(finished.forget, batch) for batch in _batches(rows)])
 
     async def _prune(self, keys: Sequence[str]) -> int:
-        return await self._paced(super()._prune, keys)
+        return await self._paced(record_pruning.prune_records, keys, self._is_upgraded)
 
     async def _remove(
-        self, rows: list[tuple[Any, ...]], remove: Callable[[int], Awaitable[int]]
+        self, rows: list[tuple[Any, ...]], op: Callable[..., Op[int]], *args: Any
     ) -> int:
         """Remove `rows` in batches, and return how many were removed.
 
-        `remove` gets only each batch's row count, and selects the rows again under the write lock.
+        `op` gets `args` and each batch's row count, and selects the rows again under the lock.
         """
-        return sum([await self._paced(remove, len(ids)) for ids in _batches(rows)])
+        return sum([await self._paced(op, *args, len(ids)) for ids in _batches(rows)])
 
-    async def _paced(self, write: Callable[..., Awaitable[T]], *args: Any) -> T:
-        """Write one batch. If batches have run for `RUN_SECONDS`, first pause for other writers."""
-        now = time.monotonic()
-        if now - self._run_ended > PAUSE_SECONDS:
-            self._run_began = now
-        elif now - self._run_began > RUN_SECONDS:
-            await asyncio.sleep(PAUSE_SECONDS)
-            self._run_began = time.monotonic()
-        try:
-            return await write(*args)
-        finally:
-            self._run_ended = time.monotonic()
+    async def _paced(self, op: Callable[..., Op[int]], *args: Any) -> int:
+        """Write one batch, outside the pauses for other writers."""
+
+        def write(may_defer: bool) -> Op[int | None]:
+            # Check under the lock, or the workers that have queued for it would fill the pause.
+            return None if may_defer and self._pacer.is_pausing() else (yield from op(*args))
+
+        count, deferrals = None, 0
+        while count is None:
+            async with self._pacer:
+                count = await self._driver.run(Mode.WRITE, write, deferrals < MAX_DEFERRALS)
+            deferrals += 1
+        return count
 
     async def _wait_for_writers(self) -> None:
         """Wait for any open write transaction to end, by running a write that changes nothing.
 
         The search that follows then sees the rows that this transaction commits.
         """
-        await self._driver.run(Mode.WRITE, _execute, DROP_DEAD, {"ids": "[]"})
+        await self._driver.run(Mode.WRITE, _drop_dead, [])
 
     async def _rows(self, statement: Executable, **parameters: Any) -> list[tuple[Any, ...]]:
         return (await self._reads.run(Mode.READ, _execute, statement, parameters)).rows
@@ -155,6 +177,10 @@ def _execute(statement: Executable, parameters: Mapping[str, Any]) -> Op[Result]
     return (yield statement, parameters)
 
 
-def _batches(rows: list[tuple[Any, ...]]) -> Iterator[list[int]]:
+def _drop_dead(ids: Sequence[int]) -> Op[int]:
+    return (yield DROP_DEAD, {"ids": as_json(ids)}).count
+
+
+def _batches(rows: list[tuple[Any, ...]]) -> Iterator[list[Any]]:
     """Split `(id, size)` rows into lists of ids of about `BATCH_BYTES` each."""
     return in_batches(rows, BATCH_BYTES)

@@ -10,6 +10,7 @@ from alkstore_core.sql.older_schemas import since_revision
 from alkstore_core.sql.op import Mode
 from alkstore_core.sql.ops import finished, search
 from alkstore_core.sql.tables import FINISHED_REVISION
+from alkstore_core.support.sizes import BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -47,9 +48,10 @@ class SqlFinishedSession(FinishedSession):
     @since_revision(FINISHED_REVISION)
     async def prune_finished(self, limit: int) -> int:
         # Look first, so that an idle worker does not take the write lock.
-        if not await self._reads.run(Mode.READ, finished.has_old):
-            return 0
-        return self._deleted(await self._driver.run(Mode.WRITE, finished.prune, limit))
+        old, count = await self._reads.run(Mode.READ, finished.find_old, limit), 0
+        for refs in in_batches(old, BATCH_BYTES):
+            count += self._deleted(await self._driver.run(Mode.WRITE, finished.prune, len(refs)))
+        return count
 
     @since_revision(FINISHED_REVISION)
     async def search_finished(

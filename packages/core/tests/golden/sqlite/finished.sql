@@ -24,7 +24,7 @@ WHERE __alkstore_finished_jobs.ref > :after AND __alkstore_finished_jobs.keep_un
  LIMIT :limit OFFSET 0;
 
 -- FIND_OLD
-SELECT __alkstore_finished_jobs.ref
+SELECT __alkstore_finished_jobs.ref, (CAST(coalesce((length(CAST(__alkstore_finished_jobs.arguments AS BLOB))), 0) AS BIGINT) + CAST(coalesce((length(CAST(__alkstore_finished_jobs.details AS BLOB))), 0) AS BIGINT)) AS anon_1
 FROM __alkstore_finished_jobs
 WHERE __alkstore_finished_jobs.keep_until <= :now ORDER BY __alkstore_finished_jobs.keep_until
  LIMIT :limit OFFSET 0;

@@ -152,8 +152,10 @@ class TestWorkers:
             (row,) = (await kept(store)).values()
             assert start - 0.001 <= row.started_at < row.finished_at <= time.time() + 0.001
 
-    async def test_pruning(self, app, store, clock):
+    async def test_pruning(self, app, store, clock, monkeypatch):
         """A worker deletes old jobs in batches, even after `keep_finished` was turned off."""
+        monkeypatch.setattr("alkstore_core.worker._tasks.coordinator.CHUNK", 16)
+        monkeypatch.setattr("alkstore_core.sql.finished_session.BATCH_BYTES", 50)
 
         async def nothing() -> None: ...
 

@@ -2,8 +2,6 @@
 
 import asyncio
 import contextlib
-import itertools
-import time
 import tracemalloc
 
 import pytest
@@ -17,7 +15,7 @@ from alkstore_core.spi import RecordWrite
 from alkstore_core.sql.ops import record_pruning
 from alkstore_core.tasks._refs import waiters
 from alkstore_core.worker import App
-from alkstore_sqlite import SqliteStore, _cleanup
+from alkstore_sqlite import SqliteStore
 
 MB = 1_000_000
 
@@ -137,23 +135,6 @@ async def test_pruning_deletes_a_bounded_size_per_transaction(records, clock, mo
     assert [sum(key.startswith("job/") for key in batch) for batch in batches] == [4, 4, 1, 0]
     assert sum(map(len, batches)) == 609
     assert await records.reader().prune_records(9) == 0
-
-
-async def test_pruning_leaves_the_sqlite_write_lock_to_others(tmp_path, clock, monkeypatch):
-    """A pause lasts longer than the longest sleep of SQLite's busy handler."""
-    monkeypatch.setattr(_cleanup, "RUN_SECONDS", 0)
-    monkeypatch.setattr("alkstore_core.sql.session.RECORD_BATCH_BYTES", 1)
-    times, prune = [], record_pruning.prune_records
-    monkeypatch.setattr(
-        record_pruning,
-        "prune_records",
-        lambda *args: times.append(time.monotonic()) or prune(*args),
-    )
-    async with SqliteStore(tmp_path / "a.db", clock=clock) as store:
-        await Records(store).reader().put_records([record(key, 0, 1) for key in "abc"])
-        await clock.advance(1)
-        await Records(store).prune()
-    assert [later - earlier > 0.1 for earlier, later in itertools.pairwise(times)] == [True, True]
 
 
 @pytest.mark.parametrize(

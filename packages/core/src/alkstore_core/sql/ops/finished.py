@@ -110,13 +110,16 @@ def _size(name: str) -> ColumnElement[int]:
     return cast(func.coalesce(size, ZERO), BigInteger)
 
 
-_sizes = select(_c.ref, _size("arguments") + _size("details"))
+size: ColumnElement[int] = _size("arguments") + _size("details")
+_sizes = select(_c.ref, size)
 SCAN = up_to(
     "limit", _sizes.where(_c.ref > bindparam("after", type_=Text), is_kept).order_by(_c.ref)
 )
 
 _old = up_to("limit", select(_c.ref).where(_c.keep_until <= NOW).order_by(_c.keep_until))
-FIND_OLD = _old
+# `pg_column_size` does not read a large value.
+_stored = func.pg_column_size(_c.arguments) + func.coalesce(func.pg_column_size(_c.details), ZERO)
+FIND_OLD = _old.add_columns(by_dialect(_stored, sqlite=size))
 PRUNE = delete(finished_jobs).where(
     in_rows(_c.ref, _old.correlate(None).with_for_update(skip_locked=True))
 )
@@ -155,9 +158,9 @@ def forget(refs: Sequence[str]) -> Op[int]:
     return (yield FORGET, {"refs": as_json(refs)}).count
 
 
-def has_old() -> Op[bool]:
-    """Return whether any job is past its time."""
-    return bool((yield FIND_OLD, {"limit": 1}).rows)
+def find_old(limit: int) -> Op[list[tuple[str, int]]]:
+    """Return the refs and sizes of jobs that are past their time, oldest first."""
+    return [(ref, size or 0) for ref, size in (yield FIND_OLD, {"limit": limit}).rows]
 
 
 def prune(limit: int) -> Op[int]:

@@ -35,8 +35,6 @@ SOON_S: Final = 0.05
 CLEAN_S: Final = 60
 RARE_S: Final = 3600
 """The seconds between checks for old finished jobs, if the worker keeps none and none is stored."""
-BATCH_S: Final = 0.1
-"""A batch of finished jobs that takes longer to delete is followed by a smaller one."""
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
@@ -141,12 +139,9 @@ class Coordinator(Runner):
 
         Every worker takes part, so that more workers also delete faster.
         """
-        store, records, limit = self._store, self._records, 16
-        began = mark = store.mark()
-        while await (await records.writer()).prune_finished(limit) == limit:
-            # Large arguments take long to delete, and other writers may be waiting.
-            limit = min(limit * 2, CHUNK) if store.mark() - mark < BATCH_S else max(limit // 2, 16)
-            mark = store.mark()
+        store, records, began = self._store, self._records, self._store.mark()
+        while await (await records.writer()).prune_finished(CHUNK) == CHUNK:
+            pass
         is_used = any(task.keep_finished for task in self._worker.definitions())
         is_used = is_used or bool(await records.reader().scan_finished("", 1, 1))
         await store.sleep_until(began + (CLEAN_S if is_used else RARE_S))
