@@ -38,8 +38,11 @@ RECHECK_S: Final = 0.5
 UNCONFIRMED_S: Final = 5
 """Reserved job starts are dated this many seconds ahead, in case a slow commit delays them."""
 
-SPARE_S: Final = 0.25
-"""Seconds for which a worker keeps spare reservations of job starts before giving them back."""
+SPARE_S: Final = 2.0
+"""The most seconds for which a worker keeps spare reservations of job starts."""
+
+CONFIRM_S: Final = 0.25
+"""Seconds after which a worker confirms a reservation that it has mostly used."""
 
 SPARE_SHARE: Final = 100
 """A worker reserves 1/N of the starts that the rate limit still allows, for its next batches.
@@ -209,11 +212,7 @@ class Limiter:
         while True:
             await self._changed.wait()
             while self._final_counts() or not self._free():
-                if self._spare:
-                    used = dict(self._used)
-                    await asyncio.sleep(SPARE_S)
-                    if used != self._used and self._free_ahead() > 0:
-                        continue  # Jobs keep starting, and the next reservation confirms this one.
+                await self._keep_spare()
                 async with retrier:
                     until, timeout = await self._refresh()
                     self._allow(self._free(), self._free_ahead())
@@ -246,6 +245,13 @@ class Limiter:
         """Give the job starts that were reserved but not used back to the shared rate limit."""
         if self._used:
             await self._refresh()
+
+    async def _keep_spare(self) -> None:
+        """Wait briefly if starts are spare, and up to `SPARE_S` while most of them are."""
+        for _ in range(int(SPARE_S / CONFIRM_S) if self._spare else 0):
+            await asyncio.sleep(CONFIRM_S)
+            if self._spare <= sum(self._used.values()) or not self._free():
+                break
 
     def _publish(self) -> None:
         self._allow(free := self._free(), self._free_ahead())
@@ -323,7 +329,7 @@ class Limiter:
             return None
         if reserved is not None:
             self._used[reserved.unconfirmed] = 0
-            self._spare, self._spare_until = reserved.jobs, mark + 2 * SPARE_S
+            self._spare, self._spare_until = reserved.jobs, mark + SPARE_S
         return count
 
     async def _refresh(

@@ -114,9 +114,9 @@ class Dispatcher:
             # The caller has the context variables of a job that has ended, or of another shard.
             self.context.run(self._start, runs)
             self._held.admission.started(runs)
-            if not self._held and self.seat is None:
-                self._prefetch.ran_dry()
             self._wake()
+        if self.seat is None:
+            self._prefetch.filled()
         return bool(runs)
 
     async def _claim_for_slots(self) -> None:

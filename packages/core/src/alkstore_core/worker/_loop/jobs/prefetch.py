@@ -180,10 +180,16 @@ class Prefetch:
         self._measure_rate()
         self._dry_until = 0.0
 
-    def ran_dry(self) -> None:
-        """Leave the wait for the next claim out of the rate, or claims would stay too small."""
-        self._measure_rate()
-        self._dry_until = self._counted_at + HOLD_S
+    def filled(self) -> None:
+        """Note that held jobs were offered the free slots.
+
+        While most slots wait for the database, the rate is not measured. It would fall, and the
+        next claims would be even smaller.
+        """
+        is_dry = not self._held or len(self._held.in_slots) > self._size // 2
+        if is_dry != bool(self._dry_until):
+            self._measure_rate()
+            self._dry_until = self._counted_at + HOLD_S if is_dry else 0.0
 
     def count(self, jobs: int, misses: int) -> None:
         """Update the share of misses."""
