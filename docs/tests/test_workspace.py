@@ -195,7 +195,8 @@ def test_tasks_are_created_in_one_place():
     found = {
         path.name
         for path in ROOT.glob("packages/*/src/**/*.py")
-        if re.search(r"\b(create_task|ensure_future)\(", path.read_text(encoding="utf-8"))
+        if "alkstore_celery" not in path.parts
+        and re.search(r"\b(create_task|ensure_future)\(", path.read_text(encoding="utf-8"))
     }
     # The supervisor and the Celery transport run on event loops that alkstore creates.
-    assert set() == found - {"spawning.py", "parent.py", "_background.py", "_backlog.py"}
+    assert set() == found - {"spawning.py", "parent.py"}

@@ -33,9 +33,9 @@ def start_task(
             await asyncio.sleep(0)
         return await work
 
-    wrapper, is_created = deferred(), False
-    wrapper.__qualname__ = getattr(work, "__qualname__", wrapper.__qualname__)
-    task = loop.create_task(wrapper, **options)
+    deferred.__qualname__ = getattr(work, "__qualname__", deferred.__qualname__)
+    is_created = False
+    task = loop.create_task(deferred(), **options)
     is_created = True
     # Avoid the "never awaited" warning if the task is cancelled before it starts.
     task.add_done_callback(lambda _: work.close(), context=Context())

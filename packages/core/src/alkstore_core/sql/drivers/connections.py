@@ -10,7 +10,7 @@ from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.drivers.compile import Compiler, Request, drive
 from alkstore_core.sql.drivers.faults import refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
-from alkstore_core.support.spawning import as_future
+from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -44,7 +44,7 @@ class AsyncConnectionDriver(Driver):
         whole transaction.
         """
         work = self._connection.run_sync(run_on, self._now, op, *args, schema=self._schema)
-        return await to_the_end(as_future(work))
+        return await to_the_end(start_task(work))
 
 
 class ConnectionDriver(Driver):

@@ -146,7 +146,7 @@ class Runner(ABC):
 
         Pass `may_return` for a task that can run out of work, as on an engine without its feature.
         """
-        task = start_task(work, name=work.__qualname__)
+        task = start_task(work, name=getattr(work, "__qualname__", None))
         self._helpers.add(task)
         task.add_done_callback(lambda _: self._supervise(task, may_return=may_return))
         return task
