@@ -11,7 +11,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.spi import Claimed, Topic
 from alkstore_core.spi.compat.spellings import ambient_max_bytes
 from alkstore_core.sql.op import Mode
-from alkstore_core.sql.ops.claims import reaches
+from alkstore_core.sql.ops.claims import reaches, slots_left
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._notify.gate import ALREADY_COMMITTED
@@ -120,7 +120,7 @@ class ClaimingSession(SqlSession):
             return Claimed(sorted(taken, key=my_claims.claim_order_of), ())
         drained = len(claimed) < limit
         # With slots and bytes to spare, only the end of the queue can have stopped the claim.
-        if drained and (not my_claims.slots_left(slots, claimed) or reaches(claimed, max_bytes)):
+        if drained and (not slots_left(slots, claimed) or reaches(claimed, max_bytes)):
             drained = False
             self._wake_again([queue])
         self._wake_if_more_due(self._fronts, [queue] if drained else ())

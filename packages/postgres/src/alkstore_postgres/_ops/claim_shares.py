@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core.spi import Claimed
 from alkstore_core.sql.expressions import as_json
-from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED
+from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED, slots_left
 from alkstore_core.sql.rows import claimed_from_row
 from alkstore_postgres._ops import claims
 from alkstore_postgres._ops import share_statements as statements
@@ -180,7 +180,7 @@ def _claim(
         "each_share": _array(shares),
         "each_room": _array(rooms),
         "each_excluded": _array(n for n, queue in enumerate(queues, 1) if queue in excluded),
-        "slots": claims.slots_left(progress.slots, progress.jobs, excluded),
+        "slots": slots_left(progress.slots, progress.jobs, excluded),
         "check": check,
         "max_bytes": progress.bytes_left(),
         "slow": claims.slow_after(len(queues), progress.limit),

@@ -25,7 +25,6 @@ from sqlalchemy import (
 )
 
 from alkstore_core.integers import I64_MAX
-from alkstore_core.spi._claims import needs_slot
 from alkstore_core.sql.dialect import NOW, Elements, later, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
@@ -38,7 +37,7 @@ from alkstore_core.sql.expressions import (
     unclaimed,
     up_to,
 )
-from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED, can_prefetch
+from alkstore_core.sql.ops.claims import CHUNK, EXHAUSTED, can_prefetch, slots_left
 from alkstore_core.sql.ops.dead_letters import as_dead
 from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, dead_jobs, jobs
@@ -54,7 +53,7 @@ from alkstore_postgres._ops.expressions import among, in_index_order, locked, ma
 from alkstore_postgres._ops.promotion import lock_after_promotions, promote, unexpired
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Mapping, Sequence
+    from collections.abc import Callable, Mapping, Sequence
 
     from sqlalchemy import CTE, CompoundSelect, FromClause, Insert, ScalarSelect, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -365,11 +364,6 @@ def prepare(queue: str, chunk: int, lapses: bool, expiries: bool) -> Op[None]:
         yield BURY_LAPSED, {**row, "last_error": EXHAUSTED}
         if (yield REQUEUE_EXPIRED, row).count == chunk:
             yield REQUEUE_BEST_EXPIRED, row
-
-
-def slots_left(slots: int | None, found: Sequence[Job], excluded: Collection[str] = ()) -> int:
-    """Return how many more jobs that must not be prefetched a call may take after `found`."""
-    return I64_MAX if slots is None else slots - sum([needs_slot(job, excluded) for job in found])
 
 
 def slow_after(queues: int, limit: int) -> float:

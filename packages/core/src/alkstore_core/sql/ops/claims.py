@@ -18,7 +18,8 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import and_, case, exists, func, literal_column, or_, select, update
 
-from alkstore_core.spi._claims import PREFETCH_ATTEMPTS
+from alkstore_core.integers import I64_MAX
+from alkstore_core.spi._claims import PREFETCH_ATTEMPTS, needs_slot
 from alkstore_core.sql.dialect import NOW, Elements, later
 from alkstore_core.sql.expressions import (
     ONE,
@@ -38,7 +39,7 @@ from alkstore_core.sql.rows import claimed_from_row
 from alkstore_core.sql.tables import DELAYED, EXPIRED, PROCESSING, READY, jobs
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Collection, Sequence
 
     from sqlalchemy import FromClause, Select, Update
     from sqlalchemy.sql.elements import ColumnElement
@@ -191,6 +192,11 @@ def take(found: Sequence[Job], worker_id: str) -> Op[None]:
         yield CLAIM, {"id": found[0].id, "worker_id": worker_id}
     elif found:
         yield CLAIM_MANY, {"ids": as_json([job.id for job in found]), "worker_id": worker_id}
+
+
+def slots_left(slots: int | None, found: Sequence[Job], excluded: Collection[str] = ()) -> int:
+    """Return how many more jobs that must not be prefetched a call may take after `found`."""
+    return I64_MAX if slots is None else slots - sum([needs_slot(job, excluded) for job in found])
 
 
 def reaches(found: Sequence[Job], max_bytes: int | None) -> bool:
