@@ -128,6 +128,26 @@ async def ahead(case: Case, mode: str) -> None:
         expect_equal(len(await _take(on, share)), 4 - len(allowed), "jobs left to claim")
 
 
+@_prop("spi.claim_ahead.slots", since="0.4")
+async def ahead_with_slots(case: Case) -> None:
+    """`claim_ahead` takes at most `slots` jobs that must not be prefetched, and skips none."""
+    on = await direct(case)
+    for shape, slots in itertools.product(("queue", "share", "shares"), (1, 3, WIDE)):
+        a = f"a-{shape}-{slots}"
+        b = a if shape == "queue" else f"b-{shape}-{slots}"
+        excluded = [] if a == b else [b]
+        ids = await on.insert(1, a, max_attempts=2) + await on.insert(1, a)
+        ids += await on.insert(1, a, expires=9) + await on.insert(1, a)
+        ids += await on.insert(2, b, max_attempts=3 if excluded else 1)
+        shares = [_share(9, a), _share(9, b)] if shape == "shares" else [_share(9, a, b)]
+        claimed = await on.session.claim_ahead(shares, on.worker, excluded, slots=slots)
+        count = min(len(claimed.jobs), {1: 2, 3: 5, WIDE: 6}[slots])
+        expect_equal(_ids(claimed), ids[:count], f"the jobs of {shares} with slots={slots}")
+        rest = await on.session.claim_many(shares, on.worker)
+        expect_equal(_ids(rest), ids[count:], "jobs left to claim")
+        expect_equal({job.queue for job in rest.jobs} & {*claimed.empty}, set(), "empty queues")
+
+
 @_prop("spi.claim_many.claimable", cases=EXTREME)
 async def claimable(case: Case, mode: str) -> None:
     """`claim_many` takes due and lapsed jobs only, and dead-letters those without attempts."""
