@@ -78,7 +78,7 @@ def finished_job(
     options = (job.max_attempts, job.visibility_timeout_s, job.backoff_base_s)
     details = _details(job.queue, *options, job.dead_letter_retention_s)
     if more:
-        details = f"{details[:-1]},{_harmless(json.dumps(more).encode()).decode()[1:]}"
+        details = _extended(details, more)
     if call is not None:
         task, queue = _text(call[0]), job.queue
     row = (
@@ -102,8 +102,7 @@ def plain_finish(
     """
     headers, payload = job.headers or {}, job.payload
     # Only a producer sets `KEEP_HEADER`, and its JSON is harmless unless it has an escaped NUL.
-    is_plain = len(headers) == _OWN_HEADERS and KEEP_HEADER in headers
-    if not is_plain or (_BACKSLASH in payload and b"\\u" in payload):
+    if KEEP_HEADER not in headers or (_BACKSLASH in payload and b"\\u" in payload):
         return None
     shared = _shared(
         task,
@@ -115,6 +114,13 @@ def plain_finish(
         job.backoff_base_s,
         job.dead_letter_retention_s,
     )
+    if len(headers) > _OWN_HEADERS:
+        # Options such as a unique key add headers of our own, which go into `details`.
+        more: dict[str, Any] = {}
+        if not all(name.startswith("alkstore-") for name in headers):
+            return None
+        _split_headers(headers, more)
+        shared = (*shared[:3], _extended(shared[3], more))
     started_at, finished_at = round(started_at * 1000) / 1000, round(finished_at * 1000) / 1000
     return tuple.__new__(PlainFinish, (headers[REF_HEADER], job, started_at, finished_at, shared))
 
@@ -166,6 +172,10 @@ def _shared(
 @functools.lru_cache(maxsize=4096)
 def _details(*options: object) -> str:
     return f'{{"options":{encode_payload(list(options)).decode()}}}'
+
+
+def _extended(details: str, more: dict[str, Any]) -> str:
+    return f"{details[:-1]},{_harmless(json.dumps(more).encode()).decode()[1:]}"
 
 
 def _split_headers(headers: Mapping[str, str], details: dict[str, Any]) -> str:

@@ -13,7 +13,7 @@ from task_rig import reaches, running
 from waiting import until
 
 from alkstore_core import App, CopyRefused, Fail, NotSupported, copy_store, current_job, open_store
-from alkstore_core._job_records.finished import as_job, finished_job
+from alkstore_core._job_records.finished import as_job, finished_job, plain_finish
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import DeadJob, ResultUnavailable, TaskCancelled
@@ -435,3 +435,16 @@ async def test_shards():
         async with running(app):
             await reaches(ref, state="succeeded")
         assert (len(await kept(main)), len(await kept(east))) == (0, 1)
+
+
+async def test_plain_finish_with_options(app, store):
+    """The cheaper description gives the same row, and declines the application's headers."""
+
+    @app.task(name="t")
+    async def task(number: int) -> None: ...
+
+    for options in ({}, {"unique_key": 1, "timeout": 9}, {"lock": "é\0"}, {"headers": {"a": "b"}}):
+        job = await job_of(store, await task.using(**options).enqueue(1))
+        plain = plain_finish(job, "t", None, DAY, 1.5, 2.5)
+        row = finished_job(job, "succeeded", "t", None, DAY, 1.5, 2.5)
+        assert (plain and plain.row()) == (None if "headers" in options else row)
