@@ -28,7 +28,8 @@ def simulate(*arguments, **environment):
     [
         ("mem", 200, 8, ""),
         ("mem", 0, 15, "--branches"),
-        pytest.param("mem", 208, 42, "", marks=pytest.mark.slow),
+        pytest.param("mem", 240, 30, "", marks=pytest.mark.slow),
+        pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
         pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
         pytest.param("sqlite", 224, 8, "", marks=pytest.mark.slow),
         pytest.param("postgres", 236, 8, "", marks=pytest.mark.slow),
@@ -89,6 +90,53 @@ def test_awaits_that_beat_a_checkpoint(tmp_path):
     log = simulate("--replay", *tmp_path.glob("*.py"), "--no-shrink", "--verbose")
     assert log.count("gets step2") == len(cases)
     assert "job.dead" not in log
+
+
+def outage_scenarios():
+    """Yield an outage of each kind that begins at a `Snooze`, and long ones during a backlog."""
+    work = {"do": "work", "name": "work1", "takes": 0.1}
+    tasks = {"t0": {"body": [work | {"fails": "once", "error": "snooze"}]}}
+    faults = [{"kind": kind} for kind in ("refused", "read_only", "full", "lost")]
+    for fault in [*faults, {"when": "after"}]:
+        trap = {"do": "trap", "tag": "release", "effect": "outage", **fault}
+        enqueue = {"do": "enqueue", "job": "j0", "task": "t0"}
+        yield {"tasks": tasks, "events": [trap, enqueue, {"do": "wait", "after": 1}]}
+    for kind, seconds in (("full", 4), ("refused", 14)):
+        backlog = {"do": "burst", "parts": [{"task": "t0", "count": 16}]}
+        outage = {"do": "outage", "kind": kind, "seconds": seconds, "after": 0.05}
+        yield {"tasks": {"t0": {"body": [work]}}, "events": [backlog, outage]}
+
+
+def held_scenarios():
+    """Yield backlogs in which held jobs absorb enqueues, approach a limit, and have to go back."""
+    body = [{"do": "work", "name": "work1", "takes": 0.005}]
+    tasks = {
+        "quick": {"options": {"queue": "bulk"}, "body": body},
+        "near": {"options": {"queue": "bulk", "rate_limit": "12/3s"}, "body": body},
+    }
+    quick, near = {"task": "quick"}, {"task": "near"}
+    unique = quick | {"options": {"unique_key": "u", "unique_until": "started"}}
+    locked = [each | {"options": {"lock": "l1"}} for each in (near, quick)]
+    pause = [{"do": "wait", "held": "lock"}, {"do": "pause", "target": "near", "after": 0.05}]
+    last = quick | {"options": {"max_attempts": 1}}
+    for parts, events in [
+        ([unique, near | {"count": 13}], [{"do": "repeat", "held": "unique_until"}]),
+        ([quick | {"takes": 0.6, "count": 2}, *locked, near | {"count": 11}], pause),
+        ([last, quick | {"count": 20}], []),
+    ]:
+        backlog = {"do": "burst", "parts": [near, quick | {"count": 55}, *parts]}
+        yield {"tasks": tasks, "events": [backlog, *events]}
+
+
+@pytest.mark.slow
+def test_outages_and_held_jobs(tmp_path):
+    """Neither an outage nor a return of held jobs costs an attempt or breaks another promise."""
+    for n, scenario in enumerate([*outage_scenarios(), *held_scenarios()]):
+        settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
+        (tmp_path / f"{n}.py").write_text(repr(settings | scenario))
+    log = simulate("--replay", *sorted(tmp_path.glob("*.py")), "--no-shrink", "--verbose")
+    assert "of near: release" in log
+    assert "starts, attempt 2" not in log
 
 
 @pytest.mark.slow

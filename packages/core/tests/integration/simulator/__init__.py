@@ -2,7 +2,7 @@
 
 | Module | Role |
 |---|---|
-| `scenarios`, `branching`, `programs` | Generate a scenario, which is plain data |
+| `scenarios`, `branching`, `bursts`, `programs` | Generate a scenario, which is plain data |
 | `source`, `patterns` | Write the scenario's tasks as Python modules |
 | `probe` | What those tasks call: the outside world, which records what it sees |
 | `history`, `facts` | What happened, and which jobs a fault has touched |

@@ -16,7 +16,7 @@ from pathlib import Path
 from .branching import generate_branching
 from .databases import DATABASES
 from .determinism import real_time
-from .scenarios import FEATURES, generate
+from .scenarios import FEATURES, generate, generate_burst
 from .shrinking import shrink
 from .simulation import simulate
 from .source import source_of
@@ -32,6 +32,7 @@ def _arguments():
     add("--always", nargs="+", default=[], choices=features, metavar="FEATURE")
     add("--without", nargs="+", default=[], choices=features, metavar="FEATURE")
     add("--branches", action="store_true", help="small workflows with branches; keeps going")
+    add("--bursts", action="store_true", help="only backlogs of mixed quick jobs")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
@@ -54,7 +55,8 @@ def _scenarios(options):
     for seed in itertools.islice(itertools.count(first), count):
         if interrupts or (seconds is not None and real_time() - began > seconds):
             return
-        draw = generate_branching if options.branches else generate
+        draw = generate_burst if options.bursts else generate
+        draw = generate_branching if options.branches else draw
         yield draw(seed, options.without, options.always)
 
 
@@ -71,7 +73,7 @@ def _report(scenario, promise, runner, options):
         return any(broken == promise for broken, _ in violations)
 
     arguments = f"--engine {options.engine} --seed {scenario['seed']}"
-    arguments += " --branches" * options.branches
+    arguments += " --branches" * options.branches + " --bursts" * options.bursts
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"

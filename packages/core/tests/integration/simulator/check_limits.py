@@ -96,7 +96,7 @@ def _rates(history):
             some = runs[index : index + count + 1]
             seconds = last.began - some[0].began
             is_calm = all(history.is_calm(r.claim.began, last.began, r.worker) for r in some)
-            if seconds < period - 0.05 and is_calm:
+            if seconds < period - 0.005 and is_calm:
                 yield "rate limit", f"{name} had {count + 1} starts in {seconds:.2f} s"
 
 
@@ -117,12 +117,16 @@ def _group_order(stays):
                 yield "group order", f"{stay.job} started before {ahead} had ended"
 
 
+def _key(job):
+    return job.task, job.options["unique_key"]
+
+
 def _unique_keys(history, stays):
     """A key has one pending or running job, and is free once that has ended."""
     holders = [stay for stay in stays if "unique_key" in stay.job.options]
     for stay in [each for each in holders if each.entry is each.job.enqueue]:
         for holder in holders:
-            if holder.job.task != stay.job.task or holder.entry is not holder.job.enqueue:
+            if _key(holder.job) != _key(stay.job) or holder.entry is not holder.job.enqueue:
                 continue
             runs = holder.sound_runs
             if holder.job.options.get("unique_until") == "started":

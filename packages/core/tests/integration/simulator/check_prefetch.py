@@ -9,7 +9,7 @@ HOLD_S = 0.1
 QUICK_S = 0.05
 
 _CHECKED = {*LIMITS, "group"}
-_BURST_QUEUES = {"quick@bulk", "other@bulk", "slow@bulk"}
+_BURST_QUEUES = {f"{task}@bulk" for task in ("quick", "other", "slow", "far", "near")}
 """A worker discovers these together. It may find other tasks of the named queue seconds later."""
 
 
@@ -20,41 +20,111 @@ def check_prefetch(history):
         for claim, later in itertools.pairwise([*history.claims[job.id], None]):
             if claim.is_ahead:
                 prefetched.append((job, claim))
-                yield from _qualifies(history, job, claim)
                 yield from _starts(history, job, claim)
                 yield from _returns(history, job, claim, later)
     yield from _order(history, prefetched)
-    yield from _begins(history)
+    if prefetched and not history.scenario.get("prefetch", True):
+        yield "prefetch off", f"{prefetched[0][0]} was prefetched"
+    for worker in history.workers:
+        claims = [c for c in history.all_claims if c.worker is worker and c.ref in history.jobs]
+        unfit = set(_unfit(history, claims))
+        yield from _stays_on(history, claims, unfit)
+        if any(claim.is_ahead for claim in claims):
+            yield from _free_slots(history, claims, unfit)
+            yield from _not_starved(history, claims)
+            yield from _one_slot(history, claims)
 
 
-def _begins(history):
-    """A worker with a backlog prefetches soon after 32 quick jobs in a row."""
-    for worker in history.workers if history.scenario.get("prefetch", True) else ():
-        streak = 0
-        for claim in (each for each in history.all_claims if each.worker is worker):
-            run = claim.run
-            is_quick = claim.task == "quick" and run and claim.settled - claim.began < QUICK_S / 2
-            qualifies = is_quick and claim.row.attempts == 1 and not run.job.options
-            streak = streak + 1 if qualifies and not claim.is_ahead else 0
-            if streak == 48 and _is_alone(history, claim):
-                yield (
-                    "prefetch begins",
-                    f"{worker} has not prefetched at {claim.began - 1000:.2f} s",
-                )
+def _unfit(history, claims):
+    """Yield the claims of jobs that are slow, may expire, or have no attempt to lose in a crash."""
+    quick_from = {}
+    for claim in claims:
+        row, run = claim.row, claim.run
+        is_quick = quick_from.get(claim.task, math.inf) < claim.began
+        if row.attempts > 1 or row.max_attempts < 3 or row.expires_at or not is_quick:
+            yield claim
+        if run.ended < run.began + QUICK_S if run else history.jobs[claim.ref].cancels:
+            ended = run.ended if run else claim.began
+            quick_from[claim.task] = min(ended, quick_from.get(claim.task, ended))
 
 
-def _is_alone(history, claim):
-    """Return whether a claim's worker and queue had no rival, which can restart the count."""
-    at, queue = claim.began, claim.row.queue.rpartition("@")[2]
-    return (
-        history.is_calm(at - 2, at)
-        and sum(each.began < at < each.exited + 2 for each in history.workers) == 1
-        and all(
-            each.row.queue.endswith(queue)
-            for each in history.all_claims
-            if each.began > at and each.row.run_at <= claim.row.claimed_at
-        )
-    )
+def _free_slots(history, claims, unfit):
+    """A job that cannot be prefetched has a slot to itself from its claim on."""
+    spans = [
+        (each.began if each in unfit else each.started, each.run.ended, each)
+        for each in claims
+        if each.run and not each.run.is_disturbed
+    ]
+    spans += [(each.began, each.began, each) for each in claims if each in unfit and not each.run]
+    for at, _, _ in spans:
+        inside = [each for began, ended, each in spans if began <= at <= ended]
+        if len(inside) > history.scenario.get("concurrency", 10):
+            for each in (each for each in inside if at < each.started):
+                yield "prefetch slot", f"{history.jobs[each.ref]} was claimed without a free slot"
+
+
+def _stays_on(history, claims, unfit):
+    """A worker with a backlog prefetches, even if one job in ten has to wait for a free slot."""
+    if not history.scenario.get("prefetch", True):
+        return
+    for end in range(64, len(claims)):
+        recent, last = claims[end - 64 : end], claims[end]
+        # Prefetching has to warm up again after jobs have gone back.
+        if any(c.is_ahead for c in recent[-16:]) or any(c.is_ahead and not c.run for c in recent):
+            continue
+        quick = [each for each in recent if each.task in {"quick", "far"} and each.run]
+        if (
+            sum(each not in unfit for each in quick) >= 58
+            and all(each.run.ended - each.started < QUICK_S / 2 for each in quick)
+            and history.is_calm(recent[0].began - 2, last.began)
+            and all(_ready_at(history, each) < recent[-17].began for each in recent[-4:])
+        ):
+            yield "prefetch stays on", f"{last.worker} has none at {last.began - 1000:.2f} s"
+            return
+
+
+def _ready_at(history, claim):
+    """Return from when only a slot was needed to make a claim, or infinity if that is unknown."""
+    job = history.jobs[claim.ref]
+    may_wait = {*_CHECKED, "delay", "concurrency"} & history.options(job).keys()
+    if may_wait or history.pauses or job.redrives or job.hurried or not job.enqueue:
+        return math.inf
+    if (last := history.claim_at(claim.ref, claim.began)) is None:
+        return job.enqueue.ended
+    is_due = last.is_saved and (last.action == "retry" or not last.run)
+    return last.settled if is_due and not last.settlement.delay else math.inf
+
+
+def _not_starved(history, claims):
+    """A backlog of quick jobs does not keep a worker from the first job of another queue."""
+    for claim in claims:
+        queue, at = claim.row.queue.rpartition("@")[2], claim.began
+        served = [
+            c.began for c in history.all_claims if c.row.queue.endswith(queue) and c.began < at
+        ]
+        since = max([_ready_at(history, claim), *served])
+        passed = sum(since < each.began and each.started < at for each in claims)
+        if served and passed > 64 and history.is_calm(since, at):
+            yield "starved", f"{history.jobs[claim.ref]} waited for {passed} jobs of other queues"
+
+
+def _one_slot(history, claims):
+    """With one slot, jobs start in the order of their claims, unless a later one sorts first."""
+    started = [each for each in claims if each.run and history.scenario.get("concurrency") == 1]
+    for first, later in itertools.combinations(started, 2):
+        is_passed = later.started < first.started and _place(first) < _place(later)
+        if is_passed and _are_rivals(first, later):
+            yield "one slot", f"{later.run.job} started before {first.run.job}"
+
+
+def _are_rivals(claim, other):
+    queues = {claim.row.queue, other.row.queue}
+    return len(queues) == 1 or queues <= _BURST_QUEUES
+
+
+def _bound(history, job):
+    """Return how long a job may be held. One that has a slot may wait there for its admission."""
+    return 2 * HOLD_S + _margin(history, 4) if _CHECKED & history.options(job).keys() else HOLD_S
 
 
 def _margin(history, round_trips):
@@ -63,28 +133,14 @@ def _margin(history, round_trips):
     return 2 * round_trips * history.scenario.get("latency", 0) + around + 0.002
 
 
-def _qualifies(history, job, claim):
-    """Only quick jobs are prefetched, and only if a crash leaves them neither dead nor suspect."""
-    row, options = claim.row, history.options(job)
-    if not history.scenario.get("prefetch", True):
-        yield "prefetch off", f"{job} was prefetched"
-    if row.attempts > 1 or row.max_attempts < 3:
-        yield "prefetch crash", f"{job} was held on attempt {row.attempts} of {row.max_attempts}"
-    # A worker learns of a lock, key or group from the claimed job, which it must then release.
-    if row.expires_at or (_CHECKED & options.keys() and claim.started < math.inf):
-        yield "prefetch options", f"{job} was prefetched despite {options}"
-    alike = [each for each in history.jobs.values() if each.task == job.task]
-    runs = (run for each in alike for run in each.runs if run.worker is claim.worker)
-    is_quick = any(run.ended < min(claim.began, run.began + QUICK_S) for run in runs)
-    if not (is_quick or any(map(history.may_be_cancelled, alike))):
-        yield "prefetch slow", f"{job} was prefetched, but no such job had been quick"
-
-
 def _starts(history, job, claim):
     """A job starts neither after the bound, nor after a stop, a pause or its cancellation."""
     if claim.started == math.inf or not history.is_calm(claim.began, claim.started, claim.worker):
         return
-    limits = [("the bound", claim.began + HOLD_S, 1), ("a stop", claim.worker.ended, 0)]
+    limits = [
+        ("the bound", claim.began + _bound(history, job), 1),
+        ("a stop", claim.worker.ended, 0),
+    ]
     limits += [("its cancellation", each.ended, 2) for each in job.cancels if each.answer]
     limits += [
         ("a pause", pause.ended, 2)
@@ -98,14 +154,15 @@ def _starts(history, job, claim):
 
 def _returns(history, job, claim, later):
     """A job that has not started goes back within the bound, in its place and with its attempt."""
-    due = min(claim.began + HOLD_S, max(claim.began, claim.worker.ended)) + _margin(history, 4)
+    due = min(claim.began + _bound(history, job), max(claim.began, claim.worker.ended))
+    due += _margin(history, 4)
     if not history.is_calm(claim.began, due, claim.worker):
         return
     if claim.held_until > due:
         yield "prefetch bound", f"{job} was held for {claim.held_until - claim.began:.3f} s"
     elif later and claim.started == math.inf and not (job.hurried or job.redrives):
         before, after = ((each.row.attempts, *_place(each)[:2]) for each in (claim, later))
-        if before != after and not _CHECKED & history.options(job).keys():
+        if before[0] != after[0] or (before != after and not {"lock", "group"} & {*job.options}):
             yield "prefetch return", f"the attempt and place of {job} were {before}, then {after}"
 
 
@@ -115,21 +172,22 @@ def _place(claim):
 
 def _order(history, prefetched):
     """A prefetch skips no job, and its jobs start before an urgent one only within the bound."""
-    for job in history.jobs.values() if prefetched and not history.pauses else ():
-        claims, options = history.claims[job.id], history.options(job)
-        if not (job.enqueue and claims) or {*_CHECKED, "delay", "concurrency"} & options.keys():
+    for first in history.all_claims if prefetched else ():
+        job = history.jobs.get(first.ref)
+        if not job or (ready := _ready_at(history, first)) == math.inf:
             continue
-        first, since = claims[0], job.enqueue.ended + _margin(history, 2)
+        since = ready + _margin(history, 2)
         for other, claim in prefetched:
             if claim.worker.engine.database is not first.worker.engine.database:
                 continue  # A copy of the store gives jobs new ids.
-            is_rival = claim.row.queue == first.row.queue or (
-                {claim.row.queue, first.row.queue} <= _BURST_QUEUES
-            )
             is_here = first.worker is claim.worker and first.started < math.inf
             # Threads that start together may do so in any order.
             until = first.started - 0.001 if is_here else first.began
-            is_passed = since < claim.began < first.began or since + HOLD_S < claim.started < until
-            is_wrong = is_rival and is_passed and _place(first) < _place(claim)
-            if is_wrong and history.is_calm(job.enqueue.began, claim.held_until, claim.worker):
+            is_passed = since < claim.began < first.began or (
+                since + HOLD_S < claim.started < until
+                and claim.began < first.began
+                and since + _bound(history, other) < claim.started
+            )
+            is_wrong = is_passed and _are_rivals(first, claim) and _place(first) < _place(claim)
+            if is_wrong and history.is_calm(ready, claim.held_until, claim.worker):
                 yield "prefetch order", f"{other} was prefetched and overtook {job}"

@@ -211,9 +211,10 @@ class _Moment:
             for claim in self._busy:
                 if claim.row.headers.get(_LOCK_HEADER) == lock:
                     yield self._handover(claim.ref)
-            # Waiters are woken one at a time, and that one may be waiting for a slot.
+            # A queue's waiters are woken one at a time, and that one may be waiting for a slot.
             for other in self._sharing(_LOCK_HEADER, lock) if row["state"] == "delayed" else ():
-                if other != ref and rows[other]["run_at"] <= self._wall:
+                is_alike = other != ref and rows[other]["queue"] == row["queue"]
+                if is_alike and rows[other]["run_at"] <= self._wall:
                     yield self._handover(other)
         if group := headers.get(GROUP_HEADER):
             ahead = [

@@ -14,7 +14,19 @@ from alkstore_core.spi import Engine
 
 from .loop import PROCESS, outside
 
-_READS = re.compile(r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds)")
+_READS = re.compile(
+    r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds|ended)"
+)
+
+OUTAGES = {"refused": "call", "lost": "call", "read_only": "write", "full": "outcome"}
+"""What fails in each kind of outage. Only a `lost` connection leaves a write's outcome unknown."""
+
+
+def database_error(text, *, not_written):
+    """Return the error of a failed call, as an engine classifies it."""
+    error = DatabaseError(text)
+    error.not_written = not_written
+    return error
 
 
 class Database:
@@ -59,7 +71,7 @@ class Database:
                     self._waiters.append(waiter := asyncio.get_running_loop().create_future())
                     await waiter
         except TimeoutError:
-            raise DatabaseError("database is locked") from None
+            raise database_error("database is locked", not_written=True) from None
 
     def unlock(self):
         waiters, self._waiters, self.writer = self._waiters, [], None
@@ -72,6 +84,7 @@ class FaultyEngine(Engine):
     """Gives a process access to a `Database`."""
 
     reads_named_fields = True
+    fences_failed_writes = True
     busy_timeout = 5.0
     notify_limit = None
     clock = None
@@ -84,9 +97,9 @@ class FaultyEngine(Engine):
         self.signals = Hub()
         self.auto = _Session(self, database.real.auto)
         self.is_closed = False
-        self.down_until = 0
+        self.down_until = dict.fromkeys(OUTAGES, 0)
         self.traps = []
-        """Lists of the writes to let pass, `"before"` or `"after"`, and a function to call then."""
+        """Each lists the commits to let pass, their tag, `before` or `after`, and a function."""
         self.transactions = []
         self.calls = []
         """The time and method of each call."""
@@ -121,14 +134,17 @@ class FaultyEngine(Engine):
 
         self._loop.create_task(roll_back(), context=outside())
 
-    async def send(self, function, *, locks=False, commits=False):
-        """Make one call, with the latency and the faults that are due."""
+    async def send(self, function, tags=(), *, locks=False, commits=False):
+        """Make one call, with the latency and the faults that are due for its tags."""
         await asyncio.sleep(self._latency())
         if self.is_closed:
             raise Closed("the store is closed")
-        if self._loop.elapsed < self.down_until:
-            raise DatabaseError("the database is down")
-        due = self._due_traps() if commits else {}
+        tags = {"call", *tags, *["write"] * (locks or commits)}
+        for kind, until in self.down_until.items():
+            if self._loop.elapsed < until and OUTAGES[kind] in tags:
+                is_certain = kind != "lost" and (locks or commits)
+                raise database_error(f"the database is down ({kind})", not_written=is_certain)
+        due = self._due_traps(tags) if commits else {}
         if "before" in due:
             due["before"]()
             await asyncio.sleep(0)
@@ -141,10 +157,11 @@ class FaultyEngine(Engine):
             await asyncio.sleep(self._latency())
         return value
 
-    def _due_traps(self):
-        for trap in self.traps:
+    def _due_traps(self, tags):
+        traps = [trap for trap in self.traps if trap[1] in tags]
+        for trap in traps:
             trap[0] -= 1
-        return {when: action for left, when, action in self.traps if left == -1}
+        return {when: action for left, _, when, action in traps if left == -1}
 
 
 class _Session:
@@ -159,7 +176,7 @@ class _Session:
             setattr(self, name, found)
         return found
 
-    def _forward(self, name, writes, /, *args, **kwargs):
+    async def _forward(self, name, writes, /, *args, **kwargs):
         database, worker = self._engine.database, PROCESS.get()
         self._engine.calls.append((database.history.now(), name))
 
@@ -172,7 +189,14 @@ class _Session:
 
         call = functools.partial(database.call, recorded)
         commits = writes and self is self._engine.auto
-        return self._engine.send(call, locks=commits, commits=commits)
+        settlements = args[0] if name == "settle" else ()
+        tags = {tag for each in settlements for tag in ("outcome", each.action)}
+        try:
+            return await self._engine.send(call, tags, locks=commits, commits=commits)
+        except DatabaseError as error:
+            for each in settlements if worker else ():
+                database.history.settling_failed(worker, each, error)
+            raise
 
 
 class _Transaction(_Session):

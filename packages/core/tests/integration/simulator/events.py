@@ -52,14 +52,18 @@ class Events(Faults, Searches):
             await work
 
     async def _aim_at_prefetched(self, event):
-        """Wait until a worker holds a prefetched job, and direct the event at both."""
+        """Wait until a worker holds a prefetched job, and direct the event at both.
+
+        If `held` names an option, the job must have it.
+        """
         for _ in range(700):
             for number, worker in enumerate(self._world.workers):
                 for ref, claim in reversed(worker.claims.items()):
                     job = self._history.jobs.get(ref)
-                    if job and claim.is_ahead and claim.held_until == math.inf:
-                        aims = {"cancel": {"job": job.key}, "pause": {"target": job.task}}
-                        return event | aims.get(event["do"], {"worker": number})
+                    is_held = job and claim.is_ahead and claim.held_until == math.inf
+                    if is_held and event["held"] in {True, *self._history.options(job)}:
+                        aims = {"pause": {"target": job.task}}
+                        return event | aims.get(event["do"], {"worker": number, "job": job.key})
             await asyncio.sleep(0.007)
         return event
 
@@ -127,12 +131,25 @@ class Events(Faults, Searches):
         text, wall = f"enqueue {key} {event.get('tx', '')}", self._world.loop.wall()
         done = await self.request(text, lambda: self._write(event, work), value=wall)
         if (ref := done.answer).duplicate:
-            history.duplicates.append((done._replace(answer=name, value=options), ref.id))
+            history.duplicates.append((done._replace(answer=name, value=event), ref.id))
         else:
             job = history.jobs.setdefault(ref.id, Job(ref.id, key, name))
             job.options, job.enqueue = options, done._replace(answer=event.get("tx") != "rollback")
             if event.get("awaits") and job.enqueue.answer:
                 self._world.waiters.append(asyncio.create_task(self._await_result(job, ref)))
+
+    async def repeat(self, event):
+        """Enqueue a unique job again and again, until its key is free."""
+        job, jobs = self._job(event), self._history.jobs
+        for _ in range(25 if job else 0):
+            again = {"job": (key := f"r{len(jobs)}"), "task": job.task, "options": job.options}
+            await self.enqueue(event | again)
+            if self._job({"job": key}):
+                return
+            await asyncio.sleep(0.004)
+
+    async def wait(self, _event):
+        """Do nothing. As the last event, this keeps the traps armed for longer."""
 
     async def _await_result(self, job, ref):
         with contextlib.suppress(TimeoutError):
@@ -162,8 +179,9 @@ class Events(Faults, Searches):
 
         done = await self.request(f"enqueue {len(jobs)} jobs", work, value=wall)
         for ref, (key, name, options) in zip(refs, jobs, strict=True):
-            job = self._history.jobs.setdefault(ref.id, Job(ref.id, key, name))
-            job.options, job.enqueue = options, done
+            if not ref.duplicate:
+                job = self._history.jobs.setdefault(ref.id, Job(ref.id, key, name))
+                job.options, job.enqueue = options, done
 
     async def signal(self, event):
         if job := self._job(event):

@@ -45,6 +45,7 @@ class Claim:
     worker: Any
     began: float
     is_ahead: bool
+    """Whether a prefetch made it. That may include jobs for the slots that are free."""
     run: "Run | None" = None
     started: float = math.inf
     settled: float = math.inf
@@ -53,6 +54,8 @@ class Claim:
     """Whether the function raised at once, in a replay that only checked a deploy."""
     is_saved: bool = False
     """Whether the database certainly accepted the settlement."""
+    failures: list[Request] = field(default_factory=list)
+    """The settlements that failed without effect. The answer is the error's `not_written`."""
 
     @property
     def task(self):

@@ -3,8 +3,9 @@
 import asyncio
 import contextlib
 
-from alkstore_core import CopyRefused, DatabaseError, copy_store
+from alkstore_core import CopyRefused, copy_store
 
+from .engine import database_error
 from .loop import outside
 
 
@@ -101,11 +102,12 @@ class Faults:
 
     async def outage(self, event):
         for worker in self._workers(event) if "worker" in event else self._world.workers:
-            worker.cut_off(event.get("seconds", 1))
+            worker.cut_off(event.get("seconds", 1), event.get("kind", "refused"))
 
     async def trap(self, event):
         """Make a fault happen just before or after one of a worker's next commits."""
         when, effect = event.get("when", "before"), event.get("effect", "error")
+        kind, tag = event.get("kind", "lost"), event.get("tag", "write")
 
         def spring(worker):
             self._history.note(f"{worker}: {effect} {when} a commit")
@@ -114,11 +116,13 @@ class Faults:
             elif effect == "freeze":
                 worker.freeze(event.get("seconds", 2))
             else:
-                worker.cut_off(event.get("seconds", 2) if effect == "outage" else 0)
-                raise DatabaseError("the connection was lost")
+                worker.cut_off(event.get("seconds", 2) if effect == "outage" else 0, kind)
+                is_certain = when == "before" and kind != "lost"
+                raise database_error("the commit failed", not_written=is_certain)
 
         for worker in self._workers(event):
-            worker.engine.traps.append([event.get("writes", 0), when, lambda w=worker: spring(w)])
+            trap = [event.get("writes", 0), tag, when, lambda w=worker: spring(w)]
+            worker.engine.traps.append(trap)
 
     async def jump(self, event):
         self._world.jump(event.get("seconds", 5))

@@ -1,5 +1,6 @@
 """What happened in a simulation, as the application and its operator saw it."""
 
+import json
 import math
 import re
 from collections import defaultdict
@@ -7,11 +8,13 @@ from collections import defaultdict
 from alkstore_core._state.flows import layout
 from alkstore_core.headers import REF_HEADER
 
-from .facts import Claim, Trouble
+from .facts import Claim, Request, Trouble
 from .model import find, has_unsaved_race, is_opaque, walk
 
 VISIBILITY_S = 30
 SNAPSHOT_S = 0.25
+BACK_AT_WORK_S = 5
+"""How long after the end of an outage a worker may take to resume its work."""
 _ADVICE = re.compile(r"job\.(map|parallel|race|using|wait_for)\b")
 
 
@@ -43,6 +46,8 @@ class History:
         """For each pause, the `Fleet` method, the name, and the requests to pause and resume."""
         self.duplicates = []
         """For each enqueue that found its unique key taken, the request and the holder's id."""
+        self.limits = defaultdict(list)
+        """By task, the time, the worker and the value of each write of its limits' record."""
         self.schedules = []
         """The requests that saved a task schedule, with its timetable, or removed it."""
         self.extra_runs = []
@@ -80,7 +85,11 @@ class History:
         self.violations.append((promise, text))
 
     def engine_called(self, worker, method, args, answer):
-        """Record the claims that an engine call has made or ended."""
+        """Record the claims that an engine call has made or ended, and its changes to limits."""
+        for write in _written(method, args, answer):
+            if write.key.startswith("limit/"):
+                entry = self.now(), worker, json.loads(write.value)
+                self.limits[write.key.removeprefix("limit/")].append(entry)
         if method in {"claim_many", "claim_ahead"}:
             for row in answer.jobs:
                 ref = row.headers[REF_HEADER]
@@ -94,9 +103,17 @@ class History:
             if claim := worker.claims.pop(each.claim[:2], None):
                 claim.settled, claim.settlement = self.now(), each
                 claim.is_saved = answer == len(args[0])
+                if claim.run is None:
+                    self.note(f"{worker} has not started {self.jobs.get(claim.ref)}: {each.action}")
                 waits = any(write.key == layout.wait(claim.ref) for write in each.records)
                 if waits and claim.run and has_unsaved_race(self.body(claim.run.job)):
                     claim.run.ending = "suspended"  # A busy function is cancelled to suspend it.
+
+    def settling_failed(self, worker, settlement, error):
+        """Record that a worker could not save a job's outcome."""
+        if claim := worker.claims.get(settlement.claim[:2]):
+            now = self.now()
+            claim.failures.append(Request(now, now, error.not_written, value=settlement))
 
     def transaction_ended(self, began, *, blocks_all):
         """Record that a long transaction may have held up the workers."""
@@ -104,10 +121,10 @@ class History:
             self.add_trouble(None, began, now)
 
     def add_trouble(self, worker, began, ended, *, is_fatal=False):
-        """Record a fault. Retries back off up to 5 seconds, also from one fault to the next."""
+        """Record a fault. Retries back off, also from one fault to the next."""
         own = (each for each in self.troubles if worker is None or each.worker in {None, worker})
         since = min([began, *(each.began for each in own if each.recovered > began)])
-        recovered = ended + min(2 * (ended - since), 5) + 1
+        recovered = ended + min(2 * (ended - since) + 1, BACK_AT_WORK_S)
         self.troubles.append(Trouble(worker, began, ended, recovered, is_fatal))
 
     @property
@@ -219,6 +236,15 @@ class History:
         return delay > claim / 2 - 1 or any(
             each.is_fatal and began - 1 - delay < each.began < ended + 1 + delay for each in near
         )
+
+
+def _written(method, args, answer):
+    """Return the records that a conditional write has certainly stored."""
+    if method == "swap_records":
+        return [write for write, _ in args[0] if write.key in answer]
+    if method == "add_records" and answer == len(args[0]):
+        return args[0]
+    return args[:1] if method == "swap_record" and answer else ()
 
 
 def _is_repeated_with_pacing(run):

@@ -10,7 +10,7 @@ RETRY_DELAY_S = 3
 LONG_S = 30_000
 """A sleep or delay that only a jump of the clock ends."""
 
-RATES = {"1/s": (1, 1), "2/3s": (2, 3)}
+RATES = {"1/s": (1, 1), "2/3s": (2, 3), "12/3s": (12, 3), "1000/s": (1000, 1)}
 TIMEOUTS = ("wait_timeout", "timeout")
 UNSAVED_RACES = ("poll", "poll_to_end", "against_io", "against_sleep")
 """The timers that nothing saves. The path is `then` if the branch wins, or else `otherwise`."""

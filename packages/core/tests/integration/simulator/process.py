@@ -166,11 +166,12 @@ class Process:
             self.is_halted, self.thawed = True, self.world.history.now() + seconds
             self.world.loop.call_later(seconds, thaw, context=outside())
 
-    def cut_off(self, seconds):
-        """Make the process's database calls fail for a while."""
-        self.world.history.note(f"{self} loses the database for {seconds} s")
+    def cut_off(self, seconds, kind):
+        """Begin one of the `OUTAGES` for this process."""
+        self.world.history.note(f"{self} loses the database for {seconds} s ({kind})")
         self.world.trouble(self, seconds)
-        self.engine.down_until = max(self.engine.down_until, self.world.history.now() + seconds)
+        until = self.engine.down_until
+        until[kind] = max(until[kind], self.world.history.now() + seconds)
 
 
 def _names_queue(scenario):

@@ -8,8 +8,9 @@ so that any part can be removed from it.
 
 import random
 
+from .bursts import Bursts
+from .engine import OUTAGES
 from .model import LONG_S, signal_of, walk
-from .programs import Programs
 
 FEATURES = {
     # The application
@@ -57,7 +58,25 @@ def generate(seed, without=(), always=()):
     return {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
 
 
-class Generator(Programs):
+def generate_burst(seed, without=(), always=()):
+    """Return a small scenario that has only a burst and the events during it, for `--bursts`."""
+    rng = random.Random(seed)
+    optional = ["plain", "workflows", "limits", "failures", "kill", "freeze"]
+    features = {"outage", *rng.sample(optional, 2), *always} - set(without)
+    generator = Generator(rng, features, set(always))
+    slots, workers = rng.choice([1, 2, 4, 4, 8]), rng.choice([1, 1, 2])
+    return {
+        "seed": seed,
+        "brief": seed % 20 > 0,
+        "latency": rng.choice([0, 0.002, 0.002, 0.01, 0.025]),
+        "concurrency": slots,
+        "workers": [{}] * workers,
+        "tasks": generator.tasks,
+        "events": [*generator.burst(["other"], slots, workers), {"do": "wait", "after": 1}],
+    }
+
+
+class Generator(Bursts):
     """Draws the workers and the events, as well as the tasks."""
 
     def __init__(self, rng, features, focus):
@@ -113,7 +132,7 @@ class Generator(Programs):
             scenario["concurrency"] = slots = rng.choice([1, 2, 4])
             scenario["latency"] = rng.choice([0, 0.002, 0.002, 0.01])
             scenario["prefetch"] = rng.random() < 0.9
-            events[at:at] = self._burst(targets, slots, len(workers))
+            events[at:at] = self.burst(targets, slots, len(workers))
         return scenario
 
     def _leaf(self):
@@ -121,40 +140,19 @@ class Generator(Programs):
         task, takes = self.task(is_workflow=False), self.rng.choice([0, 0.1, 0.5])
         return task | {"body": [node | {"takes": takes} for node in task["body"]]}
 
-    def _burst(self, targets, slots, workers):
+    def burst(self, targets, slots, workers):
         """Return a backlog that turns prefetching on, and events for the time that it is on."""
         rng = self.rng
-        queue = {"queue": "bulk"} if self.coin() else {}
-        for name, times in (("quick", [0.002, 0.01]), ("other", [0.002, 0.04]), ("slow", [0.08])):
-            node = self._node("step" if self.has("workflows", 0.2) else "work")
-            self.tasks[name] = {
-                "plain": self.has("plain", 0.5),
-                "options": {"visibility_timeout": 6, "backoff": 0, **queue},
-                "body": [node | {"takes": rng.choice(times)}],
-            }
-        self.tasks["other"]["body"][0] |= self._failure()
-        limit = rng.choice([{"concurrency": 1}, {"global_concurrency": 1}, {"rate_limit": "1/s"}])
-        self.tasks["other"]["options"] |= self.maybe("limits", 0.8, **limit)
-        options = [{"max_attempts": 1}, {"max_attempts": 2}, {"expires": 3}, {"lock": "l1"}]
-        unusual = [
-            *({"task": "quick", "options": each} for each in (*options, self.groups["g1"])),
-            *({"task": name} for name in ("other", "slow", "slow", rng.choice(targets))),
-            # These fill every slot, so that the jobs behind them have to go back.
-            *[{"task": "quick", "takes": 0.6, "count": slots}] * 4,
-        ]
-        parts = [{"task": "other"}, {"task": "slow"}, {"task": "quick", "count": 40 * workers}]
-        for _ in range(2):
-            parts += [{"task": "quick", "count": rng.randint(5, 20)}]
-            parts += [{"count": 2} | rng.choice(unusual)]
-        urgent = {"task": rng.choice(["quick", "other", "slow"]), "count": rng.choice([1, 12])}
-        urgent["options"] = {"priority": 3} | rng.choice([{}, {}, {"max_attempts": 1}])
-        faults = ["kill", "stop", "pause", "outage", "freeze", "traps"]
+        backlog = self.backlog(targets, slots, workers)
+        faults = ["kill", "stop", "pause", "outage", "outage", "freeze", "traps", "traps"]
         events = [getattr(self, f"_{kind}_event")() for kind in faults]
-        events += [{"do": "cancel"}, {"do": "burst", "parts": [urgent]}] * 2
-        return [
-            {"do": "burst", "parts": [*parts, {"task": "quick", "count": 10}]},
-            *(e | {"held": True, "after": rng.choice([0, 0.03])} for e in rng.sample(events, 2)),
-        ]
+        events += [{"do": "cancel"}, self.urgent_jobs()] * 2
+        aims = [True, *(name for name in ("lock", "group") if repr(name) in repr(backlog))]
+        events = [each | {"held": rng.choice(aims)} for each in rng.sample(events, 2)]
+        for name in ("unique_until", "unique_key"):
+            if name in repr(backlog) and self.coin():
+                events.insert(0, {"do": "repeat", "held": name})
+        return [*backlog, *(each | {"after": rng.choice([0, 0.03])} for each in events)]
 
     def _pause(self):
         return {"after": self.rng.choice([0, 0, 0.01, 0.1, 0.3, 0.5, 1, 1, 2, 3])}
@@ -259,14 +257,18 @@ class Generator(Programs):
         return {"do": "freeze", "seconds": self.rng.choice([2, 9]), **self._worker()}
 
     def _outage_event(self):
-        event = {"do": "outage", "seconds": self.rng.choice([1, 2, 2, 9])}
+        event = {"do": "outage", "seconds": self.rng.choice([1, 2, 2, 9, 14])}
+        event["kind"] = self.rng.choice(list(OUTAGES))
         return event | (self._worker() if self.rng.random() < 0.5 else {})
 
     def _traps_event(self):
         effects = ["error", *(each for each in ("kill", "freeze", "outage") if self.has(each, 1))]
+        tag = self.rng.choice(["write", "write", "outcome", "release"])
         return {
             "do": "trap",
-            "writes": self.rng.randrange(8),
+            "tag": tag,
+            "writes": self.rng.randrange(8) if tag == "write" else 0,
+            "kind": self.rng.choice(list(OUTAGES)),
             "when": self.rng.choice(["before", "after"]),
             "effect": self.rng.choice(effects),
             "seconds": self.rng.choice([2, 9]),

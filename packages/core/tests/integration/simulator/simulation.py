@@ -9,12 +9,14 @@ import traceback
 from pathlib import Path
 
 from . import source
+from .check_admission import check_admission
 from .check_claims import check_claims
 from .check_finished import check_finished, check_not_kept_early
 from .check_forks import check_forks
 from .check_jobs import check_jobs
 from .check_limits import check_limits
 from .check_logs import Recorder, check_logs
+from .check_outages import check_outages
 from .check_prefetch import check_prefetch
 from .check_promptness import check_promptness
 from .check_reports import check_details, check_listed_schedules, check_statistics, check_workers
@@ -74,6 +76,8 @@ async def _run(world, cleans_up):
         check_limits,
         check_schedules,
         check_finished,
+        check_admission,
+        check_outages,
     ]
     for check in (*checks, check_prefetch, check_claims, check_promptness, check_logs):
         history.violations += check(history)
