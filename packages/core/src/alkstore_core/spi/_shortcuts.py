@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.spi import FollowUp, RecordWrite, Topic
+    from alkstore_core.spi._records import RecordWrite
+    from alkstore_core.spi._settlements import FollowUp
+    from alkstore_core.spi._signals import Topic
 
 
 class ShortcutSession:
