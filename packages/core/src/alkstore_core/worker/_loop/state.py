@@ -39,11 +39,14 @@ class Duration:
     """A moving average of how long attempts take. It is infinite until one has ended."""
 
     seconds: float = math.inf
+    _is_warm = False
 
     def add(self, seconds: float) -> None:
         """Count an attempt that has ended."""
         usual = self.seconds
-        self.seconds = seconds if usual == math.inf else usual + (seconds - usual) / 8
+        self.seconds = usual + (seconds - usual) / 8 if self._is_warm else seconds
+        # The second attempt replaces the first, which may have paid for imports and connections.
+        self._is_warm = usual != math.inf
 
 
 class Executor:

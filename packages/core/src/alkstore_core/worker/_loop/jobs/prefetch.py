@@ -64,6 +64,7 @@ class Prefetch:
         """Whether the last claim suggests that there are more jobs than free slots."""
         self._rate = self._counted_at = self._claim_seconds = 0.0
         self._counted = 0
+        self._lacks_slots = False
         self._dry_until = 0.0
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
@@ -140,13 +141,15 @@ class Prefetch:
             groups = self._rivals(groups)
         # Each queue in a claim costs several index scans, so take a few jobs from each.
         shares = divide(groups, count, room, group_room, max(size, count // 16), cost)
-        # The queues that depend on free slots go first, or the others could use up all of them.
-        shares.sort(key=lambda share: not excluded.issuperset(share.queues))
-        has_quick_jobs = shares and not excluded.issuperset(shares[-1].queues)
-        if not has_quick_jobs or (self.slots_to_keep and not slots):
+        quick = [share for share in shares if not excluded.issuperset(share.queues)]
+        if not quick or (self.slots_to_keep and not slots):
             self._is_saturated = False
             return Plan([])
-        return Plan(shares, excluded, slots)
+        # The queues that depend on free slots go first, or the others could use up all of them.
+        # One that cannot get a slot would stop the claim, so it waits for the next.
+        others = [share for share in shares if excluded.issuperset(share.queues)]
+        self._lacks_slots = len(others) > slots
+        return Plan(others[: slots if self.most_slots else None] + quick, excluded, slots)
 
     def misses(self, plan: Plan, runs: list[Run]) -> list[Run]:
         """Return the claimed jobs that need a free slot."""
@@ -175,7 +178,8 @@ class Prefetch:
             self._is_saturated = len(misses) == plan.slots and self.most_slots > 0
         # Slots that ran empty during this claim cost nothing to keep during the next.
         keep = min(max(self._slots.free // 2, 1), self.most_slots)
-        self.slots_to_keep = keep if misses or is_short else 0
+        self.slots_to_keep = keep if misses or is_short or self._lacks_slots else 0
+        self._lacks_slots = False
         self.count(len(runs), len(misses))
         self._measure_rate()
         self._dry_until = 0.0
