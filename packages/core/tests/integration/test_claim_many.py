@@ -154,7 +154,10 @@ async def test_claim_ahead_uses_its_slots(store, shape):
         queue = store.queue(names[min(n, len(names) - 1)])
         ids.append(await queue.enqueue(n, EnqueueOpts(max_attempts=3 if n % 2 else 1)))
     shares = [Share(dict.fromkeys(queues, 40), 40) for queues in shape]
-    for slots, expected in [(0, []), (11, ids[:22]), (1, ids[22:24]), (4, ids[24:])]:
+    # The first job needs a slot, which stops only its own share.
+    first = ids[1:2] if len(shape) > 1 else []
+    second = [each for each in ids[:22] if each not in first]
+    for slots, expected in [(0, first), (11, second), (1, ids[22:24]), (4, ids[24:])]:
         jobs, empty = await session.claim_ahead(shares, "w", (), slots=slots)
         assert expected == [job.id for job in jobs]
         assert (ids[-1] in expected) == (names[-1] in empty)

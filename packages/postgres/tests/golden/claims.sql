@@ -82,26 +82,26 @@ FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.pay
 WITH checked AS MATERIALIZED
 (SELECT (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.claim_expires_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
  LIMIT 1 OFFSET 0) IS NULL AS clear),
 best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS unfit
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) <= $3::BIGINT AS wanted
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT checked.clear
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT checked.clear
 FROM checked) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
- LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $5::BIGINT AND totals.unfit <= $6::BIGINT),
+ LIMIT $5::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $6::BIGINT AND totals.wanted),
 taken AS
 (UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, CASE WHEN (SELECT date_part('epoch', clock_timestamp() - statement_timestamp()) > $7::FLOAT AS anon_1) THEN CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END END AS mark)
@@ -113,39 +113,39 @@ WHERE NOT checked.clear;
 -- CLAIM_ANYWAY_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS unfit
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) <= $3::BIGINT AS wanted
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
- LIMIT $4::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $5::BIGINT AND totals.unfit <= $6::BIGINT)
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+ LIMIT $5::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $6::BIGINT AND totals.wanted)
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS mark;
 
 -- CLAIM_BEHIND_SIZED
 WITH best AS MATERIALIZED
 (SELECT totals.id AS id
-FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) AS unfit
+FROM (SELECT candidates.id AS id, sum(candidates.size) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) - candidates.size AS ahead, count(*) FILTER (WHERE NOT candidates.fits) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND CURRENT ROW) <= $3::BIGINT AS wanted
 FROM (SELECT alkstore.__alkstore_jobs.id AS id, octet_length(alkstore.__alkstore_jobs.payload) AS size, alkstore.__alkstore_jobs.attempts < 1 AND alkstore.__alkstore_jobs.max_attempts >= 3 AND alkstore.__alkstore_jobs.expires_at IS NULL AS fits
 FROM alkstore.__alkstore_jobs JOIN generate_series(1, (SELECT 1)) AS one_row ON true
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $3::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $4::VARCHAR AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.run_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND alkstore.__alkstore_jobs.claim_expires_at >= $4::BIGINT ORDER BY alkstore.__alkstore_jobs.claim_expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND alkstore.__alkstore_jobs.claim_expires_at >= $5::BIGINT ORDER BY alkstore.__alkstore_jobs.claim_expires_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
+WHERE alkstore.__alkstore_jobs.queue = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) ORDER BY alkstore.__alkstore_jobs.expires_at
  LIMIT 1 OFFSET 0) IS NULL AND (SELECT alkstore.__alkstore_jobs.id
 FROM alkstore.__alkstore_jobs
-WHERE (alkstore.__alkstore_jobs.queue || '') = $3::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND $5::BIGINT <= made_ready AND (alkstore.__alkstore_jobs.priority + 0 > $6::BIGINT OR alkstore.__alkstore_jobs.priority + 0 = $6::BIGINT AND (alkstore.__alkstore_jobs.run_at + 0, alkstore.__alkstore_jobs.id) <= ($7::BIGINT, $8::BIGINT)) ORDER BY made_ready
- LIMIT 1 OFFSET 0) IS NULL AND alkstore.__alkstore_jobs.priority = $6::BIGINT AND (alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id) > ($7::BIGINT, $8::BIGINT) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
- LIMIT $9::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
-WHERE totals.ahead < $10::BIGINT AND totals.unfit <= $11::BIGINT)
+WHERE (alkstore.__alkstore_jobs.queue || '') = $4::VARCHAR AND alkstore.__alkstore_jobs.state = 'ready' AND coalesce(alkstore.__alkstore_jobs.expires_at, 9223372036854775807) > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND $6::BIGINT <= made_ready AND (alkstore.__alkstore_jobs.priority + 0 > $7::BIGINT OR alkstore.__alkstore_jobs.priority + 0 = $7::BIGINT AND (alkstore.__alkstore_jobs.run_at + 0, alkstore.__alkstore_jobs.id) <= ($8::BIGINT, $9::BIGINT)) ORDER BY made_ready
+ LIMIT 1 OFFSET 0) IS NULL AND alkstore.__alkstore_jobs.priority = $7::BIGINT AND (alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id) > ($8::BIGINT, $9::BIGINT) ORDER BY alkstore.__alkstore_jobs.priority DESC, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.id
+ LIMIT $10::BIGINT OFFSET 0 FOR UPDATE OF __alkstore_jobs SKIP LOCKED) AS candidates) AS totals
+WHERE totals.ahead < $11::BIGINT AND totals.wanted)
  UPDATE alkstore.__alkstore_jobs SET state='processing', attempts=(alkstore.__alkstore_jobs.attempts + 1), worker_id=$1::VARCHAR, claimed_at=(SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), claim_expires_at=CASE WHEN (alkstore.__alkstore_jobs.visibility_timeout_s > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + alkstore.__alkstore_jobs.visibility_timeout_s END WHERE alkstore.__alkstore_jobs.id = ANY (array((SELECT best.id
 FROM best))) RETURNING alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, CASE WHEN pg_visible_in_snapshot(CAST(CAST(made_ready AS text) AS xid8), pg_current_snapshot()) THEN CAST(CAST(pg_snapshot_xmin(pg_current_snapshot()) AS text) AS bigint) END AS mark;
 

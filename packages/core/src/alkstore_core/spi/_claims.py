@@ -180,7 +180,8 @@ class ClaimSession(JobSession, RecordSession, WaitSession, SignalSession, Finish
 
         Such a job has used an attempt, has fewer than three, has an expiry, or is in one of the
         `excluded` queues. The worker has a free slot for `slots` of them, in all shares together.
-        Stop before the next one. It must not be claimed even briefly, because the worker may crash.
+        Stop each share before its next one, which must not be claimed even briefly, because the
+        worker may crash.
 
         An engine may stop earlier, and need not list empty queues. The default claims nothing, so
         that workers claim only for their free slots.

@@ -129,13 +129,18 @@ def first_ids(
 ) -> Select[Any]:
     """Select the ids of the first locked jobs, until their sizes total `max_bytes`.
 
-    Take at most `slots` jobs for which `fits` is false, and stop before the next such job.
+    Take at most `slots` jobs for which `fits` is false. Each share stops before its next such job.
+    `order` starts with the share.
     """
     ahead = func.sum(rows.size).over(order_by=order, rows=(None, 0)) - rows.size
     unfit = func.count().filter(not_(fits)).over(order_by=order, rows=(None, 0))
-    totals = select(rows.id, ahead.label("ahead"), unfit.label("unfit")).subquery("totals").c
-    wanted = totals.unfit <= argument("slots")
-    return select(totals.id).where(totals.ahead < argument("max_bytes"), wanted)
+    wanted = unfit <= argument("slots")
+    if order:
+        wanted |= func.bool_and(fits).over(
+            partition_by=order[0], order_by=order[1:], rows=(None, 0)
+        )
+    totals = select(rows.id, ahead.label("ahead"), wanted.label("wanted")).subquery("totals").c
+    return select(totals.id).where(totals.ahead < argument("max_bytes"), totals.wanted)
 
 
 def _take(

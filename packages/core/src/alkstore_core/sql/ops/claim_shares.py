@@ -75,14 +75,28 @@ def claim_many(
     """
     found, left = yield from _find(shares, worker_id, max_bytes)
     if excluded is not None:
-        places = [n for n, job in enumerate(found) if needs_slot(job, excluded)]
-        if len(places) > slots:
-            found = found[: places[slots]]
+        found = _within_slots(found, shares, excluded, slots)
     yield from claims.take(found, worker_id)
     for job in found if left else ():
         if job.queue in left:
             left[job.queue] -= 1
     return Claimed(found, [queue for queue, count in left.items() if not count])
+
+
+def _within_slots(
+    found: list[Job], shares: Sequence[Share], excluded: Collection[str], slots: int
+) -> list[Job]:
+    """Stop each share before its first job that needs a slot and gets none."""
+    taken: list[Job] = []
+    stopped: Collection[str] = ()
+    for job in found:
+        if job.queue in stopped:
+            continue
+        if needs_slot(job, excluded) and (slots := slots - 1) < 0:
+            stopped = next(share.queues for share in shares if job.queue in share.queues)
+        else:
+            taken.append(job)
+    return taken
 
 
 def _find(

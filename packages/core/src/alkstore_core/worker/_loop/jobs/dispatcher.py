@@ -62,7 +62,7 @@ class Dispatcher:
     def wanted_ahead(self) -> int:
         """Return how many jobs to prefetch now."""
         count = 0 if self.stopping else self._intake.wanted_ahead(self.budget.left)
-        return 0 if self._prefetch.slots_to_keep and self._prefetch.free <= 0 else count
+        return 0 if self._prefetch.lacks_slots else count
 
     def wants_slots(self) -> bool:
         """Return whether to claim jobs for the free slots only."""

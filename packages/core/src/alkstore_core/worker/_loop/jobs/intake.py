@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections import Counter
 from typing import TYPE_CHECKING
 
 from alkstore_core._process.timers import Backoff
@@ -259,12 +258,7 @@ class Intake:
         self._outage.recovered()
         self.claimed += len(jobs)
         runs = [Run(JobHandle(runtime, job), routes[job.queue], mark) for job in jobs]
-        counts = Counter([job.queue for job in jobs] if excluded is not None else ())
-        is_short = excluded is not None and any(_is_short(each, counts, empty) for each in shares)
-        prefetch.observe(plan, runs, free, loop.time() - began, is_short=is_short)
-        for share in shares:
-            if is_short and counts.keys().isdisjoint(share.queues):
-                continue  # The claim did not reach this queue, so it keeps its turn.
+        for share in prefetch.observe(plan, runs, free, loop.time() - began, empty):
             group = routes[next(iter(share.queues))].group
             if group in self._ready:
                 self._ready[group] = self._ready.pop(group)
@@ -308,10 +302,3 @@ class Intake:
                 *(route.executor.label, job.id, job.attempts, job.max_attempts),
                 extra=job_event("job.isolated", job),
             )
-
-
-def _is_short(share: Share, counts: Counter[str], empty: Collection[str]) -> bool:
-    """Return whether a share got fewer jobs than it asked for, although there may be more."""
-    return sum([counts[queue] for queue in share.queues]) < share.limit and any(
-        counts[queue] < most and queue not in empty for queue, most in share.queues.items()
-    )

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+from collections import Counter
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core.queues import CHUNK
@@ -50,7 +51,7 @@ class Prefetch:
     """Decides when to claim ahead, and how many jobs.
 
     A *miss* is a job that cannot be held: it needs a free slot, or was not admitted. A claim stops
-    at the first job for which it has no slot, so the worker then keeps slots free for the next one.
+    in each queue at the first job that gets no slot, and the worker keeps slots free for the next.
     """
 
     def __init__(self, slots: Slots, held: HeldJobs, *, enabled: bool) -> None:
@@ -63,8 +64,7 @@ class Prefetch:
         self._is_saturated = False
         """Whether the last claim suggests that there are more jobs than free slots."""
         self._rate = self._counted_at = self._claim_seconds = 0.0
-        self._counted = 0
-        self._lacks_slots = False
+        self._counted = self._spare_slots = 0
         self._dry_until = 0.0
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
@@ -85,6 +85,12 @@ class Prefetch:
         """How many slots a claim could fill now."""
         # A job counts against the concurrency of its task and queue only once it has started.
         return self._slots.free if self._held.in_slots.keys().isdisjoint(self._last_misses) else 0
+
+    @property
+    def lacks_slots(self) -> bool:
+        """Whether the next claim should wait until more slots are free."""
+        keep = self.slots_to_keep
+        return keep > 0 and self.free < (keep if self._held else 1)
 
     def wanted(self) -> int:
         """Return how many jobs to claim now, which is none while enough are held."""
@@ -114,7 +120,8 @@ class Prefetch:
         size, excluded = self._size, set[str]()
         slow = sum([each.running for each in executors if each.duration.seconds > QUICK_S])
         # Leave slots for the held jobs, or a later job could keep them waiting for a long time.
-        slots = max(min(self.free, self.most_slots, (size - slow) // 2), 0)
+        self._spare_slots = (size - slow) // 2
+        slots = max(min(self.free, self.most_slots, self._spare_slots), 0)
 
         def room(route: Route) -> int:
             if self._qualifies(route):
@@ -141,15 +148,11 @@ class Prefetch:
             groups = self._rivals(groups)
         # Each queue in a claim costs several index scans, so take a few jobs from each.
         shares = divide(groups, count, room, group_room, max(size, count // 16), cost)
-        quick = [share for share in shares if not excluded.issuperset(share.queues)]
-        if not quick or (self.slots_to_keep and not slots):
+        has_quick_jobs = not all(excluded.issuperset(share.queues) for share in shares)
+        if not has_quick_jobs or (self.slots_to_keep and not slots):
             self._is_saturated = False
             return Plan([])
-        # The queues that depend on free slots go first, or the others could use up all of them.
-        # One that cannot get a slot would stop the claim, so it waits for the next.
-        others = [share for share in shares if excluded.issuperset(share.queues)]
-        self._lacks_slots = len(others) > slots
-        return Plan(others[: slots if self.most_slots else None] + quick, excluded, slots)
+        return Plan(shares, excluded, slots)
 
     def misses(self, plan: Plan, runs: list[Run]) -> list[Run]:
         """Return the claimed jobs that need a free slot."""
@@ -158,31 +161,36 @@ class Prefetch:
         return [run for run in runs if needs_slot(run.job, excluded)]
 
     def observe(
-        self, plan: Plan, runs: list[Run], free: int, seconds: float, *, is_short: bool
-    ) -> None:
-        """Learn from a claim.
+        self, plan: Plan, runs: list[Run], free: int, seconds: float, empty: Collection[str]
+    ) -> list[Share]:
+        """Learn from a claim, and return the shares that have had their turn.
 
         Args:
             plan: What it asked for.
             runs: What it returned.
             free: How many slots had no job when it began.
             seconds: How long it took.
-            is_short: Whether it was a prefetch that stopped early.
+            empty: The queues that it found empty.
 
         """
         misses = self.misses(plan, runs)
         self._last_misses = misses if plan.slots else self._last_misses
         self._claim_seconds += (min(seconds, QUICK_S) - self._claim_seconds) / 4
         self._is_saturated = len(runs) >= max(free, 1)
-        if is_short:
+        short = [] if plan.excluded is None else _short_shares(plan.shares, runs, empty)
+        if short:
             self._is_saturated = len(misses) == plan.slots and self.most_slots > 0
+        # Each share that stopped needs a slot more than it has used.
+        used = [sum([run.route.queue in share.queues for run in misses]) for share in short]
+        keep = min(len(short) + sum(used), self._spare_slots)
         # Slots that ran empty during this claim cost nothing to keep during the next.
-        keep = min(max(self._slots.free // 2, 1), self.most_slots)
-        self.slots_to_keep = keep if misses or is_short or self._lacks_slots else 0
-        self._lacks_slots = False
+        keep = max(keep, min(self._slots.free // 2, self._spare_slots), 1)
+        self.slots_to_keep = min(keep, self.most_slots) if misses or short else 0
         self.count(len(runs), len(misses))
         self._measure_rate()
         self._dry_until = 0.0
+        waiting = [share for share, count in zip(short, used, strict=True) if not count]
+        return [share for share in plan.shares if share not in waiting]
 
     def filled(self) -> None:
         """Note that held jobs were offered the free slots.
@@ -229,3 +237,14 @@ class Prefetch:
         executor, size = route.executor, self._size
         is_limited = route.capacity < size or executor.allowed_ahead < size or executor.resting
         return executor.duration.seconds <= QUICK_S and not is_limited
+
+
+def _short_shares(shares: list[Share], runs: list[Run], empty: Collection[str]) -> list[Share]:
+    """Return the shares that got fewer jobs than they asked for, although there may be more."""
+    counts = Counter([run.route.queue for run in runs])
+    return [
+        share
+        for share in shares
+        if sum([counts[queue] for queue in share.queues]) < share.limit
+        and any(counts[queue] < most and queue not in empty for queue, most in share.queues.items())
+    ]
