@@ -15,7 +15,7 @@ from alkstore_core.spi import Share
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
 from alkstore_core.worker._loop.jobs import held, pool, prefetch, slots
-from alkstore_core.worker._loop.state import Executor, QueueGroup, Route
+from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 from alkstore_core.worker._tasks.admission import checks
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
@@ -338,6 +338,33 @@ async def test_division_among_queues(store, monkeypatch, ranks, expected):
     planner = prefetch.Prefetch(ten, held.HeldJobs(ten, None, None), enabled=True)
     shares = planner.plan(groups, (), 110).shares
     assert {name: count for share in shares for name, count in share.queues.items()} == expected
+
+
+def quick_route(store, name, group):
+    """Return a queue of quick jobs with a backlog."""
+    executor = Executor(name, None, concurrency=10)
+    executor.duration.add(0.01)
+    group.ready[route := Route(store.queue(name), executor, group)] = None
+    return route
+
+
+async def claimed_run(route):
+    """Enqueue and claim a job."""
+    await route.source.enqueue(0)
+    return Run(await route.source.claim_one("worker"), route, 0)
+
+
+@in_memory
+@pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
+async def test_earlier_queue_at_its_limit(store, seconds, prefetches):
+    """With `--in-order`, no later queue's job is held for a slot that it is about to need."""
+    urgent = quick_route(store, "urgent", QueueGroup(limit=1))
+    bulk = quick_route(store, "bulk", QueueGroup(rank=1))
+    urgent.executor.duration.seconds = seconds
+    ten = slots.Slots(10)
+    ten.take(await claimed_run(urgent))
+    planner = prefetch.Prefetch(ten, held.HeldJobs(ten, None, None), enabled=True)
+    assert bool(planner.plan([urgent.group, bulk.group], (), 50).shares) == prefetches
 
 
 @in_memory

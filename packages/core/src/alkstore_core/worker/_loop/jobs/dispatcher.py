@@ -74,10 +74,12 @@ class Dispatcher:
         try:
             if count := self.wanted_ahead():
                 self._is_claiming = True
-                await self._intake.claim_ahead(count, self._mark())
+                has_claimed = await self._intake.claim_ahead(count, self._mark())
                 self._is_claiming = False
                 self.slot_freed()
-            elif self.wants_slots():
+                if has_claimed:
+                    return
+            if self.wants_slots():
                 await self._claim_for_slots()
         except Exception as error:  # noqa: BLE001 - raised once everything has ended.
             self._fail(error)

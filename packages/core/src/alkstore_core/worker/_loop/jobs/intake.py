@@ -137,8 +137,8 @@ class Intake:
             return 0
         return max(min(self.prefetch.wanted(), most - len(self.held)), 0)
 
-    async def claim_ahead(self, count: int, mark: float) -> None:
-        """Claim and hold up to `count` jobs. `mark` is the store's time."""
+    async def claim_ahead(self, count: int, mark: float) -> bool:
+        """Claim and hold up to `count` jobs at store time `mark`. Return whether a query ran."""
         plan = self.prefetch.plan(self._ready, self.executors, count)
         self.held.is_outdated = False
         self._slots.reserved += plan.slots
@@ -147,6 +147,7 @@ class Intake:
         finally:
             self._slots.reserved -= plan.slots
         self.held.add(runs, self.prefetch.misses(plan, runs) if plan.slots else [])
+        return bool(plan.shares)
 
     def wants(self, most: int) -> bool:
         """Return whether a claim of up to `most` jobs for free slots is worth making now."""

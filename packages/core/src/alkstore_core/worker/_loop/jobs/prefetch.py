@@ -225,7 +225,10 @@ class Prefetch:
         """Return the queues that compete for slots: those of the best rank that can use one."""
         able = [each for each in groups if each.limit >= self._size or each.room() > 0]
         able = [each for each in able if max(map(self._room, each.ready)) > 0]
-        rank = min([group.rank for group in able], default=0)
+        # A queue at its limit can use a slot again as soon as one of its quick jobs ends.
+        busy = [r for each in groups if each.running for r in each.ready if r.executor.running]
+        soon = [r.group for r in busy if r.executor.duration.seconds <= QUICK_S]
+        rank = min([group.rank for group in able + soon], default=0)
         return [group for group in able if group.rank == rank]
 
     def _room(self, route: Route) -> int:
