@@ -368,6 +368,21 @@ async def test_earlier_queue_at_its_limit(store, seconds, prefetches):
 
 
 @in_memory
+@pytest.mark.parametrize("limit", [1, None])
+async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
+    """Its next job does not wait until the held jobs of other queues run low."""
+    ten = slots.Slots(10)
+    jobs, bulk = held.HeldJobs(ten, None, None), quick_route(store, "bulk", QueueGroup())
+    planner = prefetch.Prefetch(ten, jobs, enabled=True)
+    monkeypatch.setattr(planner, "_measure_rate", lambda: 10 / prefetch.BATCH_S)
+    jobs.add([await claimed_run(bulk) for _ in range(9)], [])
+    ten.take(run := await claimed_run(quick_route(store, "mail", QueueGroup(limit))))
+    assert not planner.wanted()
+    ten.release(run)
+    assert bool(planner.wanted()) == bool(planner.slots_to_keep) == bool(limit)
+
+
+@in_memory
 async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
     """A shard keeps its slot while its prefetched jobs are on their way."""
     session = store._runtime.session()

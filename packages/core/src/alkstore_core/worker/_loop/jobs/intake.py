@@ -245,6 +245,7 @@ class Intake:
         loop, free = asyncio.get_running_loop(), self._free()
         began, max_bytes = loop.time(), self._slots.claim_bytes - self.held.bytes
         self._woken.clear()
+        self._slots.refills = 0
         try:
             jobs, empty = await claim_many(
                 runtime, shares, self._worker_id, max_bytes, excluded, slots

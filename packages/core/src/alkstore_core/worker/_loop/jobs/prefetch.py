@@ -69,7 +69,7 @@ class Prefetch:
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
         """The most free slots to keep for a claim. The others go on starting held jobs."""
-        self.slots_to_keep = 0
+        self._keep = 0
         self.shards = [held]
         """The held jobs of all loops that share the slots."""
 
@@ -81,6 +81,11 @@ class Prefetch:
         return self._is_saturated and pays and self._enabled and self._slots.is_regular
 
     @property
+    def slots_to_keep(self) -> int:
+        """How many free slots to keep for the next claim."""
+        return min(max(self._keep, self._slots.refills), self.most_slots)
+
+    @property
     def free(self) -> int:
         """How many slots a claim could fill now."""
         # A job counts against the concurrency of its task and queue only once it has started.
@@ -89,7 +94,7 @@ class Prefetch:
     @property
     def lacks_slots(self) -> bool:
         """Whether the next claim should wait until more slots are free."""
-        keep = self.slots_to_keep
+        keep = min(self.slots_to_keep, max(self._keep, 1))
         return keep > 0 and self.free < (keep if self._held else 1)
 
     def wanted(self) -> int:
@@ -104,6 +109,8 @@ class Prefetch:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
         enough = max(depth * (0.75 if self.slots_to_keep else 0.5), 2 * rate * self._claim_seconds)
+        if self._slots.refills and self.most_slots:
+            enough = depth  # Claim now: a limited task cannot make up for the time that it waits.
         has_enough = held and sum(map(len, self.shards)) > min(enough, depth)
         if not depth or has_enough or held.bytes >= self._slots.claim_bytes / 2:
             return 0
@@ -185,7 +192,7 @@ class Prefetch:
         keep = min(len(short) + sum(used), self._spare_slots)
         # Slots that ran empty during this claim cost nothing to keep during the next.
         keep = max(keep, min(self._slots.free // 2, self._spare_slots), 1)
-        self.slots_to_keep = min(keep, self.most_slots) if misses or short else 0
+        self._keep = keep if misses or short else 0
         self.count(len(runs), len(misses))
         self._measure_rate()
         self._dry_until = 0.0

@@ -44,6 +44,8 @@ class Slots:
         """How many handlers have ended so far."""
         self.reserved = 0
         """How many slots are kept for jobs that are being claimed ahead or admitted."""
+        self.refills = 0
+        """How many jobs have ended since the last claim that others were probably waiting for."""
         self.hung: set[Run] = set()
         self.seat: Shared | None = None
         self.limit = self._concurrency = concurrency
@@ -100,6 +102,9 @@ class Slots:
         """Stop counting a handler that has ended."""
         self.running -= 1
         self.ended += 1
+        route, size = run.route, self._concurrency
+        if route.capacity < size or route.executor.allowed < size:
+            self.refills += route in route.group.ready
         if self.hung and run in self.hung:
             self.hung.remove(run)
         else:
