@@ -383,6 +383,24 @@ async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
 
 
 @in_memory
+@pytest.mark.parametrize(("behind", "place"), [("other", 0), ("own", 1), ("urgent", 1)])
+async def test_series_does_not_wait_behind_other_queues(store, behind, place):
+    """A busy group or lock would otherwise run one job for each batch of the other queues."""
+    ranks = {"urgent": 0, "own": 1, "other": 1}
+    routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
+    first, run = await claimed_run(routes[behind]), await claimed_run(routes["own"])
+    jobs = held.HeldJobs(ten := slots.Slots(10), None, None)
+    jobs.admission.to_check = list
+    jobs.admission.continues_series = lambda each: each is run
+    jobs.add([first, run], [])
+    assert len(jobs) == 2
+    assert jobs.runs().index(run) == place
+    ten.take(run)
+    ten.release(run)
+    assert ten.refills == 1
+
+
+@in_memory
 async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
     """A shard keeps its slot while its prefetched jobs are on their way."""
     session = store._runtime.session()

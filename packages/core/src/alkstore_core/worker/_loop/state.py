@@ -251,6 +251,8 @@ class Route:
         self.suspect: JobHandle | None = None
         """This queue's latest job that ran alone because it was suspected of causing a crash."""
         self.more_suspects: bool = False
+        self.expects_job: bool = False
+        """Whether a job with `Run.in_series` has ended since this queue's last notification."""
         self.scheduled: Collection[bytes] = ()
         """The payloads of the queue schedules that enqueue jobs here."""
 
@@ -282,6 +284,7 @@ class Run:
             "error",
             "excused",
             "handle",
+            "in_series",
             "job",
             "kept",
             "ref",
@@ -319,6 +322,8 @@ class Run:
         self.lock: tuple[str, str] | None = None
         """The key and version of the lock record that this job holds."""
         self.size: int = len(job.payload)
+        self.in_series: bool = False
+        """Whether it was prefetched, and the next job of its group or lock is probably waiting."""
         self.overdue: bool = False
         self.begun: bool = False
         self.finished: bool = False

@@ -23,6 +23,10 @@ class Admission:
         """Return whether a job must have a slot before it is passed to `admit`."""
         return False
 
+    def continues_series(self, run: Run) -> bool:
+        """Return whether a job seems to be one of many that must run one after another."""
+        return False
+
     async def admit(self, runs: list[Run], held: Collection[Run] = ()) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered.
 

@@ -87,6 +87,9 @@ class HeldJobs:
                 line.appendleft((line[0][0], run))
                 placed.add(run)
         line += [(deadline, run) for run in runs if run not in placed]
+        for run in filter(self.admission.continues_series, checked):
+            run.in_series = True
+            self._move_up(run)
         if self._timer is None:
             self._watch()
 
@@ -144,6 +147,16 @@ class HeldJobs:
 
     def _waiting(self) -> list[Run]:
         return [*self.in_slots, *(run for _, run in self._line)]
+
+    def _move_up(self, run: Run) -> None:
+        """Put a job first in line, unless it is behind one of its own queue or a better rank."""
+        line, group = self._line, run.route.group
+        for index, (_, other) in enumerate(line):
+            if other is run:
+                line.appendleft((line[0][0], run))
+                del line[index + 1]
+            if other.route.group is group or other.route.group.rank < group.rank:
+                return
 
     def _reserve(self, run: Run) -> None:
         self.in_slots[run] = _now() + HOLD_S

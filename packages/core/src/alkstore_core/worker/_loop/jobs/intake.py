@@ -103,6 +103,8 @@ class Intake:
         """Note that a queue may have jobs, so that the worker soon claims from it."""
         if route.queue not in self.paused_queues:
             self._woken.add(route)
+            self._slots.refills += route.expects_job
+            route.expects_job = False
             route.group.ready[route] = self._ready[route.group] = None
             self._isolation.wake()
 

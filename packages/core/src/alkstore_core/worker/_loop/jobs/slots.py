@@ -103,7 +103,10 @@ class Slots:
         self.running -= 1
         self.ended += 1
         route, size = run.route, self._concurrency
-        if route.capacity < size or route.executor.allowed < size:
+        if run.in_series:
+            route.expects_job = True
+            self.refills += 1
+        elif route.capacity < size or route.executor.allowed < size:
             self.refills += route in route.group.ready
         if self.hung and run in self.hung:
             self.hung.remove(run)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+from collections import deque
 from functools import partial
 from typing import TYPE_CHECKING, Final, cast
 
@@ -58,6 +59,9 @@ _CHECKED_HEADERS: Final = frozenset(
 UNCONTENDED_S: Final = 0.02
 """Seconds to pause `open_gates` after it finds no job waiting for a lock or unique key."""
 
+SERIES: Final = 4
+"""With more busy groups and locks than this, batching their jobs gains more than hurrying them."""
+
 _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
@@ -90,6 +94,8 @@ class TaskAdmission(Admission):
         self._gates: set[str] = set()
         """The digests of the locks and unique keys that may now be free for waiting jobs."""
         self._gate_changed = asyncio.Event()
+        self._series: deque[str] = deque(maxlen=SERIES)
+        """The groups and locks of the latest jobs that had one."""
         self._parking: dict[Run, str] = {}
         """For each job that is being delayed for a busy unique key, the digest of that key."""
 
@@ -127,6 +133,10 @@ class TaskAdmission(Admission):
         """
         headers = run.job.headers or ()
         return keys.UNIQUE_HEADER in headers or layout.RATE_HEADER in headers
+
+    def continues_series(self, run: Run) -> bool:
+        """Return whether a job has the group or lock of one that has just ended."""
+        return _series_of(run) in self._series
 
     async def admit(self, runs: list[Run], held: Collection[Run] = ()) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered."""
@@ -179,6 +189,8 @@ class TaskAdmission(Admission):
             self.watcher.add(each for each in batch.written if each.key.startswith(layout.WATCHES))
         for run in batch.runs:
             headers = run.job.headers
+            if headers and len(headers) > 1 and run.finished and (name := _series_of(run)):
+                self._series.append(name)
             if headers and keys.LOCK_HEADER in headers and (lock := lock_of(run.job)):
                 # Check whether the lock is free even if this job never held it and was only delayed
                 # to wait for it. The holder may have finished just before that delay was committed,
@@ -313,6 +325,11 @@ async def _run_checks(checks: list[Check], rejected: Rejected) -> None:
         for result in await run_all(calls) if len(calls) > 1 else [await each for each in calls]:
             rejected |= result
         checks = later
+
+
+def _series_of(run: Run) -> str | None:
+    headers = run.job.headers or {}
+    return headers.get(layout.GROUP_HEADER) or headers.get(keys.LOCK_HEADER)
 
 
 def _released(run: Run) -> Settlement:
