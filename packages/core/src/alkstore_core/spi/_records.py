@@ -144,8 +144,11 @@ class RecordSession(JobControlSession):
 
         No key repeats. Wait for busy keys, and take all keys in one pass in ASCII order, so that
         concurrent calls cannot deadlock. A present record may get the TTL of its write, and is
-        otherwise unchanged.
+        otherwise unchanged. With a single writer, take the write lock even if `writes` is empty.
         """
+        if not writes:
+            # This matches nothing. An engine's `add_records` may skip or reject an empty batch.
+            await self.delete_record("probe", "probe")
         created = {write.key for write in writes}
         for write in sorted(writes):
             while write.key in created and not await self.add_records((write,)):
