@@ -193,7 +193,8 @@ class Prefetch:
         # Slots that ran empty during this claim cost nothing to keep during the next.
         keep = max(keep, min(self._slots.free // 2, self._spare_slots), 1)
         self._keep = keep if misses or short else 0
-        self.count(len(runs), len(misses))
+        # A task's first job always needs a slot, which says nothing about the jobs after it.
+        self.count(len(runs), sum([r.route.executor.duration.seconds < math.inf for r in misses]))
         self._measure_rate()
         self._dry_until = 0.0
         waiting = [share for share, count in zip(short, used, strict=True) if not count]

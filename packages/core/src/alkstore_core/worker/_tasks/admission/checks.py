@@ -176,7 +176,7 @@ class TaskAdmission(Admission):
 
     def started(self, runs: Iterable[Run]) -> None:
         """Count the jobs that really started against their task and group rate limits."""
-        for run in runs:
+        for run in runs if self.limiters or self._group_rates.reserved else ():
             if limiter := self.limiters.get(run.route.executor):
                 limiter.started(run.ref, really=run.task is not None)
             if self._group_rates.started(run):

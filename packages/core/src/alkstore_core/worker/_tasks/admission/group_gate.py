@@ -48,7 +48,7 @@ class GroupRates:
 
     def __init__(self, records: Records) -> None:
         self._records = records
-        self._reserved: dict[Run, Limiter] = {}
+        self.reserved: dict[Run, Limiter] = {}
         self._unconfirmed: dict[Limiter, str] = {}
 
     async def over_limit(self, runs: Sequence[Run]) -> dict[Run, Settlement]:
@@ -65,7 +65,7 @@ class GroupRates:
         async def reserve(limits: Limits, some: list[Run]) -> None:
             limiter = Limiter(self._records, limits)
             count = await limiter.admit([run.ref for run in some])
-            self._reserved.update(dict.fromkeys(some, limiter))
+            self.reserved.update(dict.fromkeys(some, limiter))
             for run in some[count:]:
                 parked[run] = _parked(run, layout.group_of(run.job.headers) or "")
 
@@ -75,7 +75,7 @@ class GroupRates:
 
     def started(self, run: Run) -> bool:
         """Note whether a job has really started. Return whether `confirm` must save that."""
-        if limiter := self._reserved.pop(run, None):
+        if limiter := self.reserved.pop(run, None):
             limiter.started(run.ref, really=run.task is not None)
             self._unconfirmed[limiter] = layout.group_of(run.job.headers) or ""
         return limiter is not None
