@@ -13,7 +13,6 @@ from typing import Any
 from unittest import mock
 
 from alkstore_core import ManualClock, StopToken, open_store
-from alkstore_core._store.records import Records
 from alkstore_core.worker import App, DeadJob, Fail, current_job
 from benchmarks.databases import databases
 from benchmarks.harness import BATCH, Bench, Sample, workload
@@ -67,9 +66,6 @@ async def _fill(url: str, count: int) -> None:
         for name in (*(task.name for task in tasks), "alert"):
             while (stats := await store.queue(name).stats()).ready or stats.processing:  # noqa: ASYNC110
                 await asyncio.sleep(0.5)
-    async with open_store(url) as store, _working(store):
-        await Records(store).prune()
-        await asyncio.sleep(min(70, count / 1000))
 
 
 @contextlib.asynccontextmanager
@@ -115,11 +111,13 @@ async def _measure(engine: str, count: int, seconds: float, _: Group) -> Counter
     with databases(engine) as (database, _settings), database() as url:
         await _fill(url, count)
         async with counter(url) as (counted, read), open_store(counted) as store, _working(store):
-            await asyncio.sleep(seconds / 60)
+            start = await read()
+            await asyncio.sleep(seconds)
             before = await read()
             await asyncio.sleep(seconds)
             after: Counter[str] = await read()
     after.subtract(before)
+    after["warm-up"] = before["bytes written"] - start["bytes written"]
     return after
 
 
@@ -128,11 +126,14 @@ async def idle(bench: Bench) -> AsyncIterator[Sample]:
     """Compare an idle worker of 100 tasks on a full and an empty store, for `--duration` seconds.
 
     The full store has 100,000 dead jobs and 100,000 sleeping workflows. On Postgres each store has
-    its own server, unless one is given; a shared server counts the bytes of both.
+    its own server, unless one is given; a shared server counts the bytes of both. An equally long
+    warm-up comes first, in which the worker rewrites each job's records once.
     """
     full, empty = await in_processes(
         *(partial(_measure, bench.engine, n, bench.duration) for n in (bench.count(STORED), 0))
     )
+    once = (full.pop("warm-up") - empty["warm-up"]) / (2 * bench.count(STORED))
+    yield Sample("idle: written once per stored job", "bytes", once)
     for name in sorted(full):
         limit = None if name == "index entries read" else 2
         yield Sample(
