@@ -50,6 +50,8 @@ class HeldJobs:
         self.admission = Admission()
         self.is_outdated = False
         """Whether the jobs of the claim in progress must go back."""
+        self.had_checks = False
+        """Whether the last claim's jobs needed another round trip for their admission."""
         self.may_start = True
         self.bytes = 0
         self.returning: set[Run] = set()
@@ -79,7 +81,7 @@ class HeldJobs:
         if checked := self.admission.to_check(runs):
             self._unchecked.update(dict.fromkeys(checked))
             self._has_checks.set()
-        placed = set(with_slots)
+        self.had_checks, placed = bool(checked), set(with_slots)
         # A job that has waited for its lock or group sorts before the others. At the end of the
         # line, it would hold up the jobs that wait for it.
         for run in reversed(runs) if line and checked else ():

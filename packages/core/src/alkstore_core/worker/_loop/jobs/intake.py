@@ -148,7 +148,7 @@ class Intake:
             runs = await self._claim(plan, mark)
         finally:
             self._slots.reserved -= plan.slots
-        self.held.add(runs, self.prefetch.misses(plan, runs) if plan.slots else [])
+        self.held.add(runs, self.prefetch.misses(plan, runs))
         return bool(plan.shares)
 
     def wants(self, most: int) -> bool:

@@ -108,7 +108,8 @@ class Prefetch:
         if not depth:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
-        enough = max(depth * (0.75 if self.slots_to_keep else 0.5), 2 * rate * self._claim_seconds)
+        lead = self._claim_seconds * (2 if held.had_checks else 1.25)
+        enough = max(depth * (0.75 if self.slots_to_keep else 0.5), rate * lead)
         if self._slots.refills and self.most_slots:
             enough = depth  # Claim now: a limited task cannot make up for the time that it waits.
         has_enough = held and sum(map(len, self.shards)) > min(enough, depth)
@@ -165,7 +166,7 @@ class Prefetch:
         """Return the claimed jobs that need a free slot."""
         if (excluded := plan.excluded) is None:
             return [r for r in runs if not (self._qualifies(r.route) and may_prefetch(r.job))]
-        return [run for run in runs if needs_slot(run.job, excluded)]
+        return [run for run in runs if needs_slot(run.job, excluded)] if plan.slots else []
 
     def observe(
         self, plan: Plan, runs: list[Run], free: int, seconds: float, empty: Collection[str]
