@@ -1,16 +1,18 @@
 """The store suits the proxies, timeouts and platforms that servers come with."""
 
 import asyncio
+from unittest.mock import AsyncMock
 from urllib.parse import urlsplit
 
+import asyncpg
 import pytest
 from pgbouncer import PgBouncer
 from proxy import Proxy
 from sqlalchemy import text
 from waiting import until
 
-from alkstore_core import App, StopToken
-from alkstore_postgres import PostgresOpts, PostgresStore, _engine
+from alkstore_core import App, DatabaseError, StopToken
+from alkstore_postgres import PostgresOpts, PostgresStore, _engine, _indexes
 from alkstore_postgres._notify import listener, probe
 
 POOLED = PostgresOpts(pgbouncer=True, poll_interval=0.02)
@@ -87,3 +89,13 @@ async def test_a_lost_sender_keeps_the_listener(store, monkeypatch):
             patch.setattr(probe, "holds", end_session)
             await until(lambda: len(senders) > 1)
         assert not store._runtime.engine.signals._listener.is_failing
+
+
+async def test_a_required_upgrade_tolerates_forbidden_indexes(caplog):
+    """A role that does not own the tables can run Django's `migrate`. A lock still fails it."""
+    errors = asyncpg.InsufficientPrivilegeError("no owner"), asyncpg.LockNotAvailableError("busy")
+    connect = AsyncMock(side_effect=errors)
+    await _indexes.build_or_warn(connect, "alkstore", "head", 1)
+    assert "no owner" in caplog.text
+    with pytest.raises(DatabaseError, match="busy"):
+        await _indexes.build_or_warn(connect, "alkstore", "head", 1)

@@ -26,7 +26,7 @@ from alkstore_postgres._connection.poolers import Connector
 from alkstore_postgres._connection.urls import application_name, describe, places
 from alkstore_postgres._diagnosis import diagnose
 from alkstore_postgres._identity import Home
-from alkstore_postgres._indexes import OPEN_WAIT_S, build_indexes, build_or_warn, missing_indexes
+from alkstore_postgres._indexes import OPEN_WAIT_S, build_or_warn, missing_indexes
 from alkstore_postgres._notify.catch_up import CatchUp
 from alkstore_postgres._notify.gate import notify_with
 from alkstore_postgres._notify.notifier import Notifier, notify_committed
@@ -289,7 +289,7 @@ class PostgresEngine(SqlEngine):
             engine = self._connections.engine
             connect = partial(connect_like, engine) if lease.bare else self._connect_unpooled
             if self.must_upgrade:
-                await build_indexes(connect, self.schema, LOCK_TIMEOUT, revision=revision)
+                await build_or_warn(connect, self.schema, revision, LOCK_TIMEOUT)
                 return
             building = build_or_warn(connect, self.schema, revision)
             self._index_build = start_task(building, name="alkstore index build")

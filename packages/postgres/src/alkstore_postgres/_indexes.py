@@ -126,9 +126,14 @@ async def _try_lock(connection: asyncpg.Connection, key: int, *, pooled: bool) -
     return locked
 
 
-async def build_or_warn(connect: Connect, schema: str, revision: str) -> None:
-    """Build the missing indexes. A failure is only logged, because the store works without them."""
+async def build_or_warn(connect: Connect, schema: str, revision: str, wait: float = 0) -> None:
+    """Build the missing indexes. A failure is only logged, because the store works without them.
+
+    A caller that will `wait` some seconds for locks gets the error, unless it lacks the privileges.
+    """
     try:
-        await build_indexes(connect, schema, revision=revision)
-    except Exception as error:  # noqa: BLE001 - no caller awaits this task's result
+        await build_indexes(connect, schema, wait, revision=revision)
+    except Exception as error:
+        if wait and getattr(error.__cause__, "sqlstate", None) != "42501":  # insufficient_privilege
+            raise
         _log.warning("%s; tasks are slower until you run `%s`", error, upgrade_command(schema))
