@@ -11,6 +11,9 @@ from .model import RATES
 NEARLY = 0.75
 """The share of a limit above which it counts as nearly reached."""
 
+CONFIRM_S = 3
+"""A start is dated when its worker confirms it, which may be this much later."""
+
 
 def check_admission(history):
     """Run this module's checks."""
@@ -60,8 +63,10 @@ def _counted_starts(history, task, writes, period):
     if any(map(history.may_be_cancelled, (j for j in history.jobs.values() if j.task == task))):
         return  # A cancellation can stop a job between its start and its function's first line.
     for at, _, value in writes:
-        since = at - period - 1 - history.margin
+        since = at - period - CONFIRM_S - history.margin
         counted = sum(jobs for _, jobs, reservation in value["starts"] if not reservation)
-        started = sum(since < each.started < at + 0.011 for each in claims)
-        if counted > started and history.is_calm(since, at + 0.011):
+        # Limitation: the function of a retry can begin a round trip after its start is dated.
+        until = at + 0.011 + 2 * history.scenario.get("latency", 0)
+        started = sum(since < each.started < until for each in claims)
+        if counted > started and history.is_calm(since - CONFIRM_S, until):
             yield "rate share", f"{task} counts {counted} of {started} starts at {at - 1000:.3f} s"
