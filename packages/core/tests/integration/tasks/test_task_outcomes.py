@@ -134,6 +134,16 @@ class TestWaiters(OnEveryEngine):
         waiting.cancel()
         await asyncio.wait([waiting])
 
+    async def test_all_tasks_share_the_sweep_rate(self, app, monkeypatch):
+        """Callers are not checked more often because they wait for different tasks."""
+        monkeypatch.setattr(waiters, "RECENT_S", 0)
+        monkeypatch.setattr(waiters, "SWEEP_WAITERS", 2)
+        refs = [await app.task(lambda: 1, name=name, keep_result=60).enqueue() for name in "ab"]
+        results = [asyncio.ensure_future(ref.result()) for ref in refs]
+        watchers = waiters._watchers.values()
+        await until(lambda: [each._sweep_interval() for each in watchers].count(1) == 2)
+        await asyncio.wait([result for result in results if result.cancel()])
+
     async def test_timeout_covers_a_silent_database(self, app, store, monkeypatch):
         """Even the first read cannot hold a caller indefinitely."""
         ref = await app.task(lambda: 1, keep_result=60).enqueue()

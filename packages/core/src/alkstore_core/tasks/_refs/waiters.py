@@ -74,6 +74,8 @@ class _Watcher:
         self._task = task
         self.waiting: dict[_Waiter, None] = {}
         """The waiters, oldest first."""
+        self.older = 0
+        """How many of them were no longer recent at the last check."""
         self._new: set[_Waiter] = set()
         self._added = asyncio.Event()
         self._checking: asyncio.Task[None] | None = None
@@ -126,9 +128,9 @@ class _Watcher:
             began = now()
             self._added.clear()
             recent = self._since(began - RECENT_S)
-            older = len(self.waiting) - len(recent)
-            if sweeps := began >= sweep_at or not older:
-                sweep_at = began + SWEEP_S * min(older / SWEEP_WAITERS, 1)
+            self.older = len(self.waiting) - len(recent)
+            if sweeps := began >= sweep_at or not self.older:
+                sweep_at = began + self._sweep_interval()
             await self._check(await self._maybe_ended(list(self.waiting) if sweeps else recent))
             # A busy task sends notifications constantly. Pause for as long as the check took, so
             # that checking does not monopolize the event loop and the database.
@@ -144,6 +146,14 @@ class _Watcher:
                         return
             except TimeoutError:
                 sweep_at = began  # A timer may fire slightly early.
+
+    def _sweep_interval(self) -> float:
+        if not self.older:
+            return 0
+        # Count all tasks, or the same callers would cost more the more tasks they are spread over.
+        store = self._records.store
+        older = sum([each.older for key, each in _watchers.copy().items() if key[0] is store])
+        return SWEEP_S * min(older / SWEEP_WAITERS, 1)
 
     def _since(self, time: float) -> list[_Waiter]:
         return list(takewhile(lambda waiter: waiter.since > time, reversed(self.waiting)))
