@@ -4,7 +4,12 @@ import itertools
 
 import pytest
 
-from alkstore_core.sql.drivers.fairness import FREE_SHARE, MAX_HOLD_SECONDS, LockFairness
+from alkstore_core.sql.drivers.fairness import (
+    FREE_SHARE,
+    MAX_HOLD_SECONDS,
+    LockFairness,
+    SharedPause,
+)
 
 
 def pauses(busy, gap, groups):
@@ -64,3 +69,13 @@ def test_writers_that_share_an_instance_pause_together():
     assert [0.003, 0.001, 0.0] == pytest.approx(
         [fairness.pause(t) for t in (10.06, 10.062, 10.064)]
     )
+
+
+@pytest.mark.parametrize(("waits", "pause"), [([0.01] * 50, 0.15), ([0.01] * 9, 0), ([2], 0)])
+def test_competing_writers_pause_at_the_end_of_the_period(waits, pause):
+    """Rare waits and one long transaction cause no pause, and neither does an earlier period."""
+    shared = SharedPause()
+    shared.pause(24.1)
+    for seconds in waits:
+        shared.waited(seconds)
+    assert [shared.pause(now) for now in (26.1, 26.25, 28.65)] == pytest.approx([0, pause, 0])

@@ -78,6 +78,7 @@ class SqliteEngine(SqlEngine):
             "BEGIN IMMEDIATE",
             merges=MERGES,
             gives_way=True,
+            shares_pauses=True,
             checkpoint=checkpointer.run_if_due,
             on_close=self._close_direct_writer,
         )

@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.sql.drivers.compile import drive
 from alkstore_core.sql.drivers.dbapi import Fault, retry_pause
-from alkstore_core.sql.drivers.fairness import LockFairness
+from alkstore_core.sql.drivers.fairness import LockFairness, SharedPause
 from alkstore_core.sql.drivers.faults import commit_error, locked, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
 from alkstore_core.support.failed_writes import not_written
@@ -113,6 +113,7 @@ class Runner(Driver):
         describe: str,
         merges: Mapping[Callable[..., Op[Any]], Merge] = MappingProxyType({}),
         gives_way: bool = False,
+        shares_pauses: bool = False,
         checkpoint: Callable[[], None] = lambda: None,
         on_close: Callable[[], None] = lambda: None,
     ) -> None:
@@ -122,7 +123,7 @@ class Runner(Driver):
         `classify` classifies driver errors, and `describe` names the database in messages. `merges`
         lists the operations that can be batched. With `gives_way`, a busy runner pauses regularly
         so that other processes get the write lock. `checkpoint` runs before each group, outside any
-        transaction, and `on_close` after the last.
+        transaction, and `on_close` after the last. For `shares_pauses`, see `SharedPause`.
         """
         self._connect = connect
         self._compiler = compiler
@@ -130,6 +131,8 @@ class Runner(Driver):
         self._begin = begin
         self._merges = merges
         self._gives_way = gives_way
+        # A pause must not use up much of a call's timeout.
+        self._shared = SharedPause() if shares_pauses and busy_timeout >= 1 else None
         self._check = check
         self._checkpoint = checkpoint
         self._on_close = on_close
@@ -269,18 +272,22 @@ class Runner(Driver):
 
     def _attempt(self, calls: list[_Call]) -> tuple[list[_Call], list[_Call]]:
         """Run calls in one transaction. Return those that finished and those still to run."""
+        began, waited = time.monotonic(), 0.0
         while True:
+            if self._shared and (pause := self._shared.pause(time.monotonic())):
+                time.sleep(pause)
             # Drop cancelled calls on every retry: more may be cancelled while we wait for the lock.
             calls = [call for call in calls if not call.future.cancelled()]
             if not calls:
                 return [], []
             try:
-                return self._execute(self._begin_transaction(), calls)
+                return self._execute(self._begin_transaction(waited), calls)
             except _BusyError as busy:
                 late = self._give_up_late(calls, busy.__cause__)
                 if late:
                     return late, [call for call in calls if call.error is None]
                 time.sleep(retry_pause())
+                waited = time.monotonic() - began
             except _StatementError as error:
                 if len(calls) > 1:
                     self._one_by_one(calls)
@@ -304,7 +311,7 @@ class Runner(Driver):
         for call in calls:
             self._run_group([call])
 
-    def _begin_transaction(self) -> Connection:
+    def _begin_transaction(self, waited: float) -> Connection:
         self._check()
         if self._connection is None:
             self._connection = self._connect()
@@ -314,6 +321,8 @@ class Runner(Driver):
         except Exception as error:
             raise self._failure(error) from error
         self.fairness.acquired(time.monotonic())
+        if self._shared:
+            self._shared.waited(waited)
         return self._connection
 
     def _execute(
