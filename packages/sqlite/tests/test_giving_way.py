@@ -1,10 +1,12 @@
 """Transactions that follow each other closely leave the lock to other processes now and then."""
 
+import asyncio
 import sqlite3
 
 import pytest
 from sqlalchemy import text
 
+from alkstore_core.sql.drivers.fairness import SharedPause
 from alkstore_sqlite import _prepare as prepare
 from alkstore_sqlite import _transactions as transactions
 from alkstore_sqlite._prepare import BEGIN
@@ -133,3 +135,26 @@ async def test_a_slow_commit_is_no_gap(path, ways, time, kind):
             await transact(owner, kind, time, 0.04)
 
     assert pytest.approx([0.003] * 3) == time.pauses
+
+
+async def test_a_heartbeat_ends_the_shared_pause(store, monkeypatch):
+    """Other writes wait for its end, but a claim must not expire because of it."""
+    queue = store.queue("mail")
+    await queue.enqueue(1)
+    handle = await queue.claim_one("worker")
+    with monkeypatch.context() as patch:
+        patch.setattr(SharedPause, "pause", lambda *_: 30)
+        enqueue = asyncio.ensure_future(queue.enqueue(2))
+        done, _ = await asyncio.wait([enqueue], timeout=0.1)
+        assert not done
+        assert await asyncio.wait_for(handle.heartbeat(60), 20)
+    await enqueue
+
+
+async def test_a_transaction_joins_the_shared_pause(store, monkeypatch):
+    """Jobs that write in transactions would otherwise fill it."""
+    monkeypatch.setattr(SharedPause, "pause", lambda *_: 0.05)
+    now = asyncio.get_running_loop().time
+    began = now()
+    async with store.transaction():
+        assert now() - began >= 0.04

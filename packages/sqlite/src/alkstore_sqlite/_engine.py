@@ -99,6 +99,7 @@ class SqliteEngine(SqlEngine):
             self.read_clock,
             self.signals.fire,
             checkpointer=checkpointer,
+            shared=self._writer.shared,
         )
 
     async def open(self) -> None:

@@ -14,7 +14,7 @@ from alkstore_core.completion import to_the_end
 from alkstore_core.errors import AlkstoreError
 from alkstore_core.sql.drivers.compile import drive_async
 from alkstore_core.sql.drivers.dbapi import Fault
-from alkstore_core.sql.drivers.fairness import LockFairness
+from alkstore_core.sql.drivers.fairness import LockFairness, SharedPause
 from alkstore_core.sql.drivers.faults import commit_error, locked, refused
 from alkstore_core.sql.op import Driver, Mode, Op, Result
 from alkstore_core.sql.session import SqlTxSession
@@ -53,6 +53,7 @@ class Transactions:
         fire: Callable[[Topic, int | None], None],
         *,
         checkpointer: Checkpointer,
+        shared: SharedPause | None,
     ) -> None:
         """Configure the pool, which connects on the first `begin`."""
         self._path = path
@@ -62,6 +63,7 @@ class Transactions:
         self._fire = fire
         self._checkpointer = checkpointer
         self._fairness = LockFairness()
+        self._shared = shared
         self._engine = create_async_engine(
             URL.create("sqlite+aiosqlite", database=path),
             poolclass=AsyncAdaptedQueuePool,  # Not the default before SQLAlchemy 2.0.38.
@@ -123,7 +125,10 @@ class Transactions:
         retry = BusyRetry(self._busy_timeout)
         if self._checkpointer.due():
             await self._checkpointer.run_in_thread()
+        began, waited = time.monotonic(), 0.0
         while True:
+            if self._shared and (pause := self._shared.pause(time.monotonic())):
+                await asyncio.sleep(pause)
             if pause := self._fairness.pause(time.monotonic()):
                 await asyncio.sleep(pause)
             try:
@@ -132,8 +137,11 @@ class Transactions:
                 pause = retry.after(error)
             else:
                 self._fairness.acquired(time.monotonic())
+                if self._shared:
+                    self._shared.waited(waited)
                 return
             await asyncio.sleep(pause)
+            waited = time.monotonic() - began
 
     def _on_invalidate(self, dbapi: object, record: ConnectionPoolEntry, error: object) -> None:  # noqa: ARG002
         """Mark the transaction as lost when SQLAlchemy invalidates its connection.

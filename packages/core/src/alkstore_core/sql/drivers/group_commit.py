@@ -132,7 +132,8 @@ class Runner(Driver):
         self._merges = merges
         self._gives_way = gives_way
         # A pause must not use up much of a call's timeout.
-        self._shared = SharedPause() if shares_pauses and busy_timeout >= 1 else None
+        pauses = shares_pauses and busy_timeout >= 1
+        self.shared: SharedPause | None = SharedPause() if pauses else None
         self._check = check
         self._checkpoint = checkpoint
         self._on_close = on_close
@@ -144,6 +145,7 @@ class Runner(Driver):
         self._connection: Connection | None = None
         self._deadline = 0.0
         self._working = False
+        self._has_urgent = threading.Event()
         self.fairness: LockFairness = LockFairness()
 
     @property
@@ -214,6 +216,8 @@ class Runner(Driver):
         if self._gathered:
             calls, self._gathered = self._gathered, []
             self._handed.put(calls)
+            if self.shared and any(call.mode is Mode.URGENT for call in calls):
+                self._has_urgent.set()
 
     # -- the thread -----------------------------------------------------------------------
 
@@ -240,6 +244,7 @@ class Runner(Driver):
     def _take(self, waiting: list[_Call]) -> bool:
         """Move new calls into `waiting`, urgent ones first. Return whether `close` was called."""
         ending = False
+        self._has_urgent.clear()
         try:
             calls = self._handed.get(block=not waiting)
             while True:
@@ -259,6 +264,12 @@ class Runner(Driver):
         if self._gives_way and (pause := self.fairness.pause(time.monotonic())):
             time.sleep(pause)
 
+    def _join_shared_pause(self, calls: list[_Call]) -> None:
+        """Pause with the other processes, but never delay a heartbeat or another urgent call."""
+        pause = self.shared.pause(time.monotonic()) if self.shared else 0
+        if pause and calls and calls[0].mode is not Mode.URGENT:
+            self._has_urgent.wait(pause)
+
     def _run_group(self, calls: list[_Call]) -> list[_Call]:
         """Run as many calls as fit into one transaction, and return the calls that remain."""
         self._working = True
@@ -274,8 +285,7 @@ class Runner(Driver):
         """Run calls in one transaction. Return those that finished and those still to run."""
         began, waited = time.monotonic(), 0.0
         while True:
-            if self._shared and (pause := self._shared.pause(time.monotonic())):
-                time.sleep(pause)
+            self._join_shared_pause(calls)
             # Drop cancelled calls on every retry: more may be cancelled while we wait for the lock.
             calls = [call for call in calls if not call.future.cancelled()]
             if not calls:
@@ -321,8 +331,8 @@ class Runner(Driver):
         except Exception as error:
             raise self._failure(error) from error
         self.fairness.acquired(time.monotonic())
-        if self._shared:
-            self._shared.waited(waited)
+        if self.shared:
+            self.shared.waited(waited)
         return self._connection
 
     def _execute(

@@ -152,7 +152,8 @@ class _Watcher:
             return 0
         # Count all tasks, or the same callers would cost more the more tasks they are spread over.
         store = self._records.store
-        older = sum([each.older for key, each in _watchers.copy().items() if key[0] is store])
+        watchers = [each for key, each in _watchers.copy().items() if key[0] is store]
+        older = sum([min(each.older, len(each.waiting)) for each in watchers])
         return SWEEP_S * min(older / SWEEP_WAITERS, 1)
 
     def _since(self, time: float) -> list[_Waiter]:
