@@ -121,6 +121,8 @@ SABOTEURS = {
         also={
             "copy.consumers": "it compares events field by field",
             "copy.events": "it compares events field by field",
+            "streams.offsets.stay": "it compares the events of a subscriber and a reader",
+            "streams.subscribe.replay": "it compares the events of a subscriber and a reader",
         },
         stateful=True,
     ),
