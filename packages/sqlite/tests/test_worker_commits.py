@@ -29,7 +29,7 @@ async def test_acknowledgements_and_the_next_claim_share_a_commit(path, monkeypa
 
     async with SqliteStore(path) as store:
         await store.queue("q").enqueue_many(range(40))
-        await Worker(store, "q", handler, concurrency=10).run(stop)
+        await Worker(store, "q", handler, concurrency=10, prefetch=False).run(stop)
 
     assert list(range(40)) == seen
     assert (4, 0) == (groups["claim_many+settle"], groups["settle"])
