@@ -76,9 +76,13 @@ class Prefetch:
     @property
     def is_on(self) -> bool:
         """Whether the next claim may take more jobs than there are free slots."""
-        # A claim should find two jobs per slot before it runs out of slots for misses.
-        pays = self._misses <= min((self.most_slots + 1) / (2 * self._size), MOST_MISSES)
+        pays = self._misses <= self._most_misses
         return self._is_saturated and pays and self._enabled and self._slots.is_regular
+
+    @property
+    def _most_misses(self) -> float:
+        # A claim should find two jobs per slot before it runs out of slots for misses.
+        return min((self.most_slots + 1) / (2 * self._size), MOST_MISSES)
 
     @property
     def slots_to_keep(self) -> int:
@@ -108,7 +112,7 @@ class Prefetch:
         if not depth:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
-        lead = self._claim_seconds * (2 if held.had_checks else 1.25)
+        lead = 2 * self._claim_seconds if held.had_checks else 0
         enough = max(depth * (0.75 if self.slots_to_keep else 0.5), rate * lead)
         if self._slots.refills and self.most_slots:
             enough = depth  # Claim now: a limited task cannot make up for the time that it waits.
@@ -215,6 +219,8 @@ class Prefetch:
     def count(self, jobs: int, misses: int) -> None:
         """Update the share of misses."""
         if jobs:
+            # The cap keeps the warm-up equally short where fewer misses are allowed.
+            self._misses = min(self._misses, self._most_misses / MOST_MISSES)
             self._misses += (misses / jobs - self._misses) * -math.expm1(-jobs / RECENT)
 
     def suspend(self) -> None:
