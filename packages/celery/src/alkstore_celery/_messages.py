@@ -7,18 +7,23 @@ import json
 import math
 import time
 from datetime import datetime
-from typing import Any, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from amqp import Message as Amqp
 from kombu.utils import json as kombu_json
 
 from alkstore_core import CodecError, encode_payload
 
+if TYPE_CHECKING:
+    from alkstore_core import Job
+
 Message: TypeAlias = dict[str, Any]
 
 PROPERTIES: Final = frozenset(
     {"body_encoding", "delivery_info", "delivery_tag", *(name for name, *_ in Amqp.PROPERTIES)}
 )
+CANCELLED: Final = "alkstore_cancelled"
+"""A property of the message that replaces a cancelled job: its id, enqueue time and priority."""
 
 
 def to_payload(message: Message) -> Any:
@@ -62,6 +67,14 @@ def task_id_of(message: Message) -> str | None:
     # Message protocol 1 has the id in its body, and in this property.
     found = found or message["properties"].get("correlation_id")
     return found if isinstance(found, str) else None
+
+
+def apply_actions(job: Job, message: Message) -> None:
+    """Adjust a claimed message to what an operator has done to its job."""
+    if CANCELLED in message["properties"]:
+        message["headers"]["expires"] = None  # Celery should report it as revoked, not expired.
+    elif (due := run_at(message)) and due > max(job.run_at, job.claimed_at or 0):
+        message["headers"]["eta"] = None  # Only "run now" lets a job be claimed before its ETA.
 
 
 def run_at(message: Message) -> int | None:

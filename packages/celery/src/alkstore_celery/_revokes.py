@@ -13,7 +13,7 @@ from kombu.serialization import loads
 
 from alkstore_celery._background import log
 from alkstore_celery._database import values
-from alkstore_celery._messages import task_id_of
+from alkstore_celery._messages import CANCELLED, task_id_of
 from alkstore_core import Store
 from alkstore_core.extensions import paced
 
@@ -67,6 +67,11 @@ def store_revokes(database: Database, keys: list[str]) -> None:
         database.backlog().add("revokes", lambda to, lists: _save(to, chain(*lists)), keys)
 
 
+async def revoke_in_queue(tx: Any, queue: str, message: Message) -> None:
+    """Store a revoke for a tool, which knows a task's queue but not its application's prefix."""
+    await _save(tx, _keys(f"queue/{queue}", {None: task_id_of(message)}))
+
+
 async def _save(target: Any, keys: Iterable[str]) -> None:
     if isinstance(target, Store):
         async with target.transaction() as tx:
@@ -81,10 +86,15 @@ async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) ->
     wanted = [
         (job, key)
         for job, message in claimed
-        for key in _keys(prefix, {None: task_id_of(message)}) + _keys(prefix, _stamps(message))
+        for key in (
+            *_keys(prefix, {None: task_id_of(message)}),
+            *_keys(f"queue/{job.queue}", {None: task_id_of(message)}),
+            *_keys(prefix, _stamps(message)),
+        )
     ]
     found = await values(store).get_many({key for _, key in wanted})
-    return {job.id for job, key in wanted if key in found and job.created_at <= found[key].value}
+    ids = {job.id for job, key in wanted if key in found and job.created_at <= found[key].value}
+    return ids | {job.id for job, message in claimed if CANCELLED in message["properties"]}
 
 
 async def prune(store: Store) -> None:

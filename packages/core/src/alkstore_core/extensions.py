@@ -12,6 +12,7 @@ from urllib.parse import quote, unquote
 from attrs import frozen
 
 from alkstore_core._state.deaths import PLAIN_TTL, Horizons, marker
+from alkstore_core._state.frameworks import Framework, TaskCall
 from alkstore_core._store.records import PAGE, Records, record, segment
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -34,7 +35,9 @@ if TYPE_CHECKING:
 __all__ = [
     "Deaths",
     "Entry",
+    "Framework",
     "KeyValues",
+    "TaskCall",
     "paced",
     "prune_expired",
     "purge_pending",
@@ -214,12 +217,15 @@ async def purge_pending(store: Store, queue: str) -> int:
     return count
 
 
+@commits_in_steps
 async def prune_expired(store: Store) -> bool:
-    """Free the space of up to 500 expired entries, and return whether more may remain.
+    """Delete up to 500 expired entries and 500 old finished jobs. Return whether more may remain.
 
     Workers that run tasks do this on their own.
     """
-    return await (await Records(store).writer()).prune_records(PAGE) == PAGE
+    records = Records(store)
+    entries = await (await records.writer()).prune_records(PAGE)
+    return PAGE in {entries, await (await records.writer()).prune_finished(PAGE)}
 
 
 def stream_wakes(store: Store, stream: str) -> Attaching[WakeReceiver]:

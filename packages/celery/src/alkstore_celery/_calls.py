@@ -1,0 +1,101 @@
+"""Read a message's call for display, without unpickling and without undoing a redaction."""
+
+from __future__ import annotations
+
+import ast
+import base64
+import contextlib
+import hashlib
+import json
+import re
+from typing import TYPE_CHECKING, Any, Final
+
+from celery.utils.saferepr import saferepr
+from kombu.compression import decompress
+from kombu.utils import json as kombu_json
+
+from alkstore_celery._messages import CANCELLED, task_id_of
+from alkstore_core.extensions import TaskCall
+
+if TYPE_CHECKING:
+    from alkstore_celery._messages import Message
+
+_REPR_SIZE: Final = 1024
+"""Celery's default for `argsrepr_maxsize` and `kwargsrepr_maxsize`."""
+_AS_JSON: Final = str.maketrans("()", "[]", ",'")
+"""Removes what JSON changes in a text: tuples become lists, and keys become strings."""
+_OBJECT: Final = re.compile(r"""('(?:\\.|[^'\\])*'|"(?:\\.|[^"\\])*")|<[^<>]*>""")
+
+
+def ref_of_task(task_id: str) -> str:
+    """Return the ref of a kept task: the digits of its id if that is a UUID, or else a digest."""
+    if re.fullmatch(r"[0-9a-f]{32}", digits := task_id.replace("-", "").lower()):
+        return digits
+    return hashlib.sha256(task_id.encode(errors="replace")).hexdigest()[:32]
+
+
+def body_of(message: Message) -> bytes:
+    """Return a message's serialized body, or no bytes if it cannot be read."""
+    with contextlib.suppress(Exception):  # Each compression library has its own errors.
+        body = base64.b64decode(message["body"])
+        method = (message.get("headers") or {}).get("compression")
+        return decompress(body, method) if method else body
+    return b""
+
+
+def call_of(message: Message) -> TaskCall | None:
+    """Return a message's call, or `None` if it names no task."""
+    headers = message.get("headers")
+    fields = dict(headers) if isinstance(headers, dict) else {}
+    fields["args"] = fields["kwargs"] = None
+    if message.get("content-type") == "application/json":
+        with contextlib.suppress(ValueError, RecursionError):
+            match json.loads(body_of(message), parse_constant=str):
+                case [args, kwargs, _]:
+                    fields.update(args=args, kwargs=kwargs)
+                case dict(body):  # Message protocol 1.
+                    fields |= body
+    if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
+        return None
+    args, kwargs = (_shown(fields[name], fields.get(f"{name}repr")) for name in ("args", "kwargs"))
+    if kwargs and (not isinstance(kwargs, dict) or "args" in kwargs):
+        kwargs = {"kwargs": kwargs}
+    arguments = ({"args": args} if args else {}) | (kwargs or {})
+    return TaskCall(task, id_, arguments, CANCELLED in message["properties"])
+
+
+def _shown(value: Any, text: object) -> Any:
+    """Return decoded arguments if `text` is Celery's own text for them, or else what it shows.
+
+    A message does not say whether its sender has replaced the text, so any difference counts.
+    """
+    if text is None or text == "()" or text == "{}":  # noqa: PLR1714 - it may not be hashable.
+        return value if text is None else None
+    text = str(text)
+    with contextlib.suppress(Exception):  # Raised by the decoder of a registered type.
+        wanted = text.translate(_AS_JSON)
+        if repr(value).translate(_AS_JSON) == wanted:
+            return value
+        encoded = json.dumps(value)
+        if saferepr(kombu_json.loads(encoded), _REPR_SIZE).translate(_AS_JSON) == wanted:
+            return json.loads(encoded, object_hook=lambda each: each.get("__value__", each))
+    with contextlib.suppress(SyntaxError, ValueError, RecursionError, MemoryError):
+        source = _OBJECT.sub(lambda found: found[1] or repr(found[0]), text)
+        # Celery escapes only the quotes in a string.
+        source = re.sub(r"\\(?!')", r"\\\\", source).replace("\n", r"\n").replace("\r", r"\r")
+        if isinstance(parsed := _parsed(ast.parse(source, mode="eval").body), (list, dict)):
+            return parsed
+    return text
+
+
+def _parsed(node: ast.expr | None) -> Any:
+    """Convert a syntax tree to JSON values, so that they can be searched. The rest stays text."""
+    match node:
+        case ast.Constant(str() | bool() | None as value):
+            return value
+        case ast.List(items) | ast.Tuple(items):
+            return list(map(_parsed, items))
+        case ast.Dict(keys, items):
+            return {str(_parsed(k)): _parsed(item) for k, item in zip(keys, items, strict=True)}
+    text = ast.unparse(node) if node else ""
+    return json.loads(text) if re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", text) else text

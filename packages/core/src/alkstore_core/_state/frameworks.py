@@ -1,0 +1,98 @@
+"""The interface through which operator tools understand the messages of another framework.
+
+Core knows only how to recognize such a message, so that it loads the framework's package no sooner
+than it meets one, and can refuse to act on it if the package is missing.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+from importlib.metadata import entry_points
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Protocol
+
+from alkstore_core.errors import NotSupported
+
+if TYPE_CHECKING:
+    from alkstore_core._store.tx_methods import TxOps
+    from alkstore_core.values import Job
+
+GROUP: Final = "alkstore.frameworks"
+TASK_ID_HEADER: Final = "task-id"
+"""The header of a kept job that has its `TaskCall.id`."""
+
+_INSTALL: Final = "install alkstore-celery where this tool runs"
+
+
+class TaskCall(NamedTuple):
+    """The call in a message. Tools show it instead of the message, which may have secrets."""
+
+    task: str
+    id: str
+    """The framework's id for the call."""
+    arguments: dict[str, Any]
+    """JSON values by name. The positional arguments are under `args`."""
+    is_cancelled: bool = False
+    """Whether the message only waits for a worker to discard it."""
+
+
+class Framework(Protocol):
+    """What an entry point in the group `alkstore.frameworks` provides, without the application."""
+
+    def read(self, payload: bytes) -> TaskCall | None:
+        """Return a message's call, or `None` if it has none. Never raise or run code from it."""
+
+    def rewrite(self, job: Job, action: Literal["cancel", "redrive", "rerun"]) -> bytes:
+        """Return the message to enqueue for an action, or raise `InvalidArgument` with a reason."""
+
+    async def revoke(self, tx: TxOps, job: Job) -> None:
+        """Tell workers not to start or retry a job's call, even if they have claimed it."""
+
+
+def framework_of(payload: bytes) -> Framework | None:
+    """Return the framework that wrote a payload, or `None` for any other payload.
+
+    Raises:
+        NotSupported: The framework's package is not installed.
+
+    """
+    if envelope(payload) is None:
+        return None
+    if (found := _load("celery")) is None:
+        raise NotSupported(f"cannot read or change a Celery message: {_INSTALL}")
+    return found
+
+
+def call_in(payload: bytes) -> TaskCall | None:
+    """Return the call in another framework's message, or `None` for any other payload."""
+    if (message := envelope(payload)) and (framework := _load("celery")):
+        return framework.read(payload)
+    match message:
+        case {"headers": {"task": str(task)} as headers}:
+            return TaskCall(task, str(headers.get("id")), {"args": f"(not shown: {_INSTALL})"})
+    return None
+
+
+def shown_payload(payload: bytes) -> bytes:
+    """Return what tools display for a payload: the payload itself, or a message's call."""
+    if (call := call_in(payload)) is None:
+        return payload
+    shown = {"task": call.task, "arguments": call.arguments, "id": call.id}
+    return json.dumps(shown, ensure_ascii=False, separators=(",", ":")).encode(errors="replace")
+
+
+def envelope(payload: bytes) -> dict[str, Any] | None:
+    """Return a payload's JSON if it is another framework's message. This imports nothing."""
+    if b"delivery_info" in payload:
+        with contextlib.suppress(ValueError, RecursionError):
+            value = json.loads(payload)
+            match json.loads(value) if isinstance(value, str) else value:
+                case {"body": _, "properties": {"delivery_info": dict()}} as message:
+                    return dict(message)
+    return None
+
+
+@functools.cache
+def _load(name: str) -> Framework | None:
+    return next((each.load() for each in entry_points(group=GROUP, name=name)), None)

@@ -1,0 +1,185 @@
+"""Find and control the jobs that carry another framework's messages.
+
+Their rows do not say whether they run. A worker claims a message long before it starts the task,
+and may delete the row when it does.
+"""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Final, Literal
+from urllib.parse import unquote
+
+from attrs import Factory, evolve, frozen
+
+from alkstore_core._state.frameworks import call_in, envelope, framework_of
+from alkstore_core._state.started import read_started
+from alkstore_core._store.records import PAGE, OptionalRecords, ref_of
+from alkstore_core.integers import I64_MAX
+from alkstore_core.jobspec import JobSpec
+from alkstore_core.spi import Topic
+from alkstore_core.spi._search import Scan
+from alkstore_core.support.names import is_own_worker_id
+from alkstore_core.values import JobState
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.queues import JobSource
+    from alkstore_core.spi import Session
+    from alkstore_core.store import Store
+    from alkstore_core.values import Job, QueueStats
+
+PREFETCHED_HEADER: Final = "alkstore-prefetched"
+"""Marks a claimed job that `Activity` presents as pending. It is never stored."""
+
+_PARAMETERS: Final = "extension/parameters/"
+_FIRST: Final = 256
+"""A priority above that of any message."""
+
+
+async def read_parameters(store: Store) -> dict[str, list[str]]:
+    """Return the tasks that the framework's workers declare, with their positional parameters."""
+    found = OptionalRecords(store).scan(_PARAMETERS)
+    return {unquote(e.key.removeprefix(_PARAMETERS)): json.loads(e.value) async for e in found}
+
+
+@frozen
+class Activity:
+    """Corrects rows and counts with the tasks that the framework's workers have started."""
+
+    started: dict[int, Job] = Factory(dict)
+    now: int | None = None
+    """`None` if no such worker has ever used the store."""
+
+    @classmethod
+    async def read(cls, store: Store) -> Activity:
+        """Read what is running now."""
+        records = OptionalRecords(store)
+        if not await records.reader().scan_previews(_PARAMETERS, "", 1, 1):
+            return cls()
+        return cls(await read_started(records), await store.now())
+
+    def actual(self, job: Job) -> Job:
+        """Return a row as running if its task has started, and as pending if it is prefetched."""
+        if self.now is None or job.standing(self.now) != "processing":
+            return job
+        if started := self.started.get(job.id):
+            return evolve(job, claimed_at=started.claimed_at)
+        if is_own_worker_id(job.worker_id or "") and envelope(job.payload):
+            return evolve(job, state=JobState.PENDING, headers={PREFETCHED_HEADER: "true"})
+        return job
+
+    async def get_job(self, source: JobSource, job_id: int) -> Job | None:
+        """Like `JobSource.get_job`."""
+        if job := await source.get_job(job_id):
+            return self.actual(job)
+        return self._started_in(source).get(job_id)
+
+    async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:
+        """Like `JobSource.jobs`."""
+        held = {} if state == "dead" else self._started_in(source) | await self._claimed(source)
+        found = {job.id: job for job in await source.jobs(state, limit + len(held), after)} | held
+        ids = sorted(id_ for id_, job in found.items() if state in {None, job.state})
+        return [found[id_] for id_ in ids if id_ > after][:limit]
+
+    async def stats(self, source: JobSource) -> QueueStats:
+        """Like `JobSource.stats`."""
+        stats = await source.stats()
+        claimed = await self._claimed(source) if stats.processing else {}
+        if not (held := self._started_in(source) | claimed):
+            return stats
+        waiting = [job for job in held.values() if job.state is JobState.PENDING]
+        ages = [max((self.now or 0) - max(job.run_at, job.created_at), 0) for job in waiting]
+        oldest = stats.oldest_ready_age_s
+        return evolve(
+            stats,
+            ready=stats.ready + len(waiting),
+            processing=len(held) - len(waiting),
+            oldest_ready_age_s=max(*ages, oldest or 0) if ages else oldest,
+        )
+
+    def _started_in(self, source: JobSource) -> dict[int, Job]:
+        return {id_: job for id_, job in self.started.items() if job.queue == source.name}
+
+    async def _claimed(self, source: JobSource) -> dict[int, Job]:
+        if self.now is None:
+            return {}
+        found, page = [], await source.jobs("processing", 1)
+        while page and envelope(page[0].payload):
+            found += [job for job in page if job.standing(self.now) == "processing"]
+            page = await source.jobs("processing", PAGE, page[-1].id)
+        return {job.id: self.actual(job) for job in found}
+
+
+async def find_message(records: Records, ref: str) -> Job | None:
+    """Return the newest live or dead job whose call's id is this UUID. Ids have no index."""
+
+    def is_wanted(job: Job) -> bool:
+        return bool((call := call_in(job.payload)) and call.id.replace("-", "").lower() == ref)
+
+    activity, names = await Activity.read(records.store), await records.store.queues()
+    samples, before = await records.reader().sample_payloads(names), I64_MAX
+    queues = [queue for queue, payload in samples.items() if envelope(payload)]
+    scan = Scan(("pending", "running", "failed"), None, None, 0, I64_MAX, [ref[-12:]], 20_000, 100)
+    while queues and before:
+        jobs, floor = await records.reader().search_jobs(scan, queues, before)
+        for job in filter(is_wanted, jobs):
+            return activity.actual(job)
+        before = floor.id if floor else 0
+    return next(filter(is_wanted, activity.started.values()), None)
+
+
+async def cancel_message(records: Records, job: Job) -> Literal["removed", "requested"] | None:
+    """Revoke a message's call. Return `None` if it has ended.
+
+    Only a worker can give the call its final result. A waiting message is therefore replaced with
+    one that is delivered first, and that the worker discards.
+    """
+    if (framework := framework_of(job.payload)) is None or job.state is JobState.DEAD:
+        return None
+    payload = framework.rewrite(job, "cancel")
+    async with records.store.transaction() as tx:
+        await framework.revoke(tx, job)
+        async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
+            if not await session.delete_unclaimed(job.queue, job.id):
+                return "requested"
+            await _insert(session, evolve(job, priority=_FIRST), payload)
+    return "removed"
+
+
+async def redrive_message(records: Records, job: Job) -> int | None:
+    """Move a dead or kept message back to its queue. Return its new id, or `None` if it is gone."""
+    if (framework := framework_of(job.payload)) is None:
+        return None
+    payload = framework.rewrite(job, "redrive")
+    async with records.transaction() as session:
+        if ref := ref_of(job):
+            is_ours = bool(await session.forget_finished((ref,)))
+        else:
+            moved = await session.redrive(job.queue, job.id)
+            is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)
+        return await _insert(session, job, payload) if is_ours else None
+
+
+async def rerun_message(session: Session, job: Job) -> str | None:
+    """Enqueue a message's call again and return its new id. Return `None` for any other job."""
+    if (framework := framework_of(job.payload)) is None:
+        return None
+    await _insert(session, job, payload := framework.rewrite(job, "rerun"))
+    return call.id if (call := framework.read(payload)) else None
+
+
+async def _insert(session: Session, like: Job, payload: bytes) -> int:
+    spec = JobSpec(
+        priority=like.priority,
+        delay=None,
+        run_at=None,
+        expires=None,
+        max_attempts=like.max_attempts,
+        visibility_timeout_s=like.visibility_timeout_s,
+        backoff_base_s=like.backoff_base_s,
+        dead_letter_retention_s=like.dead_letter_retention_s,
+        headers=None,
+    )
+    wake = (Topic("queue", like.queue),)
+    return (await session.insert_jobs(like.queue, (payload,), spec, wake=wake))[0]
