@@ -5,7 +5,6 @@ from __future__ import annotations
 import functools
 import re
 from collections import Counter
-from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 import click
@@ -15,6 +14,7 @@ from click.core import ParameterSource
 from alkstore_core import CodecError
 from alkstore_core.cli._input import parse_json
 from alkstore_core.cli._target import TARGET, choose
+from alkstore_core.support.durations import parse_time, whole_seconds
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -150,15 +150,13 @@ class Moment(IntParam):
         if re.fullmatch(r"\d{1,18}", text, re.ASCII):
             return int(text)
         try:
-            moment = datetime.fromisoformat(text)
+            moment = parse_time(text)
         except ValueError:
             self.fail(
                 f"{text!r} is not a time; use Unix seconds or 2026-01-31T12:00Z (UTC by default)",
                 param,
                 ctx,
             )
-        if moment.tzinfo is None:
-            moment = moment.replace(tzinfo=UTC)
         return int(moment.timestamp())
 
 
@@ -188,6 +186,8 @@ class PastMoment(CutoffParam):
         text = str(value)
         if re.fullmatch(r"\d{1,18}[smhd]", text, re.ASCII):
             return Cutoff(Seconds().convert(text, param, ctx), ago=True)
+        if isinstance(seconds := whole_seconds(text.removesuffix(" ago")), int):
+            return Cutoff(seconds, ago=True)
         try:
             return Cutoff(Moment().convert(text, param, ctx), ago=False)
         except click.BadParameter as error:
@@ -276,6 +276,12 @@ def json_option(command: F) -> F:
 def outbox_option(command: F) -> F:
     """Add the `--outbox` flag."""
     return click.option("--outbox", is_flag=True, help="Treat the name as an outbox.")(command)
+
+
+def exact_option(command: F) -> F:
+    """Add the `--exact` flag."""
+    text = "Use QUEUE as it is, even if it is short for a task's name."
+    return click.option("--exact", is_flag=True, help=text)(command)
 
 
 def yes_option(command: F) -> F:

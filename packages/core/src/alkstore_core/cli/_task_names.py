@@ -1,16 +1,14 @@
-"""Resolve a short task name, such as `send_invoice`, to the task's name, `shop.send_invoice`."""
+"""Resolve the short task names on a command line, and report which task is used."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from alkstore_core._state.deaths import horizon_key
-from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import OptionalRecords
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._fleet import OptionalFleet
-from alkstore_core.support.names import split_task_queue, task_queue
+from alkstore_core.fleet._short_names import candidates, ending_in, full_names, only
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -25,7 +23,9 @@ async def full_name(store: Store, name: str, more_tasks: Collection[str] = ()) -
         Refused: It abbreviates several tasks.
 
     """
-    return _only(name, await _full_names(store, name, more_tasks))
+    if not (found := await full_names(store, name, more_tasks)):
+        await mention_full_name(store, name)
+    return _only(name, found)
 
 
 async def mention_full_name(store: Store, name: str) -> None:
@@ -33,22 +33,9 @@ async def mention_full_name(store: Store, name: str) -> None:
 
     An empty queue leaves no trace in a store, so a script may well mean a queue of this name.
     """
-    if found := await _full_names(store, name):
+    if found := await candidates(await TaskNames.read(store), name):
         tasks = " or ".join(map(repr, found))
         say(f"using queue {name!r}; this command needs a task's full name, such as {tasks}")
-
-
-async def _full_names(store: Store, name: str, more_tasks: Collection[str] = ()) -> list[str]:
-    names = await TaskNames.read(store)
-    short, named = split_task_queue(name)
-    tasks = {*names.defaults, *more_tasks}
-    for queue in names.stored:
-        # A task that no worker has declared yet is known only by its jobs.
-        if f".{short}" in queue and await names.has_task_job(queue):
-            tasks.add(split_task_queue(queue)[0])
-    if not (found := _matches(short, tasks)) or await _is_in_use(store, name):
-        return []
-    return [task_queue(task, named) for task in found]
 
 
 async def full_schedule_name(store: Store, name: str) -> str:
@@ -59,30 +46,16 @@ async def full_schedule_name(store: Store, name: str) -> str:
     return name
 
 
-def _matches(short: str, tasks: Collection[str]) -> list[str]:
-    return [] if short in tasks else sorted(task for task in tasks if task.endswith(f".{short}"))
-
-
 def choose_task(short: str, tasks: Collection[str]) -> str:
     """Return the one of `tasks` that `short` abbreviates, as `full_name` does."""
-    return _only(short, _matches(short, tasks))
+    return _only(short, ending_in(short, tasks))
 
 
 def _only(short: str, found: list[str]) -> str:
-    if not found:
-        return short
-    if found[1:]:
-        raise Refused(f"{short!r} is ambiguous; use one of: {', '.join(map(repr, found))}")
-    say(f"using task {found[0]!r}")
-    return found[0]
-
-
-async def _is_in_use(store: Store, name: str) -> bool:
-    """Return whether a queue has this name, even one that is empty now."""
-    if (await select(store, name)).exists or any(s.queue == name for s in await store.schedules()):
-        return True
-    # Workers, also Celery's, leave this record for a month in each queue that they serve.
-    served = {
-        queue.name for worker in await OptionalFleet(store).workers() for queue in worker.queues
-    }
-    return name in served or await OptionalRecords(store).get(horizon_key(name)) is not None
+    try:
+        name = only(short, found)
+    except InvalidArgument as error:
+        raise Refused(str(error)) from None
+    if found:
+        say(f"using task {name!r}")
+    return name

@@ -2,21 +2,22 @@
 
 from __future__ import annotations
 
+import ast
 import contextlib
 import math
 import re
 from collections.abc import Iterable, Mapping
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final, Self, TypeAlias, TypedDict
 
 from attrs import evolve, field, frozen
 
+from alkstore_core._display.states import COUNTS, SYNONYMS, state_label
 from alkstore_core._display.states import STATES as WORDS
-from alkstore_core._display.states import SYNONYMS, state_label
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import decode_payload, encode_stored, to_json
-from alkstore_core.support.durations import to_seconds, unix_time
+from alkstore_core.support.durations import parse_time, to_seconds, unix_time
 from alkstore_core.support.names import check_label
 from alkstore_core.support.quoting import quoted
 from alkstore_core.support.shards import split_id
@@ -29,6 +30,12 @@ Moment: TypeAlias = float | datetime | timedelta
 
 STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
 """The values of `JobSummary.state`."""
+_PARTS: Final = {"ready": "pending", "delayed": "pending", "lapsed": "pending", "expired": "failed"}
+"""The values of `Job.standing` that are only part of a state, each with that state."""
+_SPELLINGS: Final = {
+    **{word: part for part in _PARTS for word in (part, COUNTS[part], state_label(part))},
+    **{word: "failed" if word == "dead" else word for word in WORDS},
+}
 _LAST_TIME: Final = 2.0**53
 
 
@@ -46,9 +53,15 @@ class Filters(TypedDict, total=False):
     ref: str | None
 
 
+class FullName(str):
+    """A task's name that is known not to be short for another."""
+
+    __slots__ = ()
+
+
 @frozen
 class Typed:
-    """An argument's value as a person typed it, which matches that string or the JSON in it."""
+    """An argument's value as a person typed it, which is that string, JSON or Python."""
 
     text: str
 
@@ -59,22 +72,27 @@ def readings(value: object) -> list[Any]:
         return [value]
     with contextlib.suppress(CodecError):
         return [value.text, decode_payload(value.text.encode(errors="replace"))]
+    if re.fullmatch(r"True|False|None|'.*'|[\[({].*[\])}]", value.text):
+        with contextlib.suppress(Exception):  # The parser raises errors of many kinds.
+            return [value.text, _stored(ast.literal_eval(value.text))]
     return [value.text]
 
 
 def _name(value: str | Task[..., Any, Any] | None) -> str | None:
-    name: object = value.name if isinstance(value, Task) else value
+    name: object = FullName(value.name) if isinstance(value, Task) else value
     if name is not None and not (isinstance(name, str) and name):
         raise InvalidArgument(f"task and queue must be names, not {quoted(value)}")
-    return None if name is None else check_label("key", name)
+    if name is not None:
+        check_label("key", str(name))
+    return name
 
 
 def _states(value: str | Iterable[str] | None) -> tuple[str, ...]:
     given = [*value] if isinstance(value, Iterable) and not isinstance(value, str) else [value]
     states = {SYNONYMS.get(name, name) for name in map(str.lower, map(str, given))}
-    if value is not None and states.difference(WORDS):
+    if value is not None and states.difference(_SPELLINGS):
         raise InvalidArgument(f"state must be among {', '.join(WORDS)}, not {quoted(value)}")
-    return tuple(state for state in STATES if state_label(state) in states)
+    return tuple(state for state in (*STATES, *_PARTS) if state in map(_SPELLINGS.get, states))
 
 
 def _stored(value: Any) -> Any:
@@ -118,10 +136,10 @@ def _moment(text: Moment | str | None) -> Moment | None:
     if re.fullmatch(r"[0-9]{9,12}(\.[0-9]+)?", text):
         return float(text)
     with contextlib.suppress(TypeError, OverflowError):
-        return timedelta(seconds=to_seconds(text))
+        ago = re.sub(r",(?=[0-9]{3} d)| ago$", "", text)
+        return timedelta(seconds=0 if text == "now" else to_seconds(ago))
     with contextlib.suppress(ValueError):
-        moment = datetime.fromisoformat(text)
-        return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+        return parse_time(text)
     raise InvalidArgument(
         "since and until must be a duration such as 90m or 1d, a time such as 2026-01-31T12:00Z, "
         f"or Unix seconds, not {quoted(text)}"
@@ -150,13 +168,16 @@ class JobFilter:
     """
 
     task: str | None = field(default=None, converter=_name)
-    """A task, or its full name."""
+    """A task, its name, or the end of its name after a dot if only one task has that."""
     queue: str | None = field(default=None, converter=_name)
     """A named queue, `TASK@QUEUE`, a plain queue or an outbox."""
     state: tuple[str, ...] = field(default=None, converter=_states)
-    """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`."""
+    """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`.
+
+    `ready`, `delayed` and `claim expired` are parts of `pending`, and `expired` is part of `dead`.
+    """
     arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
-    """Values by parameter name. They are compared in their stored form, as JSON."""
+    """Values by parameter name, or by a path such as `to.city`. They are compared as JSON."""
     headers: dict[str, str] = field(default=None, converter=_headers, hash=False)
     text: str | None = field(default=None, validator=_check_text)
     """Text that occurs in the arguments or the last error, ignoring case."""
@@ -203,6 +224,10 @@ class JobFilter:
         """Whether no filter is set, so that every job matches."""
         return self == JobFilter()
 
+    def states_among(self, states: Iterable[str]) -> set[str]:
+        """Return the value of `state` that also limits the matches to these states."""
+        return {each for each in self.state or STATES if _PARTS.get(each, each) in states}
+
     def period(self, now: float) -> tuple[float, float]:
         """Return `since` and `until` as Unix seconds. A missing one is far away."""
         return _seconds(self.since, now, -_LAST_TIME), _seconds(self.until, now, _LAST_TIME)
@@ -224,9 +249,12 @@ def _seconds(moment: Moment | None, now: float, default: float) -> float:
 
 def _pairs(kind: str, texts: Iterable[str]) -> dict[str, str]:
     pairs: dict[str, str] = {}
-    for name, equals, value in (text.partition("=") for text in texts if text):
+    for text in filter(None, texts):
+        # Lists print an argument as `"order": 4711`.
+        plain = re.sub(r'^\s*"([^"=]+)": ?(.*?),?$', r"\1=\2", text) if kind == "argument" else text
+        name, equals, value = plain.partition("=")
         if not (name and equals):
-            raise InvalidArgument(f"{kind} {quoted(name + equals + value)} must be NAME=VALUE")
+            raise InvalidArgument(f"{kind} {quoted(text)} must be NAME=VALUE")
         if pairs.setdefault(name, value) != value:
             raise InvalidArgument(f"{kind} {quoted(name)} is given twice, but has only one value")
     return pairs

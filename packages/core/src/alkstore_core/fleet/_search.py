@@ -7,6 +7,7 @@ jobs and then among the finished ones, so a job that finishes meanwhile is not m
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
@@ -14,35 +15,33 @@ import time
 from typing import TYPE_CHECKING, Final, NamedTuple
 from urllib.parse import unquote
 
+from attrs import evolve
+
 from alkstore_core._state import keys
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import AlkstoreError, InvalidArgument
 from alkstore_core.fleet._access import stored_ref
-from alkstore_core.fleet._filter import STATES, JobFilter
-from alkstore_core.fleet._summaries import (
-    JobSummary,
-    Matcher,
-    names_its_task,
-    summarize,
-    summarize_finished,
-    words_of,
-)
+from alkstore_core.fleet._filter import STATES, FullName, JobFilter
+from alkstore_core.fleet._matching import Matcher, words_of
+from alkstore_core.fleet._short_names import candidates, full_names, is_in_use, only
+from alkstore_core.fleet._summaries import JobSummary, names_its_task, summarize, summarize_finished
 from alkstore_core.spi._search import Position, Scan
 from alkstore_core.support.names import backing_queue, outbox_behind
 from alkstore_core.support.quoting import quoted
+from alkstore_core.values import Job
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import FinishedJob
-    from alkstore_core.values import Job
 
 TIMEOUT_S: Final = 2.0
 FIRST_SPAN: Final = 2000
 MAX_SPAN: Final = 128_000
+MIN_LIMIT: Final = 32
 MAX_LIMIT: Final = 1000
 STEP_S: Final = 0.05
 """A step examines more rows than the one before if that took less than this, or else fewer."""
@@ -90,6 +89,12 @@ class Found(NamedTuple):
     summary: JobSummary
     row: Job | FinishedJob
 
+    @property
+    def size(self) -> int:
+        """About how many bytes it takes to load the job."""
+        row = self.row
+        return len(row.payload if isinstance(row, Job) else row.arguments + (row.details or ""))
+
 
 class Search:
     """One pass over the jobs that match a filter. It holds no snapshot between its steps."""
@@ -99,6 +104,8 @@ class Search:
             raise InvalidArgument(f"timeout must be seconds or None, not {quoted(timeout)}")
         self._records, self._wanted, self._timeout = records, wanted, timeout
         self._stepped_at = self._began_at = time.monotonic()
+        self._rows = 0
+        """How many jobs the current step has loaded."""
 
     async def run(self, at: Cursor, batch: int = MAX_LIMIT) -> AsyncGenerator[Found]:
         """Yield the matches after a cursor. `batch` is how many the caller expects to need.
@@ -107,6 +114,13 @@ class Search:
             SearchTimeout: The time is up, and there is more to examine.
 
         """
+        self._wanted = await resolved(self._records, self._wanted, self._timeout)
+        async with contextlib.aclosing(self.walk(at, batch)) as matches:
+            async for found in matches:
+                yield found
+
+    async def walk(self, at: Cursor, batch: int) -> AsyncGenerator[Found]:
+        """Work like `run`, but let a short name match the live jobs of several tasks."""
         await self._prepare(min(batch, MAX_LIMIT))
         if self._wanted.ref is not None:
             for found in await self._by_ref(stored_ref(self._wanted.ref)) if at.id else ():
@@ -137,8 +151,8 @@ class Search:
                 var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
         self._matches = matcher = Matcher(wanted, self._now, var_keywords)
         self._scan = Scan(
-            states=wanted.state or STATES,
-            task=wanted.task,
+            states=[state for state in STATES if wanted.states_among([state])],
+            task=wanted.task and str(wanted.task),
             queue=wanted.queue,
             since=math.floor(matcher.since),
             until=math.ceil(matcher.until),
@@ -151,28 +165,27 @@ class Search:
             **{task: (task, None) for task in names.defaults},
             **await names.pairs(names.stored),
         }
-        self._queues = [*names.stored, *map(backing_queue, await store.outboxes())]
-        if wanted.queue is not None:
-            self._queues = [q for q in self._queues if wanted.queue in {q, self._home(q)[1]}]
-        self._needles = list(self._scan.needles)
-        """Those of live and dead jobs."""
-        if wanted.arguments:
-            samples = await self._records.reader().sample_payloads(self._queues)
-            if any(map(names_its_task, samples.values())):
-                # A job of `django.tasks` has its positional arguments apart from their names.
-                self._needles = [each.rpartition(":")[2].rstrip(",") for each in self._needles]
-        if wanted.task is not None:
-            self._queues = await self._queues_of(
-                wanted.task, is_declared=wanted.task in self._homes
-            )
+        queues = [*names.stored, *map(backing_queue, await store.outboxes())]
+        queues = [q for q in queues if wanted.queue in {None, q, self._home(q)[1]}]
+        self._groups = [group for group in await self._grouped(queues) if group[0]]
 
-    async def _queues_of(self, task: str, *, is_declared: bool) -> list[str]:
-        if (own := [q for q in self._queues if task in {q, self._home(q)[0]}]) or is_declared:
-            return own
-        # The name may be that of a `django.tasks` or Celery task, which only payloads have.
-        self._needles[:0] = words_of(task)
-        samples = await self._records.reader().sample_payloads(self._queues)
-        return [q for q in self._queues if q not in samples or names_its_task(samples[q])]
+    async def _grouped(self, queues: list[str]) -> list[tuple[list[str], Sequence[str]]]:
+        """Choose the queues to read, in groups with the needles of their live and dead jobs."""
+        task, needles = self._wanted.task, self._scan.needles
+        own = [q for q in queues if task in {None, q, self._home(q)[0]}]
+        if not (task or needles):
+            return [(own, ())]
+        # In the queues of `django.tasks` and Celery, only a job's payload names its task.
+        samples = await self._records.reader().sample_payloads(queues)
+        shared = [
+            q
+            for q in queues
+            if (names_its_task(samples[q]) if q in samples else not (task and own))
+        ]
+        # Their positional arguments are stored apart from their names.
+        values = [each.rpartition(":")[2].rstrip(",") for each in needles]
+        name = [] if task in shared else words_of(task)
+        return [([q for q in own if q not in shared], needles), (shared, name + values)]
 
     def _home(self, queue: str) -> tuple[str | None, str | None]:
         return self._homes.get(queue) or (None, outbox_behind(queue))
@@ -185,7 +198,8 @@ class Search:
             row, summary = kept[0], summarize_finished(kept[0])
         else:
             return []
-        matches = self._matches(summary, has_run=bool(job and await self._retried([job])))
+        standing = job.standing(self._now) if job else ""
+        matches = self._matches(summary, standing, has_run=bool(job and await self._retried([job])))
         return [Found(Cursor(0, _END), summary, row)] if matches else []
 
     async def _retried(self, jobs: Sequence[Job]) -> set[int]:
@@ -206,14 +220,18 @@ class Search:
     async def _unfinished(self, at: Cursor) -> tuple[list[Found], Cursor]:
         """Return the next live and dead matches, newest last, and the end of their stretch."""
         scan = self._scan
-        if not (at.id and self._queues and {"pending", "running", "failed"} & {*scan.states}):
+        if not (at.id and {"pending", "running", "failed"} & {*scan.states}):
             return [], Cursor(0, _END)
-        scan = scan._replace(needles=self._needles)
-        jobs, floor = await self._records.reader().search_jobs(scan, self._queues, at.id)
+        read = self._records.reader().search_jobs
+        steps = [await read(scan._replace(needles=n), queues, at.id) for queues, n in self._groups]
+        floor = max((end for _, end in steps if end), key=lambda end: end.id, default=None)
+        by_id = {job.id: job for some, _ in steps for job in some}
+        jobs = [by_id[n] for n in sorted(by_id, reverse=True) if not floor or n >= floor.id]
+        self._rows += len(jobs)
         found, position, retried = [], at.position, await self._retried(jobs)
         for job in jobs:
             summary = summarize(job, *self._home(job.queue), self._now)
-            if self._matches(summary, has_run=job.id in retried):
+            if self._matches(summary, job.standing(self._now), has_run=job.id in retried):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
                 found.append(Found(Cursor(job.id, position), summary, job))
@@ -223,9 +241,10 @@ class Search:
         self, at: Cursor, floor: Position, seen: set[str | None]
     ) -> tuple[list[Found], Position]:
         """Return the next finished matches down to `floor`, and the lowest position examined."""
-        if at.position <= floor or {"succeeded", "cancelled"}.isdisjoint(self._scan.states):
+        if at.position <= floor or {*self._scan.states} <= {"pending", "running"}:
             return [], floor
         jobs, floor = await self._records.reader().search_finished(self._scan, at.position, floor)
+        self._rows += len(jobs)
         return [
             Found(Cursor(at.id, Position(job.enqueued_at, job.job_id)), summary, job)
             for job in jobs
@@ -236,8 +255,9 @@ class Search:
         scan, now = self._scan, time.monotonic()
         factor = 2 if now - self._stepped_at < STEP_S else 0.75
         span = min(max(int(scan.span * factor), FIRST_SPAN), MAX_SPAN)
-        self._scan = scan._replace(span=span, limit=min(2 * scan.limit, MAX_LIMIT))
-        self._stepped_at = now
+        # If the jobs are large, few fit in a step, and asking for more would only waste time.
+        limit = min(max(2 * self._rows, MIN_LIMIT), MAX_LIMIT)
+        self._scan, self._stepped_at, self._rows = scan._replace(span=span, limit=limit), now, 0
         is_late = self._timeout is not None and now - self._began_at >= self._timeout
         if is_late and (at.id or at.position > _END):
             error = SearchTimeout(
@@ -246,6 +266,44 @@ class Search:
             )
             error.cursor = str(at)
             raise error
+
+
+async def resolved(records: Records, wanted: JobFilter, seconds: float | None = None) -> JobFilter:
+    """Replace a filter's short task names with full ones, in at most half of `seconds`.
+
+    Raises:
+        InvalidArgument: A name is short for several tasks.
+
+    """
+    store, name = records.store, wanted.task
+    if not (name or "@" in (wanted.queue or "")):
+        return wanted
+    names = await TaskNames.read(store)
+    tasks = {*names.defaults, *await records.reader().finished_tasks()}
+    if name and "@" in name and name not in tasks and not wanted.queue:
+        wanted, name = evolve(wanted, task=None, queue=name), None
+    if (queue := wanted.queue) and "@" in queue:
+        wanted = evolve(wanted, queue=only(queue, await full_names(store, queue, tasks)))
+    if name is None or isinstance(name, FullName):
+        return wanted
+    if name not in tasks:
+        tasks |= await _tasks_in_payloads(records, name, seconds and seconds / 2)
+    if name not in tasks:
+        if not (longer := await candidates(names, name, tasks)):
+            return wanted  # Its first job may lie beyond those that there was time for.
+        if name in names.named_queues or not await is_in_use(store, name):
+            name = only(name, longer)
+    return evolve(wanted, task=FullName(name))
+
+
+async def _tasks_in_payloads(records: Records, name: str, seconds: float | None) -> set[str]:
+    """Find the tasks that `name` may mean. Only its jobs may name one of Celery or Django."""
+    jobs, tasks = Search(records, JobFilter(task=name), seconds).walk(Cursor(), 1), set[str]()
+    with contextlib.suppress(SearchTimeout):
+        async with contextlib.aclosing(jobs):
+            while name not in tasks and (found := await anext(jobs, None)):
+                tasks.add(found.summary.task or name)
+    return tasks
 
 
 async def find_kept(records: Records, job_id: int, task: str | None) -> str | None:

@@ -48,7 +48,7 @@ class Scan(NamedTuple):
     span: int
     """About how many rows to examine."""
     limit: int
-    """About how many jobs to return."""
+    """About how many jobs to return. Return fewer if they would exceed about 4 MiB."""
     job_id: int | None = None
     """The id that a finished job must have."""
 

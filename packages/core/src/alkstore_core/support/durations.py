@@ -84,6 +84,17 @@ def optional_whole_seconds(value: int | timedelta | str | None) -> int | None:
     return None if value is None else whole_seconds(value)
 
 
+def parse_time(text: str) -> datetime:
+    """Read a time in ISO 8601, in UTC by default, or as the status page prints it.
+
+    Raises:
+        ValueError: The text is no such time.
+
+    """
+    moment = datetime.fromisoformat(re.sub(r" UTC( \([^()]*\))?$", "", text.strip()))
+    return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
+
+
 def unix_time(what: str, value: int | datetime, *, round_up: bool) -> int:
     """Convert the argument named `what` to whole Unix seconds.
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections import defaultdict
+from http import HTTPStatus
 from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
@@ -12,7 +13,7 @@ from attrs import frozen
 from alkstore_core._store.records import Records
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncIterator
+    from collections.abc import AsyncIterator, Collection, Sequence
 
     from alkstore_core.store import Store
 
@@ -22,12 +23,15 @@ MAX_JOBS: Final = 250_000
 MAX_VARIANTS: Final = 5
 """Merge errors that differ only in numbers if there are more distinct texts than this.
 
-Errors with few variants, such as different HTTP statuses, stay in separate groups.
+Even then, a short number with no more values than this, such as an error code, keeps them apart.
 """
 
 _BATCH: Final = 5_000
 _ZEROS: Final = bytes.maketrans(b"123456789", b"0" * 9)
-_HEX_TAIL: Final = re.compile(rb"0[0a-fA-F-]{7,}")
+_HEX_TAIL: Final = re.compile(rb"[0-9][0-9a-fA-F-]{7,}")
+_CODE: Final = re.compile(rb"(?<!0[.:/,-])[A-Za-z_]*0[0A-Z]{0,4}(?!\w|[.:/,-]0)")
+"""A short number that is not part of a time, an address or an amount."""
+_STATUSES: Final = {b"%d" % status for status in (*HTTPStatus, 499, *range(520, 531))}
 _VARIABLE: Final = re.compile(rb"\b(?:[0a-fA-F]{8}-[0a-fA-F-]*|[A-Za-z_]*+0\w*)")
 
 
@@ -36,35 +40,57 @@ class ErrorGroup:
     """Dead jobs that have the same error.
 
     If `merged` is set, the errors differ in numbers or ids, which `text` replaces with `#`.
+    `codes` has the positions, among those numbers, of the ones that it keeps.
     """
 
     text: str
     merged: bool
     count: int
     last_id: int
+    codes: Sequence[int] = ()
 
     @property
     def key(self) -> str:
         """The group's identifier in URLs. It is a hash, to keep error text out of access logs."""
-        return ("p" if self.merged else "e") + _digest(self.text)
+        return "-".join([("p" if self.merged else "e") + _digest(self.text), *map(str, self.codes)])
 
 
 def _digest(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:24]
 
 
-class _Patterns(dict[bytes, str]):
+class _Patterns(dict[bytes, tuple[str, list[bytes], dict[int, slice]]]):
     """Replaces the numbers and ids in an error line with `#`, and caches the results.
 
     The cache key is the line with its digits zeroed, so similar errors share one entry.
     """
 
-    def of(self, line: str) -> str:
-        return self[_HEX_TAIL.sub(b"0", line.encode().translate(_ZEROS))]
+    def of(self, line: str, codes: Collection[int] = ()) -> str:
+        """Return a line's pattern, keeping the numbers at the positions `codes`."""
+        short = _shortened(line)
+        pattern, (text, *rest), places = self[short.translate(_ZEROS)]
+        if not codes:
+            return pattern
+        for n, after in enumerate(rest):
+            text += (short[places[n]] if n in codes and n in places else b"#") + after
+        return text.decode()
 
-    def __missing__(self, zeroed: bytes) -> str:
-        pattern = self[zeroed] = _VARIABLE.sub(b"#", zeroed).decode()
-        return pattern
+    def codes(self, lines: Collection[str]) -> list[int]:
+        """Return the positions of the numbers that look like error codes in similar lines."""
+        seen: dict[int, set[bytes]] = defaultdict(set)
+        for short in map(_shortened, lines):
+            for n, place in self[short.translate(_ZEROS)][2].items():
+                seen[n].add(short[place])
+        return [n for n, each in seen.items() if len(each) <= MAX_VARIANTS or each <= _STATUSES]
+
+    def __missing__(self, zeroed: bytes) -> tuple[str, list[bytes], dict[int, slice]]:
+        texts, numbers = _VARIABLE.split(zeroed), enumerate(_VARIABLE.finditer(zeroed))
+        places = {n: slice(*at.span()) for n, at in numbers if _CODE.match(zeroed, at.start())}
+        return self.setdefault(zeroed, (b"#".join(texts).decode(), texts, places))
+
+
+def _shortened(line: str) -> bytes:
+    return _HEX_TAIL.sub(b"000000", line.encode())
 
 
 async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[tuple[int, str]]]:
@@ -88,9 +114,14 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     for pattern, rows in found.items():
         lines = {line for _, line in rows}
         merged = len(lines) > MAX_VARIANTS
-        for text in [pattern] if merged else lines:
-            ids = [job_id for job_id, line in rows if merged or line == text]
-            groups.append(ErrorGroup(text=text, merged=merged, count=len(ids), last_id=ids[-1]))
+        codes = patterns.codes(lines) if merged else []
+        ids: dict[str, list[int]] = defaultdict(list)
+        for job_id, line in rows:
+            ids[patterns.of(line, codes) if codes else pattern if merged else line].append(job_id)
+        groups += [
+            ErrorGroup(text=text, merged=merged, count=len(some), last_id=some[-1], codes=codes)
+            for text, some in ids.items()
+        ]
     return sorted(groups, key=lambda group: (-group.count, group.text))
 
 
@@ -98,11 +129,12 @@ async def members(
     store: Store, queue: str, key: str, *, after: int = 0, limit: int = MAX_JOBS
 ) -> list[int]:
     """Return the ids of the dead jobs in a group, in order."""
-    patterns = _Patterns()
+    patterns, digest = _Patterns(), key[1:].partition("-")[0]
+    codes = {int(n) for n in re.findall("-([0-9]{1,3})", key)}
     ids: list[int] = []
     async for rows in _batches(store, queue, after):
-        texts = [(n, patterns.of(line)) for n, line in rows] if key.startswith("p") else rows
-        wanted = {text for text in {text for _, text in texts} if _digest(text) == key[1:]}
+        texts = [(n, patterns.of(line, codes)) for n, line in rows] if key.startswith("p") else rows
+        wanted = {text for text in {text for _, text in texts} if _digest(text) == digest}
         ids += [job_id for job_id, text in texts if text in wanted]
         if len(ids) >= limit:
             break

@@ -244,6 +244,68 @@ async def test_a_slow_search_stops_and_can_go_on(fleet, invoice):
 
 
 @in_memory
+async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet, clock):
+    """Python literals, paths, printed times and parts of a state select exactly their jobs."""
+    call = {"express": True, "note": None, "to": {"city": "Bonn", "a.b": 1}, "items": [4, "x"]}
+    await store.queue("q").enqueue({"express": 1, "city": "Bonn", "items": ["x", 4]})
+    await clock.advance(600)
+    wanted = await store.queue("q").enqueue(call, EnqueueOpts(delay=60))
+    at = f"{datetime.fromtimestamp(clock.now(), UTC):%Y-%m-%d %H:%M:%S}"
+    arguments = ["express=True", "note=None", "to.city=Bonn", "to.city='Bonn'", "to.a.b=1"]
+    arguments += ["items.1=x", "items=(4, 'x')", '"express": true,']
+    times = [f"{at}.000 UTC", f"{at} UTC (3 min ago)", "1 min 5 s ago", "now"]
+    for filters in [
+        *({"arguments": [each]} for each in arguments),
+        *({"since": each} for each in times),
+        {"state": ["Delayed", "dead (expired)", "claim expired"], "since": "1,200 d 4 h ago"},
+        {"text": '"express":  true'},
+    ]:
+        found = await fleet.search(JobFilter.parse(**filters), timeout=None)
+        assert [job.id for job in found] == [wanted], filters
+    assert await fleet.cancel_matching(state="ready") == BulkResult(1, 0)
+    assert await fleet.count_matching(state="pending") == 1
+
+
+@in_memory
+@pytest.mark.usefixtures("short_steps")
+async def test_short_task_names(app, store, fleet, invoice):
+    """A short name selects one task or fails, and a full name covers every queue."""
+
+    async def send(task):
+        call = {"task": task, "args": [], "kwargs": {}, "backend": "default"}
+        await store.queue("default").enqueue({"call": call})
+
+    for order in range(3):
+        await invoice.using(queue="mail").enqueue(order)
+        await send("shop.invoice")
+    await send("shop.remind")
+    found = await fleet.search(task="invoice", timeout=None)
+    assert [job.queue for job in found] == ["default", "mail"] * 3
+    for name, count in {"invoice@mail": 3, "shop.invoice@mail": 3, "remind": 1, "voice": 0}.items():
+        assert await fleet.count_matching(task=name) == count, name
+    assert await fleet.count_matching(task=app.task(lambda: None, name="remind")) == 0
+    await send("blog.invoice")
+    with pytest.raises(InvalidArgument, match=r"'blog\.invoice', 'shop\.invoice'"):
+        await fleet.cancel_matching(task="invoice")
+    await send("invoice")
+    assert await fleet.count_matching(task="invoice") == 1
+
+
+async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monkeypatch):
+    """A step loads a bounded number of bytes, and the next one goes on where it ended."""
+    monkeypatch.setattr(search_sql, "RECORD_BATCH_BYTES", 150_000)
+    jobs = [await invoice.enqueue(f"{'x' * 70_000} n{n}") for n in range(6)]
+    for ref in jobs[:3]:
+        await finish(store, ref)
+    for state in ("pending", "succeeded"):
+        with pytest.raises(SearchTimeout) as caught:
+            await fleet.search(state=state, timeout=0)
+        assert len(caught.value.found) == 2
+    assert await refs(fleet) == [ref.id for ref in reversed(jobs)]
+    assert await refs(fleet, text="n3") == [jobs[3].id]
+
+
+@in_memory
 async def test_bad_input_is_rejected(fleet):
     """No mistake in a filter is taken for "no filter"."""
     for filters in [

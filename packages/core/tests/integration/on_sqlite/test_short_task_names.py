@@ -57,9 +57,12 @@ def test_scripts_for_an_empty_queue(store):
     task = store.queue("shop.invoice")
     task.enqueue({})
     task.claim_one("worker").fail()
-    for line in ("dead purge invoice --yes", "dead redrive invoice --all", "enqueue invoice 1"):
+    for line in ("dead purge invoice --yes", "dead redrive invoice --all"):
         assert "full name, such as 'shop.invoice'" in cli(line)
-    cli("schedules add nightly '@every 1h' send 1")
+    for line in ("enqueue invoice 1", "schedules add nightly '@every 1h' send 1"):
+        assert "add --exact" in cli(line, 2)
+        cli(f"{line} --exact")
+    assert "using queue 'invoice'" in cli("pause invoice")
     assert (task.stats().dead, task.stats().ready, store.schedules()[0].queue) == (1, 0, "send")
 
 

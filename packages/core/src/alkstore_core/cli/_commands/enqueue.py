@@ -23,6 +23,7 @@ from alkstore_core.cli._params import (
     LIMIT,
     Moment,
     Seconds,
+    exact_option,
     header_option,
     json_option,
     outbox_option,
@@ -33,8 +34,8 @@ from alkstore_core.cli._render.escaping import safe, shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._shutdown import interrupted_at_once
 from alkstore_core.cli._target import suggested
-from alkstore_core.cli._task_names import mention_full_name
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
 
 if TYPE_CHECKING:
@@ -72,6 +73,7 @@ BATCH: Final = 1000
 @click.option("--backoff", type=Seconds(), help="Base delay between attempts.")
 @click.option("--retention", type=Seconds(), help="How long to keep the job once it is dead.")
 @outbox_option
+@exact_option
 @click.option("--create", is_flag=True, help="Create the SQLite file if it does not exist.")
 @json_option
 @url_option
@@ -87,6 +89,7 @@ def enqueue(
     *,
     lines: bool,
     outbox: bool,
+    exact: bool,
     create: bool,
     as_json: bool,
     **options: Any,
@@ -122,9 +125,8 @@ def enqueue(
         payloads = [(0, stdin_payload() if payload == "-" else typed_payload(data))]
     else:
         payloads = stdin_payloads()
-    work = _enqueue(
-        url, queue, payloads, batch, opts, given, outbox=outbox, create=create, as_json=as_json
-    )
+    flags = {"outbox": outbox, "exact": exact, "create": create, "as_json": as_json}
+    work = _enqueue(url, queue, payloads, batch, opts, given, **flags)
     with interrupted_at_once():
         run(work)
 
@@ -181,17 +183,18 @@ async def _enqueue(
     queue_options: dict[str, int],
     *,
     outbox: bool,
+    exact: bool,
     create: bool,
     as_json: bool,
 ) -> None:
     tally = _Tally(suggested(shlex.join(["jobs", *["--outbox"][:outbox], "--", name])))
     try:
         async with opened(url, create=create) as store:
-            put = (
-                _into_outbox(store, name, opts)
-                if outbox
-                else _into_queue(store, await destination(store, name), opts, queue_options)
-            )
+            if outbox:
+                put = _into_outbox(store, name, opts)
+            else:
+                stored = await destination(store, name, exact=exact)
+                put = _into_queue(store, stored, opts, queue_options)
             rest = iter(payloads)
             chunks = iter(lambda: [*itertools.islice(rest, batch)], [])
             async for chunk in Records(store).paced(chunks):
@@ -214,11 +217,12 @@ async def _enqueue(
         raise
 
 
-async def destination(store: Store, name: str) -> str:
+async def destination(store: Store, name: str, *, exact: bool) -> str:
     """Return the stored queue name for the QUEUE argument.
 
     Reject a named queue (a queue that several tasks share) if it is given without `TASK@`. The job
-    would belong to no task, so no worker would run it.
+    would belong to no task, so no worker would run it. Unless `exact` is true, also reject a
+    task's short name: it may mean an empty queue, but a job in that queue would hide the task.
     """
     names = await TaskNames.read(store)
     if name in names.named_queues and name not in {*names.defaults, *names.stored}:
@@ -227,7 +231,11 @@ async def destination(store: Store, name: str) -> str:
             raise click.UsageError(
                 f"{name!r} is a named queue; pass the name of a task, or TASK@{shown(name)}"
             )
-    await mention_full_name(store, name)
+    if not exact and (found := await full_names(store, name)):
+        raise click.UsageError(
+            f"pass the task's full name, such as {' or '.join(map(repr, found))}, or add --exact "
+            f"to use a queue called {name!r}"
+        )
     task, named = split_task_queue(name)
     if named and task in names.defaults and name not in {*names.declared, *names.defaults}:
         known = ", ".join(map(repr, sorted(names.named_queues))) or "none"

@@ -18,6 +18,7 @@ from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
     I64,
     Seconds,
+    exact_option,
     header_option,
     json_option,
     typed_payload,
@@ -94,6 +95,7 @@ def list_(url: str | None, prefix: str, after: str, limit: int | None, *, as_jso
 @click.option("--max-attempts", type=I64, metavar="N", help="Attempts before each job is dead.")
 @click.option("--expires", type=Seconds(), help="Expire each job this long after it is enqueued.")
 @header_option
+@exact_option
 @click.option("--create", is_flag=True, help="Create the SQLite file if it does not exist.")
 @json_option
 @url_option
@@ -105,6 +107,7 @@ def add(
     url: str | None,
     headers: Sequence[tuple[str, str]],
     *,
+    exact: bool,
     create: bool,
     as_json: bool,
     **options: Any,
@@ -117,7 +120,7 @@ def add(
     """
     value = typed_payload(payload.encode(errors="surrogateescape"))
     opts = ScheduleOpts(headers=dict(headers) or None, **options)
-    run(_add(url, name, spec, queue, value, opts, create=create, as_json=as_json))
+    run(_add(url, name, spec, queue, value, opts, exact=exact, create=create, as_json=as_json))
 
 
 @schedules.command()
@@ -259,11 +262,12 @@ async def _add(
     value: Any,
     opts: ScheduleOpts,
     *,
+    exact: bool,
     create: bool,
     as_json: bool,
 ) -> None:
     async with opened(url, create=create) as store:
-        await destination(store, queue)
+        await destination(store, queue, exact=exact)
         stored = await store.schedule(name, spec, queue, value, opts)
         names = await TaskNames.read(store)
         if names.defaults and queue not in names.declared and await names.undeclared([queue]):

@@ -1,4 +1,7 @@
-"""Read the candidates of a search, newest first, examining a bounded number of rows per step."""
+"""Read the candidates of a search, newest first, examining a bounded number of rows per step.
+
+A step first lists its candidates with their sizes, and then loads as many as fit in one batch.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,6 @@ from sqlalchemy import (
     union_all,
 )
 
-from alkstore_core.spi import FinishedJob
 from alkstore_core.spi._search import Position
 from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
@@ -37,6 +39,7 @@ from alkstore_core.sql.tables import (
     finished_jobs,
     jobs,
 )
+from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -44,6 +47,7 @@ if TYPE_CHECKING:
     from sqlalchemy import CompoundSelect, Select, Table
     from sqlalchemy.sql.elements import ColumnElement
 
+    from alkstore_core.spi import FinishedJob
     from alkstore_core.spi._search import Scan
     from alkstore_core.sql.op import Op
     from alkstore_core.values import Job
@@ -54,6 +58,10 @@ FEW: Final = 20_000
 LONG_S: Final = 3600
 """A finished job is in the partial index of long-lived jobs if it existed for longer than this."""
 
+_LARGE: Final = literal_column("65536", BigInteger)
+"""Payloads above this size are left for core to test, because each step would test them again."""
+
+_ENDED: Final = ("succeeded", "failed", "cancelled")
 _NEEDLES: Final = ("needle_1", "needle_2", "needle_3")
 
 
@@ -90,12 +98,13 @@ def _wants(state: str) -> ColumnElement[bool]:
 
 
 def _parameters(scan: Scan) -> dict[str, Any]:
-    states = ("pending", "running", "succeeded", "failed", "cancelled")
+    states = ("pending", "running", *_ENDED)
     return scan._asdict() | _patterns(scan.needles) | {s: int(s in scan.states) for s in states}
 
 
 _each = Elements("queues")
 _queues = select(_each.text)
+_chosen = select(Elements("ids").integer)
 _since, _before_id = argument("since"), argument("before_id")
 
 
@@ -118,26 +127,27 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
     c = table.c
     if table is jobs:
         claimed, is_expired = unindexed(c.state) == PROCESSING, c.expires_at + ZERO <= NOW
-        died_at: ColumnElement[int] = cast(null(), BigInteger).label("died_at")
         retried = and_(c.attempts > ZERO, c.run_at + ZERO >= _since)
         latest = or_(claimed, c.created_at >= _since, is_expired, retried)
         wanted = or_(_wants("pending"), claimed, is_expired)
     else:
-        died_at = c.died_at
         latest, wanted = c.died_at + ZERO >= _since, _wants("failed")
     # Unlike `convert_from`, `encode` cannot fail, and it leaves ASCII letters as they are.
     payload = by_dialect(func.encode(c.payload, _literal("escape")), sqlite=cast(c.payload, Text))
-    key = c.id if by_id else c.id + ZERO
+    key, size = c.id if by_id else c.id + ZERO, func.length(c.payload)
     # SQLite tests in this order, and the times are the cheapest way to reject a row.
-    found = select(*(c[column.name] for column in jobs.c), died_at).where(
-        *(c.created_at < argument("until"), latest, *conditions, key < _before_id, wanted),
-        _has_needles(payload, c.headers, c.last_error),
+    found = select(c.created_at, c.id, size.label("size")).where(
+        *(key < _before_id, c.created_at < argument("until"), latest, *conditions, wanted),
+        (size > _LARGE) | _has_needles(payload, c.headers, c.last_error),
     )
-    return select(
-        up_to("limit", found.order_by(key.desc())).subquery(
-            f"newest_{table.name.removeprefix(PREFIX)}"
-        )
-    )
+    # SQLite can walk a list of ids backwards, and so stop at the limit.
+    found = up_to("limit", found.order_by(by_dialect(key, sqlite=c.id).desc()))
+    return select(found.subquery(f"newest_{table.name.removeprefix(PREFIX)}"))
+
+
+def _by_id(table: Table, died_at: ColumnElement[int]) -> Select[Any]:
+    columns = (table.c[column.name] for column in jobs.c)
+    return select(*columns, died_at).where(in_rows(table.c.id, _chosen))
 
 
 def _in_window(table: Table) -> Select[Any]:
@@ -151,8 +161,11 @@ def _edge(table: Table) -> Select[Any]:
     return select(table.c.created_at, table.c.id).where(table.c.id == edge)
 
 
-def _any_payload(table: Table, *index: ColumnElement[bool]) -> ColumnElement[bytes]:
-    found = select(table.c.payload).where(*index, table.c.queue == _each.text)
+def _any_payload(
+    table: Table, order: ColumnElement[Any], *index: ColumnElement[bool]
+) -> ColumnElement[bytes]:
+    # Without the order of the index, Postgres may scan the table in the hope of an early match.
+    found = select(table.c.payload).where(*index, table.c.queue == _each.text).order_by(order)
     return found.limit(ONE).offset(ZERO).correlate(_each.table).scalar_subquery()
 
 
@@ -164,8 +177,16 @@ OF_QUEUES: CompoundSelect[Any] = union_all(
 )
 EDGES: CompoundSelect[Any] = union_all(_edge(jobs), _edge(dead_jobs))
 IN_WINDOW: CompoundSelect[Any] = union_all(_in_window(jobs), _in_window(dead_jobs))
-_samples = [_any_payload(jobs, jobs.c.state == state) for state in (READY, DELAYED, PROCESSING)]
-SAMPLES = select(_each.text, func.coalesce(*_samples, _any_payload(dead_jobs)))
+LOAD: CompoundSelect[Any] = union_all(
+    _by_id(jobs, cast(null(), BigInteger).label("died_at")), _by_id(dead_jobs, dead_jobs.c.died_at)
+)
+_samples = (
+    _any_payload(jobs, jobs.c.priority.desc(), jobs.c.state == READY),
+    _any_payload(jobs, jobs.c.run_at, jobs.c.state == DELAYED),
+    _any_payload(jobs, jobs.c.claim_expires_at, jobs.c.state == PROCESSING),
+    _any_payload(dead_jobs, dead_jobs.c.id),
+)
+SAMPLES = select(_each.text, func.coalesce(*_samples))
 
 _f = finished_jobs.c
 _position = tuple_(_f.enqueued_at, _f.job_id)
@@ -180,13 +201,11 @@ def _finished(*index: ColumnElement[bool]) -> tuple[Select[Any], Select[Any]]:
         .where(_position >= tuple_(argument("floor_time"), argument("floor_id")))
         .order_by(_f.enqueued_at.desc(), _f.job_id.desc())
     )
-    found = window.with_only_columns(*finished.columns.values()).where(
+    found = window.add_columns(finished.size, _f.ref).where(
         finished.is_kept,
         _f.finished_at >= _since,
         argument("job_id").is_(None) | (_f.job_id + ZERO == argument("job_id")),
-        or_(
-            *(_wants(state) & (_f.state == _literal(state)) for state in ("succeeded", "cancelled"))
-        ),
+        or_(*(_wants(state) & (_f.state == _literal(state)) for state in _ENDED)),
         _text("task").is_(None) | (unindexed(_f.task) == _text("task")),
         _text("queue").is_(None) | (_f.queue == _text("queue")) | (_stored_queue == _text("queue")),
         _has_needles(cast(_f.arguments, Text), cast(_f.headers, Text), _f.error),
@@ -200,6 +219,13 @@ TASK_EDGE, TASK_FINISHED = _finished(_f.task == _text("task"))
 LONG_EDGE, LONG_FINISHED = _finished(_f.finished_at - _f.enqueued_at > literal_column(str(LONG_S)))
 
 
+def _fitting(rows: Sequence[Any], limit: int) -> tuple[list[Any], Position | None]:
+    """Return the candidates that fit in a step, and the last one's place if more may follow."""
+    batch = next(in_batches(((row, row[2]) for row in rows[:limit]), RECORD_BATCH_BYTES), [])
+    is_full = len(batch) == limit or len(batch) < len(rows)
+    return batch, Position(*batch[-1][:2]) if is_full else None
+
+
 def search_jobs(
     scan: Scan, queues: Sequence[str], before_id: int
 ) -> Op[tuple[list[Job], Position | None]]:
@@ -210,10 +236,9 @@ def search_jobs(
         edge = max((yield EDGES, given).rows, key=itemgetter(1), default=None)
         floor, statement = Position(*edge) if edge else None, IN_WINDOW
     rows = (yield statement, given | {"floor_id": floor.id if floor else 0}).rows
-    found = [job_from_row(row) for row in sorted(rows, key=itemgetter(0))[::-1][: scan.limit]]
-    if len(found) == scan.limit:
-        floor = Position(found[-1].created_at, found[-1].id)
-    return found, floor
+    rows, end = _fitting(sorted(rows, key=itemgetter(1), reverse=True), scan.limit)
+    rows = rows and (yield LOAD, {"ids": as_json([row[1] for row in rows])}).rows
+    return [job_from_row(row) for row in sorted(rows, key=itemgetter(0))[::-1]], end or floor
 
 
 def search_finished(
@@ -230,10 +255,11 @@ def search_finished(
     for row in (yield edge, given | {"floor_time": floor.time, "floor_id": floor.id}).rows:
         floor = Position(*row)
     rows = (yield statement, given | {"floor_time": floor.time, "floor_id": floor.id}).rows
-    found = [FinishedJob(*row) for row in rows]
-    if len(found) == scan.limit:
-        floor = Position(found[-1].enqueued_at, found[-1].job_id)
-    return found, floor
+    rows, end = _fitting(rows, scan.limit)
+    found = (yield from finished.get([row[3] for row in rows], brief=False)) if rows else []
+    # A job that has run again since is stored under the same ref, but in another place.
+    by_place = {(job.enqueued_at, job.job_id, job.ref): job for job in found}
+    return [job for *at, _, ref in rows if (job := by_place.get((*at, ref)))], end or floor
 
 
 def finished_tasks() -> Op[list[str]]:
