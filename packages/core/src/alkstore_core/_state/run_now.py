@@ -21,6 +21,8 @@ def run_now_key(ref: str) -> str:
 
 async def run_now(records: Records, job: Job) -> bool:
     """Make a delayed job ready. Return false for any other job."""
+    if job.expires_at is not None and layout.has_ended(job, await records.store.now()):
+        return False
     ref, wake = ref_of(job), (Topic("queue", job.queue),)
     if not (ref and await records.reader().scan_previews(layout.steps(ref), "", 1, 1)):
         return await (await records.writer()).promote(job.queue, job.id, wake=wake)

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 State = Literal["pending", "running", "succeeded", "failed", "cancelled", "unknown"]
 
 Cancelled = Literal["removed", "requested"]
-"""What a cancel did. After `requested`, a worker has the job and may still start and finish it."""
+"""What a cancel did. After `requested`, a worker may still run the job or a descendant."""
 
 TASK_STATES: dict[str, State] = {"processing": "running", "dead": "failed", "expired": "failed"}
 """The `State` for each `Job.standing` that is not pending."""
@@ -225,27 +225,38 @@ async def cancelled_refs(records: Records) -> frozenset[str]:
 
 
 async def cancel(
-    records: Records, job: Job, ttl: int = keys.STATUS_TTL, keep: Retention | None = None
+    records: Records,
+    job: Job,
+    ttl: int = keys.STATUS_TTL,
+    keep: Retention | None = None,
+    *,
+    stop: bool = True,
 ) -> Cancelled | None:
     """Cancel a job, and return `None` if it had already finished.
 
     A waiting job is deleted and its descendants are cancelled. For a running job, ask its worker to
-    stop it. `keep` describes the job's task, if this process has it.
+    stop it, or return `None` if `stop` is false. `keep` describes the job's task, if this process
+    has it.
     """
-    deleted = await _cancel(records, job, ttl, keep)
-    parents = [ref_of(job)] if deleted else []
+    deleted = await _cancel(records, job, ttl, keep, stop=stop)
+    if not deleted:
+        return None if deleted is None else "requested"
+    parents, running = [ref_of(job)], set[str]()
     pacer = records.runtime.pacer()
     while parents:
         with after_commits():
             async with pacer:
-                parents = await cancel_children(records, parents)
-    return None if deleted is None else "removed" if deleted else "requested"
+                parents = await cancel_children(records, parents, running=running)
+    # A stalled worker or a hung thread can outlive its claim.
+    return "requested" if running or job.state is JobState.PROCESSING else "removed"
 
 
-async def _cancel(records: Records, job: Job, ttl: int, keep: Retention | None) -> bool | None:
+async def _cancel(
+    records: Records, job: Job, ttl: int, keep: Retention | None, *, stop: bool
+) -> bool | None:
     """Cancel one job. Return true if it was deleted, or false if it was asked to stop.
 
-    Return `None` if it had already finished.
+    Return `None` if it had already finished, or was left to run.
     """
     ref = ref_of(job)
     cancellation = await Cancellation.prepare(records.runtime, (job,), keep)
@@ -259,7 +270,7 @@ async def _cancel(records: Records, job: Job, ttl: int, keep: Retention | None) 
         # A job that was sent by name may have a new id by now, because a worker replaces it with a
         # copy that has the task's options.
         same = [each for each in current if each.id == job.id or is_sent(job)]
-        if all(each.state is JobState.DEAD for each in same):
+        if not stop or all(each.state is JobState.DEAD for each in same):
             return None
         await request_stop(session, (ref,))
         return False

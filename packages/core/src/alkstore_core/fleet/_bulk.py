@@ -13,11 +13,13 @@ from alkstore_core._job_records.finished import as_job
 from alkstore_core._job_records.history import ATTEMPT, ERROR
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.status import read_status
+from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.run_now import run_now
+from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._cancelling import cancel_job
-from alkstore_core.fleet._filter import STATES
+from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import Cursor, Search
 from alkstore_core.support.failed_writes import commits_in_steps
@@ -27,7 +29,7 @@ from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
 from alkstore_core.values import Job
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
+    from collections.abc import AsyncIterator, Collection, Iterator, Sequence
 
     from alkstore_core._state.status import Cancelled
     from alkstore_core._store.records import Records
@@ -36,13 +38,16 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._search import Found
     from alkstore_core.spi import FinishedJob
 
-Action = Literal["cancel", "redrive", "rerun", "delete"]
+Action = Literal["cancel", "run_now", "redrive", "rerun", "delete"]
 T = TypeVar("T")
 
 BATCH: Final = 200
 
+LIVE: Final = {"pending", "running"}
+
 _STATES: Final = {
-    "cancel": {"pending", "running"},
+    "cancel": LIVE,
+    "run_now": {"pending"},
     "redrive": {"failed"},
     "rerun": {"succeeded", "failed", "cancelled"},
     "delete": {"succeeded", "cancelled"},
@@ -57,7 +62,7 @@ class BulkResult:
     skipped: int
     """The jobs that had changed by their turn, or could not run again."""
     running: int = field(default=0, eq=False)
-    """How many cancelled jobs in `done` a worker had claimed. They may still start and finish."""
+    """How many cancelled jobs in `done` may still run on a worker, or have children that may."""
 
 
 class Bound(NamedTuple):
@@ -74,6 +79,8 @@ class _Target(NamedTuple):
     state: str
     ended_at: float
     parent: str | None
+    run_at: int | None
+    size: int
 
 
 @frozen
@@ -83,6 +90,9 @@ class Plan:
     _fleet: FleetAccess
     _action: Action
     _targets: Sequence[_Target]
+    _states: Collection[str] = ()
+    dead_ends: int = 0
+    """How many of the jobs to redrive are workflows that would only raise their failure again."""
 
     @classmethod
     async def read(
@@ -96,15 +106,18 @@ class Plan:
         """List the matching jobs that the action applies to."""
         if action not in _STATES:
             raise InvalidArgument(f"action must be one of {[*_STATES]}, not {quoted(action)}")
-        if not (states := _STATES[action].intersection(wanted.state or STATES)):
+        if not (states := wanted.states_among(_STATES[action])):
             return cls(fleet, action, ())
         records, targets = fleet._records, dict[str | int, _Target]()  # noqa: SLF001
-        async for found in Search(records, evolve(wanted, state=states), timeout).run(Cursor()):
-            job, ended_at = found.summary, found.summary.finished_at or 0
-            if _applies(action, found) and job.id <= bound.last_id and ended_at <= bound.last_end:
-                queue, parent = sys.intern(job.engine_queue), _parent(found.row)
-                target = _Target(queue, job.id, job.ref or "", job.state, ended_at, parent)
-                targets[job.ref or job.id] = target
+        search, dead_ends = Search(records, evolve(wanted, state=states), timeout), 0
+        async for page in _pages(search, action, bound):
+            chosen, jobs = list(page), [job for job in page.values() if job]
+            if action == "run_now":
+                reasons = zip(page, await explain(records.store, jobs), strict=True)
+                chosen = [target for target, why in reasons if why and why.can_run_now]
+            elif action == "redrive":
+                dead_ends += len(await read_dead_ends(records, jobs))
+            targets |= {target.ref or target.id: target for target in chosen}
         if action in {"cancel", "rerun"}:
             below = await _descendants(records, {t.ref: t.parent for t in targets.values()})
             # A workflow starts its children again itself. It must be cancelled before them, or it
@@ -113,7 +126,7 @@ class Plan:
                 target = targets.pop(ref)
                 if action == "cancel":
                     targets[ref] = target
-        return cls(fleet, action, list(targets.values()))
+        return cls(fleet, action, list(targets.values()), states, dead_ends)
 
     @property
     def count(self) -> int:
@@ -140,13 +153,15 @@ class Plan:
         # because cancelling the first job of a group lets the next one start.
         targets = self._targets if self._action == "cancel" else self._targets[::-1]
         records, done, running = self._fleet._records, 0, 0  # noqa: SLF001
+        sized = ((each, max(each.size, RECORD_BATCH_BYTES // BATCH)) for each in targets)
+        batches = in_batches(sized, RECORD_BATCH_BYTES)
         try:
             if self._action == "rerun":
                 reruns = await Reruns.read(records)
-                async for batch in records.batches([each.ref for each in targets], BATCH):
-                    done += await reruns.many(batch)
+                async for batch in records.paced(batches):
+                    done += await reruns.many({each.ref: each.id for each in batch})
             elif self._action == "delete":
-                async for some in records.batches(targets, BATCH):
+                async for some in records.paced(batches):
                     done += await _erase(records, some)
             else:
                 async for target in records.paced(targets):
@@ -163,12 +178,41 @@ class Plan:
         queue = store.queue(target.queue) if outbox is None else store.outbox(outbox).backing
         if self._action == "redrive":
             return await queue.redrive(target.id) is not None
+        if self._action == "run_now":  # With another due time, it may be in another kind of wait.
+            job = await queue.get_job(target.id)
+            return job and job.run_at == target.run_at and await run_now(records, job)
         # A job's id changes if a worker applies its task's options, but its ref does not.
-        job = await records.locate_job(target.ref) if target.ref else None
+        job = await records.locate_job(target.ref) if target.ref else await queue.get_job(target.id)
         if job is None and target.parent:  # It may have been cancelled with its parent.
             status, _ = await read_status(records, target.ref, with_result=False)
             return status.state == "cancelled"
-        return await cancel_job(records, queue, (job or target).id)
+        if job is None:
+            return None
+        standing = job.standing(await store.now())
+        if {standing, TASK_STATES.get(standing, "pending")}.isdisjoint(self._states):
+            return None
+        source = queue if job.queue == target.queue else store.queue(job.queue)
+        return await cancel_job(records, source, job.id, stop="running" in self._states)
+
+
+async def _pages(
+    search: Search, action: Action, bound: Bound
+) -> AsyncIterator[dict[_Target, Job | None]]:
+    """Yield an action's candidates in batches, each with its row unless it is a kept job."""
+    page: dict[_Target, Job | None] = {}
+    size = 0
+    async for found in search.run(Cursor()):
+        job, ended_at = found.summary, found.summary.finished_at or 0
+        if _applies(action, found) and job.id <= bound.last_id and ended_at <= bound.last_end:
+            row = found.row if isinstance(found.row, Job) else None
+            queue, parent = sys.intern(job.engine_queue), _parent(found.row)
+            ref, run_at = job.ref or "", row.run_at if row else None
+            page[_Target(queue, job.id, ref, job.state, ended_at, parent, run_at, found.size)] = row
+            size += found.size
+        if len(page) == BATCH or size > RECORD_BATCH_BYTES:
+            yield page
+            page, size = {}, 0
+    yield page
 
 
 def _batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
@@ -201,6 +245,11 @@ async def _descendants(records: Records, parents: dict[str, str | None]) -> list
 
 async def _erase(records: Records, targets: Sequence[_Target]) -> int:
     """Delete kept jobs, and first their errors, results and saved values."""
+    # The redrive of a workflow starts its cancelled children again, with new ids.
+    kept = await records.reader().get_finished([each.ref for each in targets], brief=True)
+    ids = {job.ref: job.job_id for job in kept}
+    if not (targets := [each for each in targets if ids.get(each.ref) == each.id]):
+        return 0
     session, prefixes = await records.writer(), list(chain(*map(_prefixes, targets)))
     pacer = records.runtime.pacer()
     for prefix, first in zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True):

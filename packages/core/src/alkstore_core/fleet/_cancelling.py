@@ -16,20 +16,25 @@ if TYPE_CHECKING:
     from alkstore_core.queues import JobSource
 
 
-async def cancel_job(records: Records, source: JobSource, job_id: int) -> status.Cancelled | None:
-    """Cancel a job. Return `None` if it has finished, is dead or does not exist."""
+async def cancel_job(
+    records: Records, source: JobSource, job_id: int, *, stop: bool = True
+) -> status.Cancelled | None:
+    """Cancel a job. Return `None` if it has finished, is dead or does not exist.
+
+    Unless `stop` is true, leave a running job alone and return `None`.
+    """
     if (job := await source.get_job(job_id)) is None:
         return None
     is_claimed = job.state is JobState.PROCESSING
     with contextlib.suppress(NotSupported):
         if ref_of(job):
-            return await status.cancel(records, job)
+            return await status.cancel(records, job, stop=stop)
         # The delete decides, because a worker may have claimed the job since it was read.
         async with records.transaction() as session:
             if await session.delete_unclaimed(job.queue, job.id):
                 await save_endings(session, (job,), "cancelled")
-                return "removed"
+                return "requested" if is_claimed else "removed"
         is_claimed = True
-    if not await source.cancel(job_id):
+    if (is_claimed and not stop) or not await source.cancel(job_id):
         return None
     return "requested" if is_claimed else "removed"

@@ -19,7 +19,7 @@ from alkstore_core.tasks._enqueuing.producer import KeyDigest, NewJob, write_man
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Mapping, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.tasks._enqueuing.producer import CallOptions
@@ -55,8 +55,8 @@ class Reruns:
         """Prepare to run the jobs of a store again."""
         return cls(records, await TaskNames.read(records.store), await records.store.now())
 
-    async def one(self, ref: str) -> str:
-        """Run a job again, and return the new job's ref or that of its unique key's holder."""
+    async def one(self, ref: str) -> tuple[str, bool]:
+        """Run a job again. Return the new ref and true, or its unique key's holder and false."""
         if (job := await self._records.find_job(ref)) and not layout.has_ended(job, self._now):
             raise InvalidArgument(f"job {ref} has not finished; wait for it, or cancel it first")
         if not (jobs := await self._ended([ref])):
@@ -64,17 +64,28 @@ class Reruns:
                 f"there is no job {ref}; a finished job can run again only while keep_finished "
                 "keeps it"
             )
-        return await (await self._new_job(jobs[0])).commit(self._records)
+        if not (written := await self._write([(jobs[0], await self._new_job(jobs[0]))])):
+            raise InvalidArgument(f"job {ref} has just been redriven or deleted")
+        return written[0]
 
-    async def many(self, refs: Sequence[str]) -> int:
-        """Run jobs again in one transaction, and return how many new jobs there are."""
+    async def many(self, ids: Mapping[str, int]) -> int:
+        """Run the jobs again that still have these refs and ids, and count the new jobs."""
         new = []
-        for job in await self._ended(refs):
+        for job in await self._ended(list(ids)):
             with contextlib.suppress(CodecError, InvalidArgument, ValueError):
-                new.append(await self._new_job(job))
+                if job.id == ids[ref_of(job)]:
+                    new.append((job, await self._new_job(job)))
+        return sum(is_new for _, is_new in await self._write(new))
+
+    async def _write(self, copies: Sequence[tuple[Job, NewJob]]) -> list[tuple[str, bool]]:
+        """Enqueue the copy of each job that is still there. A redriven job has another id."""
+        refs = [ref_of(old) for old, _ in copies]
         async with self._records.transaction() as session:
+            ids = {job.ref: job.job_id for job in await session.get_finished(refs, brief=True)}
+            ids |= {ref_of(job): job.id for job in await session.locate_jobs(refs)}
+            new = [copy for old, copy in copies if ids.get(ref_of(old)) == old.id]
             holders = await write_many(session, new)
-        return sum(job.ref == holder for job, holder in zip(new, holders, strict=True))
+        return [(holder, job.ref == holder) for job, holder in zip(new, holders, strict=True)]
 
     async def _ended(self, refs: Sequence[str]) -> list[Job]:
         reader = self._records.reader()

@@ -14,7 +14,7 @@ from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._access import FleetAccess, stored_ref
-from alkstore_core.fleet._bulk import Action, BulkResult, Plan
+from alkstore_core.fleet._bulk import LIVE, Action, BulkResult, Plan
 from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
@@ -92,7 +92,7 @@ class FleetSearch(FleetAccess):
         """
         if not is_ref(stored := stored_ref(ref)):
             raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(ref)}")
-        new = await (await Reruns.read(self._records)).one(stored)
+        new, _ = await (await Reruns.read(self._records)).one(stored)
         return public_id(split_id(str(ref))[0] or shard_of(self._store), new)
 
     async def count_matching(
@@ -123,8 +123,17 @@ class FleetSearch(FleetAccess):
     async def cancel_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Cancel each matching job that is pending or running, as `cancel` does."""
+        """Cancel each matching job that is pending or running, as `cancel` does.
+
+        With `state="pending"`, a job that a worker claims meanwhile is skipped.
+        """
         return await self._act("cancel", _combined(where, filters), every=all)
+
+    async def run_now_matching(
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Make each matching job ready that waits for a delay or a retry, as `run_now` does."""
+        return await self._act("run_now", _combined(where, filters), every=all)
 
     async def redrive_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
@@ -150,21 +159,21 @@ class FleetSearch(FleetAccess):
 
     async def _act(self, action: Action, wanted: JobFilter, *, every: bool) -> BulkResult:
         if wanted.is_empty and not every:
-            raise InvalidArgument(f"pass a filter, or all=True to {action} every job")
+            raise InvalidArgument("pass a filter, or all=True to act on every job")
         return await (await Plan.read(self, action, wanted)).apply()
 
     async def _completed(self, page: Sequence[Found]) -> list[JobSummary]:
         """Add the fields that cost too much to compute for every candidate."""
         jobs = [row if isinstance(row, Job) else as_job(row) for _, _, row in page]
-        pending = [j for j, f in zip(jobs, page, strict=True) if f.summary.state == "pending"]
-        reasons = iter(await explain(self._store, pending) if pending else ())
+        live = [j for j, f in zip(jobs, page, strict=True) if f.summary.state in LIVE]
+        reasons = iter(await explain(self._store, live) if live else ())
         shard, times = shard_of(self._store), await self._times_of_dead(jobs)
         return [
             evolve(
                 summary,
                 ref=summary.ref and public_id(shard, summary.ref),
                 engine_queue=job.queue,
-                waiting_for=next(reasons) if summary.state == "pending" else None,
+                waiting_for=next(reasons) if summary.state in LIVE else None,
                 cursor=str(cursor),
                 **times.get(summary.ref, {}),
             )

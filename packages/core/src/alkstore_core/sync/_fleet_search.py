@@ -55,6 +55,12 @@ class SyncFleetSearch(SyncFleetAccess):
         """Cancel each matching job that is waiting or running, as `cancel` does."""
         return self._store.call(partial(self._fleet.cancel_matching, all=all, **filters), where)
 
+    def run_now_matching(
+        self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
+    ) -> BulkResult:
+        """Make each matching job ready that waits for a delay or a retry, as `run_now` does."""
+        return self._store.call(partial(self._fleet.run_now_matching, all=all, **filters), where)
+
     def redrive_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:

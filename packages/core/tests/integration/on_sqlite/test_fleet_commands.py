@@ -58,8 +58,8 @@ def test_cancelling_claimed_jobs(store):
     """A job that a worker holds is not reported as cancelled."""
     store.queue("q").enqueue_many(range(5))
     store.queue("q").claim_batch("w", 3)
-    assert "may still run" in cli("cancel q 1")
-    assert cli("cancel q 2 --json") == {"id": 2, "running": True}
+    assert "may still run and finish on worker 'w'" in cli("cancel q 1")
+    assert cli("cancel q 2 --json") == {"id": 2, "running": True, "worker": "w"}
     assert "2 jobs cancelled, 1 asked to stop" in cli("search --cancel --all --yes")
 
 
@@ -68,11 +68,16 @@ def test_run_now_and_cancel(store):
     store.queue("q").enqueue(1, EnqueueOpts(delay=999))
     assert cli("run-now q 1") == "job 1 is ready\n"
     assert "it is ready" in cli("run-now q 1", 1)
-    assert cli("cancel q 1 --json") == {"id": 1, "running": False}
+    assert cli("cancel q 1 --json") == {"id": 1, "running": False, "worker": None}
     assert "no pending or running job 1" in cli("cancel q 1", 1)
     assert "no schedule or periodic task" in cli("run-now s", 1)
     store.schedule("s", "@every 1d", "q", None)
     assert SyncFleet(store).job("q", cli("run-now s --json")["id"]).status.state == "pending"
+    store.queue("q").enqueue_many([1, 2], EnqueueOpts(delay=999))
+    assert cli("search --queue q --run-now --yes") == "2 jobs made ready\n"
+    assert SyncFleet(store).run_now_matching(all=True).done == 0
+    cli("pause q")
+    assert "paused" in cli("run-now s")
 
 
 def test_live_worker(store, monkeypatch):
@@ -145,7 +150,7 @@ def test_a_job_by_its_ref(store):
     assert cli(f"jobs t --id {ref.id} --json")["id"] == 1
     assert "belongs to 't'" in cli(f"cancel other {ref.id}", 1)
     assert "Invalid value for 'ID'" in cli("cancel t nonsense", 2)
-    assert cli(f"cancel t {ref.id} --json") == {"id": 1, "running": False}
+    assert cli(f"cancel t {ref.id} --json") == {"id": 1, "running": False, "worker": None}
     assert cli(f"jobs t --id {ref.id} --json")["state"] == "cancelled"
     assert "has ended: cancelled" in cli(f"run-now t {ref.id}", 1)
     assert dataclasses.asdict(ref.status_sync())["state"] == "cancelled"

@@ -233,6 +233,8 @@ class Generator(Bursts):
 
     def _bulk_event(self):
         job, task = self.rng.choice(list(self.jobs.items()))
+        if self.rng.random() < 0.4:
+            return {"do": self.rng.choice(["cancel_pending", "run_all_now"]), "task": task}
         if action := self.rng.choice(["cancel", "redrive", "rerun", "delete", None]):
             return {"do": "bulk", "action": action, "task": task, **self._filters(1)}
         return {"do": "rerun", "job": job}

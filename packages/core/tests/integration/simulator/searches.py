@@ -7,7 +7,8 @@ import math
 from typing import NamedTuple
 
 from alkstore_core import InvalidArgument
-from alkstore_core.fleet import Fleet
+from alkstore_core.fleet import Fleet, JobFilter
+from alkstore_core.fleet._bulk import Plan
 
 from .facts import Job, Request
 from .probe import LEDGER
@@ -116,6 +117,46 @@ class Searches:
             left = {each.ref for each in await self._entries({}) if each.state in states}
             stay = {each.ref for each in entries if action == "rerun" or each.state == "running"}
             self._expect(f"left by {action}", left & {each.ref for each in entries}, stay)
+
+    async def cancel_pending(self, event):
+        """List a backlog, and cancel it once one of its jobs runs. That job must not notice."""
+        filters = {"task": event["task"], "headers": {"from": "app"}}
+
+        async def refs(state):
+            return {each.ref for each in await self._entries(filters | {"state": state})}
+
+        async with self._standstill() as fleet:
+            plan = await Plan.read(fleet, "cancel", JobFilter(state="pending", **filters))
+            listed = await refs("pending")
+        for wait in [0.2] * 15 + [0]:
+            async with self._standstill():
+                if not (wait and listed) or listed & await refs("running"):
+                    waiting = listed & await refs("pending")
+                    done = await self.request(f"cancel pending {filters}", plan.apply)
+                    for ref in waiting:
+                        self._history.jobs[ref].cancels.append(done._replace(answer=True))
+                    self._expect("cancel pending", done.answer.done, len(waiting))
+                    self._expect("left by cancel", waiting & await refs("pending"), set())
+                    return
+            await asyncio.sleep(wait)
+
+    async def run_all_now(self, event):
+        """End the delays and backoffs of a task's jobs, and no other wait."""
+        filters = {"task": event["task"], "headers": {"from": "app"}, "state": "pending"}
+        async with self._standstill() as fleet:
+            found = await fleet.search(limit=10_000, **filters)
+            expected = {each.ref for each in found if each.waiting_for.can_run_now}
+            for ref in expected:
+                self._history.jobs[ref].hurried.append(self._history.now())
+            before = await self._world.stored_jobs()
+            done = await self.request(
+                f"run {filters} now", lambda: fleet.run_now_matching(**filters)
+            )
+            after = await self._world.stored_jobs()
+        moved = {
+            each.ref for each in found if after[each.ref]["run_at"] < before[each.ref]["run_at"]
+        }
+        self._expect("bulk run now", (moved, done.answer.done), (expected, len(expected)))
 
     async def rerun(self, event):
         if not ((job := self._job(event)) and job.enqueue):

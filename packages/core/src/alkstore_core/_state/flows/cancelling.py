@@ -24,7 +24,10 @@ BATCH: Final = 100
 
 
 async def cancel_children(
-    records: Records, refs: Sequence[str], busy: set[str] | None = None
+    records: Records,
+    refs: Sequence[str],
+    busy: set[str] | None = None,
+    running: set[str] | None = None,
 ) -> list[str]:
     """Cancel one batch of the children of the jobs in `refs`.
 
@@ -34,6 +37,8 @@ async def cancel_children(
 
     If `busy` is given, never wait for another transaction. A job whose children cannot be cancelled
     without waiting is added to `busy`, and is not returned.
+
+    The children that may still run are added to `running`.
     """
     prefixes = [layout.fan_outs(ref) for ref in refs[:PAGE]]
     found = await records.reader().scan_prefixes(prefixes, 1) if refs else []
@@ -61,6 +66,8 @@ async def cancel_children(
                 await session.swap_record(lowered, fan_out.version)
             else:
                 await session.delete_record(fan_out.key, fan_out.version)
+    if running is not None:
+        running.update(ref_of(job) for job in live if job.worker_id or job not in deleted)
     return [*map(ref_of, deleted), *left, *refs[PAGE:]]
 
 

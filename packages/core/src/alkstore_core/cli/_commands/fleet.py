@@ -28,6 +28,7 @@ from alkstore_core.support.names import outbox_behind
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
+    from alkstore_core import Job, Store
     from alkstore_core.fleet import WorkerInfo, WorkerQueue
 
 
@@ -68,13 +69,12 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
 
     A pending job does not start. A running async task is interrupted immediately. A plain (def)
     task is interrupted only if it has interrupt=True; otherwise it continues, and can check
-    current_job().cancelled. A prefetched job counts as running, and may still start.
+    current_job().cancelled. If it returns without checking, it succeeds. A prefetched job counts as
+    running, and may still start.
 
     An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
-    number, running = run(_cancel(url, queue, number, outbox=outbox))
-    text = "was asked to stop; a worker has it, so it may still run" if running else "cancelled"
-    _report(f"job {number} {text}", {"id": number, "running": running}, as_json=as_json)
+    _report(*run(_cancel(url, queue, number, outbox=outbox)), as_json=as_json)
 
 
 @click.command("run-now")
@@ -94,12 +94,12 @@ def run_now(
     ID is the job's number or a task's ref.id.
     """
     if number is not None:
-        number = run(_promote(url, name, number, outbox=outbox))
+        number, state = run(_promote(url, name, number, outbox=outbox)), "ready"
     elif outbox:
         raise click.UsageError("--outbox needs the ID of a message")
     else:
-        number = run(_extra_run(url, name))
-    _report(f"job {number} is ready", {"id": number}, as_json=as_json)
+        number, state = run(_extra_run(url, name))
+    _report(f"job {number} is {state}", {"id": number}, as_json=as_json)
 
 
 @click.command()
@@ -158,15 +158,27 @@ async def _set_paused(
 
 async def _cancel(
     url: str | None, name: str, given: int | str, *, outbox: bool
-) -> tuple[int, bool]:
+) -> tuple[str, dict[str, Any]]:
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
         name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
-        if not (result := await cancel_job(Records(store), await jobs.locate(number), number)):
+        source = await jobs.locate(number)
+        before = await source.get_job(number)
+        if not (result := await cancel_job(Records(store), source, number)):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no pending or running job {number}")
-    return number, result == "requested"
+        after = await source.get_job(number)
+    text, running = "cancelled", result == "requested"
+    worker = job.worker_id if running and (job := after or before) else None
+    if worker:
+        text = (
+            f"was asked to stop, but may still run and finish on worker {worker!r}; "
+            "if it hangs, restart that worker"
+        )
+    elif running:
+        text = "was asked to stop, but it or its children may still run"
+    return f"job {number} {text}", {"id": number, "running": running, "worker": worker}
 
 
 async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
@@ -186,10 +198,7 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
             raise Refused(f"job {number} cannot run now: it is waiting for {reason}")
         if not await fleet.run_now(source, number):
             job = await source.get_job(number)
-            standing = job.standing(await store.now()) if job else ""
-            label = standing if standing == "ready" else state_label(standing)
-            state = f"; it is {label}" if job else ""
-            state += f", waiting for {reason}" if job and reason else ""
+            state = f"; it is {await _state_of(store, job)}" if job else ""
             raise Refused(f"{name!r} has no delayed job {number}{state}")
         for other in jobs.pauses(source.name, await fleet.paused()):
             say(
@@ -198,7 +207,7 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
     return number
 
 
-async def _extra_run(url: str | None, name: str) -> int:
+async def _extra_run(url: str | None, name: str) -> tuple[int, str]:
     async with opened(url) as store:
         fleet, name = Fleet(store), await full_schedule_name(store, name)
         number = (
@@ -206,12 +215,22 @@ async def _extra_run(url: str | None, name: str) -> int:
             or await fleet.run_task_schedule(name)
             or await fleet.run_periodic(name)
         )
-    if number is None:
-        raise Refused(
-            f"there is no schedule or periodic task {name!r}; list them with alkstore schedules, "
-            "or add the ID of a delayed job"
-        )
-    return number
+        if number is None:
+            raise Refused(
+                f"there is no schedule or periodic task {name!r}; list them with alkstore "
+                "schedules, or add the ID of a delayed job"
+            )
+        # The job may be an earlier run that holds the unique key, or wait in its group.
+        for queue in await store.queues():
+            if job := await store.queue(queue).get_job(number):
+                return number, await _state_of(store, job)
+    return number, "ready"
+
+
+async def _state_of(store: Store, job: Job) -> str:
+    standing, (reason,) = job.standing(await store.now()), await explain(store, (job,))
+    label = standing if standing == "ready" else state_label(standing)
+    return f"{label}, waiting for {reason}" if reason else label
 
 
 async def _workers(url: str | None) -> tuple[list[WorkerInfo], int]:

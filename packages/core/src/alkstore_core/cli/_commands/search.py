@@ -23,9 +23,11 @@ from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.cli._target import mention_shards, ref_id
-from alkstore_core.cli._task_names import full_name
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
+from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._bulk import Action, Plan
+from alkstore_core.fleet._rerun import Reruns
+from alkstore_core.fleet._search import TIMEOUT_S, resolved
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -36,6 +38,7 @@ if TYPE_CHECKING:
 _PAGE: Final = 50
 _ACTIONS: Final[dict[Action, tuple[str, str, str]]] = {
     "cancel": ("Cancel {}?", "cancelled", "pending and running jobs"),
+    "run_now": ("Run {} now?", "made ready", "jobs that wait for a delay or a retry"),
     "redrive": ("Redrive {}?", "redriven", "dead jobs"),
     "rerun": ("Run {} again?", "enqueued again", "finished and dead jobs of tasks"),
     "delete": ("Permanently delete {}?", "deleted", "kept jobs; see also `alkstore dead purge`"),
@@ -83,6 +86,7 @@ def _ref(text: str) -> str:
 @click.option("--after", metavar="CURSOR", help="Continue after the previous page.")
 @click.option("--count", is_flag=True, help="Print the number of matches.")
 @click.option("--cancel", is_flag=True, help="Cancel the matches that are pending or running.")
+@click.option("--run-now", is_flag=True, help="End the delay or retry backoff of the matches.")
 @click.option("--redrive", is_flag=True, help="Redrive the matches that are dead.")
 @click.option("--rerun", is_flag=True, help="Run the finished and dead matches again, as new jobs.")
 @click.option("--delete", is_flag=True, help="Delete the matches that are kept finished jobs.")
@@ -113,16 +117,13 @@ def search(
         raise click.UsageError("a filter is empty; give it a value or leave it out")
     if len(actions) + count + (limit is not None or after is not None) > 1:
         raise click.UsageError(
-            "pass only one of --count, --cancel, --redrive, --rerun and --delete; they cover all "
-            "matches, so they take no --limit or --after"
+            "pass only one of --count, --cancel, --run-now, --redrive, --rerun and --delete; they "
+            "cover all matches, so they take no --limit or --after"
         )
 
     async def work(where: JobFilter) -> None:
         async with opened(url) as store:
-            if where.task is not None:
-                kept = await Records(store).reader().finished_tasks()
-                where = attrs.evolve(where, task=await full_name(store, where.task, kept))
-                await _mention_similar(store, where.task or "", kept)
+            where = await _with_full_names(store, where)
             mention_shards()
             fleet = Fleet(store)
             if actions:
@@ -136,7 +137,7 @@ def search(
     try:
         where = JobFilter.parse(**options)
         if actions and where.is_empty and not every:
-            raise click.UsageError(f"pass a filter, or --all to {actions[0]} every job")
+            raise click.UsageError("pass a filter, or --all to act on every job")
         run(work(where))
     except InvalidArgument as error:
         raise click.UsageError(str(error)) from None
@@ -153,25 +154,40 @@ def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
     enqueued and that job's ref is printed.
     """
 
-    async def work() -> str:
+    async def work() -> tuple[str, bool]:
         async with opened(url) as store:
-            new = await Fleet(store).rerun(ref)
-            if await Fleet(store).count_matching(ref=ref, action="redrive"):
+            new, is_new = await (await Reruns.read(Records(store))).one(stored_ref(ref))
+            if not is_new:
+                say(f"nothing was enqueued, because job {ref_id(new)} holds the same unique key")
+            elif await Fleet(store).count_matching(ref=ref, action="redrive"):
                 say(_STAYS_DEAD)
-            return ref_id(new)
+            return ref_id(new), is_new
 
     try:
-        new = run(work())
+        new, is_new = run(work())
     except InvalidArgument as error:
         raise Refused(str(error)) from None
     if as_json:
-        emit({"ref": ref_id(ref), "new_ref": new})
+        emit({"ref": ref_id(ref), "new_ref": new, "enqueued": is_new})
     else:
         click.echo(new)
 
 
-async def _mention_similar(store: Store, task: str, kept: Sequence[str]) -> None:
+async def _with_full_names(store: Store, given: JobFilter) -> JobFilter:
+    try:
+        where = await resolved(Records(store), given, TIMEOUT_S)
+    except InvalidArgument as error:
+        raise Refused(str(error)) from None
+    if where.task != given.task:
+        say(f"using task {where.task or where.queue!r}")
+    elif where.task:
+        await _mention_similar(store, where.task)
+    return where
+
+
+async def _mention_similar(store: Store, task: str) -> None:
     """Point out a misspelt task. One of Celery or `django.tasks` may be known only by its jobs."""
+    kept = await Records(store).reader().finished_tasks()
     known = {*await (await TaskNames.read(store)).all(), *kept}
     with contextlib.suppress(SearchTimeout):
         if task in known or await Fleet(store).search(task=task, limit=1):
@@ -195,6 +211,8 @@ async def _list(
         say(f"there may be more; go on with --after {jobs[-1].cursor}")
     elif not jobs:
         say("no job matches; finished jobs are found only while keep_finished keeps them")
+        if where.arguments:
+            say("an argument left at its default is not stored, so it does not match")
 
 
 def _print(jobs: Sequence[JobSummary], *, as_json: bool) -> None:
@@ -230,10 +248,15 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
     plan = await Plan.read(fleet, action, where)
     if action == "rerun" and plan.dead:
         say(f"this includes {some(plan.dead, 'dead job')}; {_STAYS_DEAD}")
+    if plan.dead_ends:
+        say(
+            f"expect {some(plan.dead_ends, 'workflow')} to die again, because a redrive does not "
+            "retry a failure that a workflow has acted on; --rerun starts over"
+        )
     if plan.count:
         ask(question.format(some(plan.count, "job")), yes=yes)
     else:
-        say(f"--{action} applies only to {scope}")
+        say(f"--{action.replace('_', '-')} applies only to {scope}")
     result = await plan.apply()
     if as_json:
         emit({"action": action, **attrs.asdict(result)})

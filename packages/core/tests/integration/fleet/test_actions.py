@@ -1,0 +1,155 @@
+"""An action checks a job's state as it changes it, and reports what has happened."""
+
+import contextlib
+
+import pytest
+
+from alkstore_core import EnqueueOpts
+from alkstore_core._state.status import cancelled_refs
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import BulkResult, Fleet, JobFilter
+from alkstore_core.fleet._bulk import Plan
+from alkstore_core.worker import App, Fail, current_job
+from alkstore_mem.testing import drain
+
+in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+
+
+@pytest.fixture
+def app(store):
+    """An App that keeps finished jobs."""
+    return App(store, grace=0, keep_finished="1d")
+
+
+@pytest.fixture
+def fleet(store):
+    """The store's Fleet."""
+    return Fleet(store)
+
+
+@pytest.fixture
+def pay(app):
+    """A task that does nothing."""
+
+    @app.task(name="pay")
+    async def pay() -> None:
+        pass
+
+    return pay
+
+
+@pytest.fixture
+def before_write(monkeypatch):
+    """Return a function that schedules a call for just before the next transaction."""
+    transaction = Records.transaction
+
+    def schedule(call):
+        @contextlib.asynccontextmanager
+        async def delayed(records):
+            monkeypatch.setattr(Records, "transaction", transaction)
+            await call()
+            async with transaction(records) as session:
+                yield session
+
+        monkeypatch.setattr(Records, "transaction", delayed)
+
+    return schedule
+
+
+@pytest.mark.parametrize("is_task", [True, False])
+async def test_cancelling_pending_jobs_spares_one_that_starts(
+    store, fleet, pay, before_write, is_task
+):
+    """Even a claim after the action's last read leaves the job untouched."""
+    queue = store.queue("pay")
+    await (pay.enqueue() if is_task else queue.enqueue(1))
+    before_write(lambda: queue.claim_one("w"))
+    assert await fleet.cancel_matching(state="pending") == BulkResult(0, 1)
+    assert await fleet.count_matching(state="running") == 1
+    assert not await cancelled_refs(Records(store))
+
+
+async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
+    """A job that was asked to stop names its worker, and an expired claim may still be in use."""
+    ref = await pay.enqueue()
+    await store.queue("plain").enqueue(1)
+    for name in ("pay", "plain"):
+        await store.queue(name).claim_one("w")
+    assert (await fleet.cancel_matching(task=pay)).running == 1
+    (found,) = await fleet.search(task=pay)
+    assert found.waiting_for == (await fleet.task_job(ref.id)).waiting_for
+    assert (found.state, found.waiting_for.kind) == ("running", "cancelling")
+    assert "worker 'w'" in found.waiting_for.text
+    plan = await Plan.read(fleet, "cancel", JobFilter(state="running"))
+    await clock.advance(3600)
+    assert await plan.apply() == BulkResult(0, 2)
+    assert (await fleet.cancel_matching(state="pending")).running == 2
+
+
+@in_memory
+async def test_a_workflow_with_a_running_child_may_still_run(app, store, fleet, pay, clock):
+    """The workflow itself is cancelled at once."""
+
+    @app.task(name="flow")
+    async def flow() -> None:
+        await current_job().call("pay", pay.using(delay=5).bind())
+
+    await flow.enqueue()
+    await drain(app)
+    await clock.advance(9)
+    assert await store.queue("pay").claim_one("w")
+    assert (await fleet.cancel_matching(task=flow)).running == 1
+
+
+async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_write):
+    """That holds if the job has ended again, and if the redrive follows the last read."""
+    await pay.enqueue()
+    await (await store.queue("pay").claim_one("w")).fail("first")
+    plan = await Plan.read(fleet, "rerun", JobFilter(text="first"))
+    await fleet.redrive_matching(all=True)
+    await (await store.queue("pay").claim_one("w")).fail("second")
+    assert await plan.apply() == BulkResult(0, 1)
+    before_write(lambda: fleet.redrive_matching(all=True))
+    assert await fleet.rerun_matching(all=True) == BulkResult(0, 1)
+    assert await fleet.count_matching() == 1
+
+
+async def test_run_now_takes_only_jobs_that_can_then_start(store, fleet, pay, clock):
+    """Ready jobs and those in a group's line are not counted, and an expired one is skipped."""
+    await pay.enqueue()
+    await pay.using(group="g").enqueue()
+    await pay.using(delay=99).enqueue()
+    await store.queue("plain").enqueue(1, EnqueueOpts(delay=99))
+    await store.queue("plain").enqueue(2, EnqueueOpts(delay=99, expires=5))
+    plan = await Plan.read(fleet, "run_now", JobFilter())
+    await clock.advance(9)
+    assert await plan.apply() == BulkResult(2, 1)
+    assert [(await fleet.stats(name)).ready for name in ("pay", "plain")] == [2, 1]
+    assert await fleet.run_now_matching(all=True) == BulkResult(0, 0)
+
+
+@in_memory
+@pytest.mark.parametrize("cleans_up", [True, False])
+async def test_a_wrapped_failure_can_be_a_dead_end(app, fleet, cleans_up):
+    """A bulk redrive predicts which workflows will only die again."""
+    errors = [Fail("declined")]
+
+    async def charge() -> None:
+        if errors:
+            raise errors.pop()
+
+    @app.task(name="flow")
+    async def flow() -> None:
+        try:
+            await current_job().step("charge", charge)
+        except Exception as error:
+            if cleans_up:
+                await current_job().step("clean", int)
+            raise Fail("no order") from error
+
+    await flow.enqueue()
+    await drain(app, collect_errors=True)
+    plan = await Plan.read(fleet, "redrive", JobFilter())
+    await plan.apply()
+    await drain(app, collect_errors=True)
+    assert plan.dead_ends == await fleet.count_matching(state="failed") == cleans_up
