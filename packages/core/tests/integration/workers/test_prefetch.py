@@ -291,6 +291,32 @@ async def test_memory_bound(store, monkeypatch):
 
 
 @in_memory
+async def test_shard_prefetches_beside_jobs_that_need_a_slot(store, monkeypatch):
+    """The pool grants it slots to keep for them, even when it holds no job."""
+    add, with_slots = held.HeldJobs.add, []
+
+    def spy(self, runs, misses):
+        with_slots.extend(misses)
+        add(self, runs, misses)
+
+    async def all_started():
+        return len(shop.started) == 400
+
+    monkeypatch.setattr(held.HeldJobs, "add", spy)
+    async with MemStore() as other:
+        shop = Shop(store, shards={"other": other}, concurrency=10)
+        shop.gate.set()
+        await shop.app.enqueue_many(
+            shop.task.using(shard="other", max_attempts=3 if n % 12 else 1).bind(n)
+            for n in range(JOBS, 400)
+        )
+        async with shop.blocked():
+            await until(all_started)
+    assert sorted(shop.started) == [(n, 1) for n in range(400)]
+    assert any(run.job.max_attempts == 1 for run in with_slots)
+
+
+@in_memory
 async def test_shards_share_the_slots(store):
     """Each shard prefetches, and together they run no more jobs than the worker has slots."""
     async with MemStore() as other:

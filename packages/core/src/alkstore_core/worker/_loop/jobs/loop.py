@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextvars
 import logging
+import math
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._attempts.decision import Cause
@@ -222,7 +223,7 @@ class Loop(Runner):
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
         self._seat = self._slots.seat = self._dispatcher.seat = seat
         self._prefetch.shards = [each.member.intake.held for each in seat.pool.seats]
-        self._prefetch.most_slots = 0
+        self._prefetch.most_slots = math.ceil(self._prefetch.most_slots / len(seat.pool.seats))
 
     async def report_deaths(self) -> int:
         """Log each unreported dead job and enqueue its `on_dead` task. Return the job count.

@@ -87,7 +87,10 @@ class _Part:
 
     @property
     def used(self) -> int:
-        return 0 if self.seat.is_stalled and self is self.seat.slots else self.holder.used
+        seat, used = self.seat, self.holder.used
+        if self is not seat.slots:
+            return used
+        return 0 if seat.is_stalled else used - seat.is_overdue * seat.member.slots.reserved
 
     @property
     def taken(self) -> int:
@@ -306,10 +309,11 @@ def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
     claiming = [seat for seat in seats if seat.member.wants_jobs()]
 
     def prefetches(member: Member) -> bool:
-        held, is_on = member.intake.held, member.intake.prefetch.is_on
+        held, prefetch = member.intake.held, member.intake.prefetch
+        will_claim = prefetch.is_on and member.intake.has_backlog()
         # Keep slots for jobs that are on their way. A slow job could take one for a long time.
-        expects = claiming and (held.returning or (is_on and member.intake.has_backlog()))
-        return bool(held or expects)
+        expects = claiming and (held.returning or will_claim)
+        return bool(held or expects or (will_claim and prefetch.slots_to_keep))
 
     return [seat for seat in seats if seat in claiming or prefetches(seat.member)]
 
