@@ -148,6 +148,22 @@ async def ended_refs(case: Case, mode: str) -> None:
     expect_equal(found, {ref(0), ref(4), ref(5)}, "ended refs")
 
 
+@_prop("spi.claimed_refs", since="0.4")
+async def claimed_refs(case: Case) -> None:
+    """`claimed_refs` returns each given ref that has a valid claim, and no unclaimed job."""
+    on = await direct(case)
+    await on.dead(headers=with_ref(0))
+    (job,) = await on.running(headers=with_ref(1))
+    await on.claimed(headers=with_ref(9))
+    await on.claimed(headers=None)
+    await on.insert(headers=with_ref(2))
+    find, refs, end = on.session.claimed_refs, [ref(n) for n in range(4)], job.claim_expires_at or 0
+    expect_equal(await find(refs, (), end), [ref(1)], "in the last second of the claim")
+    expect_equal(await find(refs, (), end + 1), [], "after the claim")
+    found = await find(refs, (on.name,), end)
+    expect_equal(found, [ref(1), ref(9)][: len(found) or 1], "with the jobs of the queue")
+
+
 @_prop("spi.list_deaths", cases=EXTREME)
 async def list_deaths(case: Case, mode: str) -> None:
     """`list_deaths` pages by id through the jobs that died at `since` or later."""

@@ -46,6 +46,10 @@ PLANS = {
         {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")},
     ),
     "ended refs": (job_control.ENDED_REFS, {step for step in BY_REF if "dead" not in step}),
+    "claimed refs": (
+        job_control.CLAIMED_REFS,
+        {BY_ID, f"{PROCESSING} (queue=? AND claim_expires_at>?)", max(BY_REF)},
+    ),
     "locate waits": (waits.LOCATE_WAITS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
     "locate delayed": (waits.LOCATE_DELAYED, {BY_ID, f"{DELAYED} (queue=? AND run_at>?)"}),
     "end waits": (waits.END_WAITS, {BY_ID}),

@@ -114,6 +114,7 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         job_control.find_jobs,
         job_control.locate_jobs,
         job_control.ended_refs,
+        job_control.claimed_refs,
         record_previews.get_previews,
         record_previews.scan_previews,
         record_pruning.find_expired,

@@ -23,6 +23,15 @@ WHERE (SELECT count(*) AS count_1
 FROM alkstore.__alkstore_jobs
 WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = ((refs.value #>> '{}') || '')) AND coalesce(alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)), true)) = 0;
 
+-- CLAIMED_REFS
+SELECT alkstore.__alkstore_jobs.id, CASE WHEN (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"') THEN substr(alkstore.__alkstore_jobs.headers, 18, 32) END AS ref
+FROM alkstore.__alkstore_jobs
+WHERE (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"' AND substr(alkstore.__alkstore_jobs.headers, 18, 32) = ANY (ARRAY(SELECT (refs.value #>> '{}') AS value_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS refs))) AND (alkstore.__alkstore_jobs.state || '') = 'processing' AND alkstore.__alkstore_jobs.claim_expires_at >= $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id, CASE WHEN (substr(alkstore.__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"') THEN substr(alkstore.__alkstore_jobs.headers, 18, 32) END AS ref
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = ANY (ARRAY(SELECT (queues.value #>> '{}') AS value_2
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS queues)) AND alkstore.__alkstore_jobs.claim_expires_at >= $2::BIGINT;
+
 -- SNOOZE
 UPDATE alkstore.__alkstore_jobs SET state='delayed', run_at=CASE WHEN ($1::BIGINT > 9223372036854775807 - (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) THEN 9223372036854775807 ELSE (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) + $1::BIGINT END, attempts=(alkstore.__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE alkstore.__alkstore_jobs.id IN (SELECT (claims.value ->> 0)::bigint AS json_extract_1
 FROM (SELECT each.value, each.key FROM json_array_elements(CAST($3::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS claims) AND (alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.attempts) IN (SELECT (claims.value ->> 0)::bigint AS json_extract_1, (claims.value ->> 1)::bigint AS json_extract_2

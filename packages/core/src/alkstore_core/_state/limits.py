@@ -2,7 +2,8 @@
 
 One record holds the times of recent job starts and the refs of the jobs that were allowed to start.
 Such a job counts against the concurrency limit only while it is claimed, so a finished job or a
-killed worker frees its slot without a write.
+killed worker frees its slot without a write. When workers compete for the record, only one write
+succeeds, so each also admits the jobs that the others have claimed.
 
 A worker reserves job starts in the record before it starts the jobs. Afterwards it *confirms* the
 reservation, by replacing it with the real number and time of the starts. While usage is far below
@@ -14,7 +15,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import logging
 import math
 import re
@@ -22,21 +22,25 @@ import sys
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from alkstore_core._process.timers import Alarm, Retrier
-from alkstore_core._store.records import new_id, record, ref_of, segment
+from alkstore_core._state.limit_usage import (
+    UNCONFIRMED_S,
+    Starts,
+    Usage,
+    current_usage,
+    stored_usage,
+)
+from alkstore_core._store.records import new_id, record, segment
 from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+    from collections.abc import Callable, Collection, Iterable, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
 
 RECHECK_S: Final = 0.5
 """Seconds between checks for capacity that another worker has freed, while a limit is reached."""
-
-UNCONFIRMED_S: Final = 5
-"""Reserved job starts are dated this many seconds ahead, in case a slow commit delays them."""
 
 SPARE_S: Final = 2.0
 """The most seconds for which a worker keeps spare reservations of job starts."""
@@ -97,7 +101,7 @@ def task_key(task: str) -> str:
 
 def next_start(stored: StoredRecord | None, rate: Rate) -> int | None:
     """Return when a limit's record allows another job to start, or `None` if it does so now."""
-    starts = [_Starts(*entry) for entry in json.loads(stored.value)["starts"]] if stored else []
+    starts = stored_usage(stored).starts
     recent = [each for each in starts if stored and each.time + rate.period > stored.read_at]
     is_reached = sum(each.jobs for each in recent) >= rate.starts
     return math.ceil(min(recent).time + rate.period) if is_reached else None
@@ -113,32 +117,6 @@ def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:
             f"invalid {option} {quoted(text)}; write it like '5/s', '100/10m' or '1000/h'"
         )
     return Rate(int(match[1]), int(match[2] or 1) * _UNITS[match[3][0]])
-
-
-class _Starts(NamedTuple):
-    time: float
-    jobs: int
-    unconfirmed: str = ""
-
-    def is_after(self, now: float) -> bool:
-        """Return whether these starts were dated by a clock that has since been set back."""
-        return self.time > now + UNCONFIRMED_S
-
-    def dated(self, now: float, counts: Mapping[str, int]) -> _Starts:
-        """Confirm this reservation if it is in `counts`, and correct a time that is too late."""
-        if self.unconfirmed in counts:
-            return _Starts(now, counts[self.unconfirmed])
-        if self.is_after(now):
-            return self._replace(time=now + UNCONFIRMED_S if self.unconfirmed else now)
-        return self
-
-
-class _State(NamedTuple):
-    """A limit's record as this worker last read or wrote it. `running` may include ended jobs."""
-
-    version: str | None
-    starts: list[_Starts]
-    running: set[str]
 
 
 class Limiter:
@@ -158,7 +136,7 @@ class Limiter:
         self._records = records
         self._limits = limits
         self._allow = allow
-        self._state = _State(None, [], set())
+        self._state = Usage(None, [], set())
         self._used: dict[str, int] = {}
         """For each of this worker's reservations of job starts, how many jobs have used it.
 
@@ -166,26 +144,31 @@ class Limiter:
         """
         self._unstarted: dict[str, str] = {}
         """The reservation of each admitted job that has neither started nor gone back, by ref."""
+        self._is_contended = False
+        """Whether other workers were admitting jobs at the same time as this one last did."""
         self._spare = 0
         self._spare_until = 0.0
         self._changed = Alarm(records.store)
         self._lock = asyncio.Lock()
         self._publish()
 
-    async def admit(self, refs: Sequence[str], held: int = 0) -> int:
+    async def admit(self, refs: Sequence[str], held: int = 0, queues: Collection[str] = ()) -> int:
         """Admit jobs from the start of `refs` until a limit is reached, and return how many.
 
         The last `held` jobs have no slot yet. They must leave half of each limit to other workers.
+        `queues` are the task's queues in which other workers may have jobs to admit.
         """
         if self._limits.global_concurrency is None and self._has_spare(len(refs)):
             return self._use(refs)
         async with self._lock:
+            count, cached = None, self._state
             # Without a cached version of the record, read it instead of trying to insert it. On
             # Postgres, inserting a record that already exists is slow, because it reads all the
             # row's unvacuumed versions.
-            count = await self._try(refs, held, fresh=self._state.version is None)
-            while count is None:
-                count = await self._try(refs, held, fresh=True)
+            if cached.version and len(cached.running) <= UNCHECKED_REFS and not self._is_contended:
+                count = await self._try(refs, held, cached, fresh=False)
+            if count is None:
+                count = await self._reload_and_admit(refs, held, queues)
             return self._use(refs[:count])
 
     def started(self, ref: str, *, really: bool) -> None:
@@ -234,7 +217,7 @@ class Limiter:
         found = {}
         for rate in rates:
             limiter, mark = cls(records, rate), records.store.mark()
-            known = await limiter._decoded(stored.get(rate.key)), mark + ahead
+            known = stored_usage(stored.get(rate.key)), mark + ahead
             until, soon = await limiter._refresh(known)
             if until is not None and soon is not None:
                 until = min(until, mark + soon)
@@ -279,14 +262,14 @@ class Limiter:
         return max(min(starts + self._spare, self._free_shares(self._state.running)), 0)
 
     def _free_ahead(self) -> int:
-        _, starts, running = self._state
+        _, starts, running, _ = self._state
         rate, limit = self._limits.rate, self._limits.global_concurrency
         return min(
             self._free_starts(starts) - _half(rate.starts if rate else 0),
             self._free_shares(running) - _half(limit or 0),
         )
 
-    def _free_starts(self, starts: list[_Starts]) -> int:
+    def _free_starts(self, starts: list[Starts]) -> int:
         rate = self._limits.rate
         return sys.maxsize if rate is None else rate.starts - sum(entry.jobs for entry in starts)
 
@@ -294,17 +277,41 @@ class Limiter:
         limit = self._limits.global_concurrency
         return sys.maxsize if limit is None else limit - len(running)
 
-    async def _try(self, refs: Sequence[str], held: int, *, fresh: bool) -> int | None:
+    async def _reload_and_admit(
+        self, refs: Sequence[str], held: int, queues: Collection[str]
+    ) -> int:
+        """Reload the record until a write, by this worker or another, has admitted `refs`."""
+        records, limits, known = self._records, self._limits, self._state.version
+        first = stored = await records.get(limits.key)
+        while True:
+            wanted = queues if self._is_contended else ()
+            usage = await current_usage(records, stored, wanted)
+            if (count := await self._try(refs, held, usage, fresh=True)) is not None:
+                self._is_contended &= usage.version != known or not {*usage.unlisted} <= {*refs}
+                return count
+            self._is_contended = limits.global_concurrency is not None
+            usage = stored_usage(stored := await records.get(limits.key))
+            # Trust only a version that was written after these jobs were claimed. An older one may
+            # list a job from its last attempt, which another worker is just removing.
+            is_newer = first is None or usage.version != first.version
+            has_room = len(usage.running) <= (limits.global_concurrency or 0) // (2 if held else 1)
+            has_starts = limits.rate is None or self._has_spare(len(refs))
+            if is_newer and has_room and has_starts and usage.running.issuperset(refs):
+                self._state = usage
+                return len(refs)
+
+    async def _try(
+        self, refs: Sequence[str], held: int, usage: Usage, *, fresh: bool
+    ) -> int | None:
         """Admit as many of `refs` as the limits allow, with one write, and return how many.
 
-        Return `None` if the cached record may be out of date. The caller must then try again with
-        `fresh=True`, which reloads the record.
+        Return `None` if `usage` is out of date, or may be because it is not `fresh`.
         """
 
         def within(free: int, limit: int) -> int:
             return min(len(refs), max(min(len(refs) - held, free), free - _half(limit)))
 
-        version, starts, running = await self._read() if fresh else self._state
+        version, starts, running, unlisted = usage
         # Some of `refs` may already be in `running`. Leave them there even if they are not admitted
         # now: this worker may have been paused until its claims expired, and another worker may be
         # running those jobs.
@@ -315,16 +322,17 @@ class Limiter:
             now, starts = await self._confirmed(starts)
             free = self._free_starts(starts)
             count = min(count, within(free, self._limits.rate.starts))
-            reserved = _Starts(
-                now + UNCONFIRMED_S, min(count + free // SPARE_SHARE, free), new_id()
-            )
-        if not fresh and (count < len(refs) or len(running) > UNCHECKED_REFS):
+            reserved = Starts(now + UNCONFIRMED_S, min(count + free // SPARE_SHARE, free), new_id())
+        if not fresh and count < len(refs):
             return None
         if count <= 0:
-            self._state = _State(version, starts, running)
+            self._state = Usage(version, starts, running)
             return 0
-        if self._limits.global_concurrency is not None:
-            running = running.union(refs[:count])
+        if (limit := self._limits.global_concurrency) is not None:
+            running, own = running.union(refs[:count]), set(refs)
+            # Other workers' jobs may have no slot yet, so they never get the last quarter.
+            others = [ref for ref in unlisted if ref not in own]
+            running.update(others[: max(limit * 3 // 4 - len(running), 0)])
         if not await self._save(version, [*starts, reserved] if reserved else starts, running):
             return None
         if reserved is not None:
@@ -333,7 +341,7 @@ class Limiter:
         return count
 
     async def _refresh(
-        self, known: tuple[_State, float] | None = None
+        self, known: tuple[Usage, float] | None = None
     ) -> tuple[float | None, float | None]:
         """Reload the limit's record, replacing this worker's reservations with actual starts.
 
@@ -344,16 +352,16 @@ class Limiter:
         rate = self._limits.rate
         async with self._lock:
             while True:
-                (version, starts, running), now = known or (await self._read(), None)
+                (version, starts, running, _), now = known or (await self._read(), None)
                 known = None
                 if rate is None:
-                    self._state = _State(version, starts, running)
+                    self._state = Usage(version, starts, running)
                     return None, RECHECK_S
                 mark = self._records.store.mark()
                 stored = starts
                 now, starts = await self._confirmed(stored, now)
                 if not self._final_counts() and not any(entry.is_after(now) for entry in stored):
-                    self._state = _State(version, starts, running)
+                    self._state = Usage(version, starts, running)
                     break
                 if await self._save(version, starts, running):
                     break
@@ -362,23 +370,12 @@ class Limiter:
         wait = min(min(starts).time - now, 0) + self._window()
         return mark + wait, RECHECK_S if any(entry.time > now for entry in starts) else None
 
-    async def _read(self) -> _State:
-        return await self._decoded(await self._records.get(self._limits.key))
-
-    async def _decoded(self, stored: StoredRecord | None) -> _State:
-        if stored is None:
-            return _State(None, [], set())
-        value = json.loads(stored.value)
-        running = value.get("running", [])
-        if running:
-            jobs = await self._records.reader().locate_jobs(running)
-            running = [ref_of(job) for job in jobs if job.standing(stored.read_at) == "processing"]
-        starts = [_Starts(*entry) for entry in value.get("starts", ())]
-        return _State(stored.version, starts, set(running))
+    async def _read(self) -> Usage:
+        return await current_usage(self._records, await self._records.get(self._limits.key))
 
     async def _confirmed(
-        self, starts: list[_Starts], now: float | None = None
-    ) -> tuple[float, list[_Starts]]:
+        self, starts: list[Starts], now: float | None = None
+    ) -> tuple[float, list[Starts]]:
         """Replace this worker's reservations in `starts` with its actual starts.
 
         Return the store's time, and the starts that are still within the rate limit's period.
@@ -386,7 +383,7 @@ class Limiter:
         # Take the counts before reading the time, so that no start is dated too early.
         self._spare, counts = 0, self._final_counts()
         now, window = now or await self._records.runtime.engine.precise_now(), self._window()
-        groups: dict[object, _Starts] = {}
+        groups: dict[object, Starts] = {}
         for entry in sorted(each.dated(now, counts) for each in starts):
             if entry.jobs and entry.time + window > now:
                 group = entry.unconfirmed or entry.time * BUCKETS // window
@@ -398,7 +395,7 @@ class Limiter:
         period = self._limits.rate.period if self._limits.rate else 0
         return period + (0 if self._records.runtime.engine.clock else MARGIN_S)
 
-    async def _save(self, version: str | None, starts: list[_Starts], running: set[str]) -> bool:
+    async def _save(self, version: str | None, starts: list[Starts], running: set[str]) -> bool:
         ttl = int(self._window()) + 2 * UNCONFIRMED_S if self._limits.expires else None
         write = record(self._limits.key, {"starts": starts, "running": list(running)}, ttl)
         session = await self._records.writer()
@@ -407,7 +404,7 @@ class Limiter:
         else:
             saved = await session.swap_record(write, version)
         if saved:
-            self._state = _State(write.version, starts, running)
+            self._state = Usage(write.version, starts, running)
         if saved and not self._spare:
             left = {*self._unstarted.values(), *(entry.unconfirmed for entry in starts)}
             self._used = {each: count for each, count in self._used.items() if each in left}

@@ -19,6 +19,7 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
             "swap_records",
             "scan_prefixes",
             "ended_refs",
+            "claimed_refs",
             "add_or_lock_records",
             "locate_latest_many",
         ),

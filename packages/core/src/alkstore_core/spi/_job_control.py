@@ -8,13 +8,12 @@ from typing import TYPE_CHECKING, NamedTuple
 from alkstore_core.errors import NotSupported
 from alkstore_core.headers import REF_HEADER
 from alkstore_core.spi._signals import Topic
+from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.values import (
-        Job,
-    )
+    from alkstore_core.values import Job
 
 
 class Claim(NamedTuple):
@@ -32,6 +31,12 @@ class JobControlSession:
     A job's *ref* is its `alkstore-ref` header. It has 32 hexadecimal digits and comes first in the
     encoded headers, so an engine can index it.
     """
+
+    if TYPE_CHECKING:
+
+        async def list_jobs(
+            self, queue: str, state: JobState | None, limit: int, after_id: int
+        ) -> list[Job]: ...
 
     async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
         """Return the live and dead jobs with these refs from one snapshot, in any order.
@@ -52,6 +57,19 @@ class JobControlSession:
         jobs = await self.locate_jobs(refs)
         live = (job for job in jobs if job.died_at is None and job.expires_at is None)
         return set(refs).difference(job.headers[REF_HEADER] for job in live if job.headers)
+
+    async def claimed_refs(self, refs: Sequence[str], queues: Sequence[str], at: int) -> list[str]:
+        """Return the refs of the jobs whose claim is valid at the time `at`, ordered by job id.
+
+        Consider all jobs that have one of `refs`, and as many jobs of `queues` as is cheap.
+        """
+        jobs = {job.id: job for job in await self.locate_jobs(refs)} if refs else {}
+        for queue in queues:
+            jobs |= {
+                job.id: job for job in await self.list_jobs(queue, JobState.PROCESSING, 500, 0)
+            }
+        claimed = (job for _, job in sorted(jobs.items()) if job.standing(at) == "processing")
+        return [ref for job in claimed if (ref := (job.headers or {}).get(REF_HEADER))]
 
     async def locate_latest(self, ref: str) -> Job | None:
         """Like `locate_jobs` for one job, but never return a state that is out of date.

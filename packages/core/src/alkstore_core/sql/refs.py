@@ -39,7 +39,8 @@ def ref_in(table: FromClause) -> ColumnElement[str]:
     return _part(table, len(_START) + 1, 32)
 
 
-def _starts_with_ref(table: Table) -> ColumnElement[bool]:
+def starts_with_ref(table: Table) -> ColumnElement[bool]:
+    """Return the condition that a job has a ref."""
     return _part(table, 1, len(_START)) == _literal(_START)
 
 
@@ -55,7 +56,7 @@ def add_ref_index(table: Table, **options: Any) -> None:
     Index(
         f"{table.name}_ref",
         by_dialect(ref_in(table), sqlite=table.c.headers),
-        postgresql_where=_starts_with_ref(table),
+        postgresql_where=starts_with_ref(table),
         sqlite_where=_in_ref_range(table),
         **options,
     )
@@ -65,7 +66,7 @@ def has_ref(table: Table, ref: ColumnElement[str]) -> ColumnElement[bool]:
     """Return the condition that a job has this ref."""
     start, headers = _literal(_START).concat(ref), table.c.headers
     return by_dialect(
-        and_(_starts_with_ref(table), ref_in(table) == unindexed(ref)),
+        and_(starts_with_ref(table), ref_in(table) == unindexed(ref)),
         sqlite=and_(
             _in_ref_range(table),
             headers > start.concat(_literal('"')),
@@ -80,6 +81,6 @@ def has_any_ref(table: Table, refs: Elements) -> ColumnElement[bool]:
     # scan the whole index.
     ids = select(table.c.id).select_from(refs.table.outerjoin(table, has_ref(table, refs.text)))
     return by_dialect(
-        and_(_starts_with_ref(table), in_rows(ref_in(table), select(refs.text))),
+        and_(starts_with_ref(table), in_rows(ref_in(table), select(refs.text))),
         sqlite=table.c.id.in_(ids.correlate(None)),
     )

@@ -237,6 +237,9 @@ class SqlSession(SqlFinishedSession, Session):
     async def locate_latest_many(self, refs: Sequence[str]) -> list[Job]:
         return await self.locate_jobs(refs)
 
+    async def claimed_refs(self, refs: Sequence[str], queues: Sequence[str], at: int) -> list[str]:
+        return await self._reads.run(Mode.READ, job_control.claimed_refs, refs, queues, at)
+
     async def ended_refs(self, refs: Sequence[str]) -> set[str]:
         return await self._reads.run(Mode.READ, job_control.ended_refs, refs)
 

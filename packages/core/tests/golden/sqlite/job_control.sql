@@ -23,6 +23,15 @@ WHERE (SELECT count(*) AS count_1
 FROM __alkstore_jobs
 WHERE (+__alkstore_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_jobs.headers < '{"alkstore-ref":#' AND __alkstore_jobs.headers > ('{"alkstore-ref":"' || refs.value || '"') AND __alkstore_jobs.headers < ('{"alkstore-ref":"' || refs.value || '#')) AND coalesce(__alkstore_jobs.expires_at > :now, 1) = 1) = 0;
 
+-- CLAIMED_REFS
+SELECT __alkstore_jobs.id, CASE WHEN (substr(__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"') THEN substr(__alkstore_jobs.headers, 18, 32) END AS ref
+FROM __alkstore_jobs
+WHERE (__alkstore_jobs.id IN (SELECT __alkstore_jobs.id
+FROM json_each(:refs) AS refs LEFT OUTER JOIN __alkstore_jobs ON (+__alkstore_jobs.headers > '{"alkstore-ref":"' AND +__alkstore_jobs.headers < '{"alkstore-ref":#' AND __alkstore_jobs.headers > ('{"alkstore-ref":"' || refs.value || '"') AND __alkstore_jobs.headers < ('{"alkstore-ref":"' || refs.value || '#')))) AND +__alkstore_jobs.state = 'processing' AND __alkstore_jobs.claim_expires_at >= :at UNION ALL SELECT __alkstore_jobs.id, CASE WHEN (substr(__alkstore_jobs.headers, 1, 17) = '{"alkstore-ref":"') THEN substr(__alkstore_jobs.headers, 18, 32) END AS ref
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue IN (SELECT queues.value AS value_1
+FROM json_each(:queues) AS queues) AND __alkstore_jobs.claim_expires_at >= :at;
+
 -- SNOOZE
 UPDATE __alkstore_jobs SET state='delayed', run_at=CASE WHEN (:delay > 9223372036854775807 - :now) THEN 9223372036854775807 ELSE :now + :delay END, attempts=(__alkstore_jobs.attempts - 1), worker_id=NULL, claimed_at=NULL, claim_expires_at=NULL WHERE __alkstore_jobs.id IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1
 FROM json_each(:claims) AS claims) AND (__alkstore_jobs.id, __alkstore_jobs.attempts) IN (SELECT json_extract(claims.value, '$[0]') AS json_extract_1, json_extract(claims.value, '$[1]') AS json_extract_2

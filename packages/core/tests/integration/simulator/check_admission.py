@@ -65,8 +65,7 @@ def _counted_starts(history, task, writes, period):
     for at, _, value in writes:
         since = at - period - CONFIRM_S - history.margin
         counted = sum(jobs for _, jobs, reservation in value["starts"] if not reservation)
-        # Limitation: the function of a retry can begin a round trip after its start is dated.
-        until = at + 0.011 + 2 * history.scenario.get("latency", 0)
+        until = at + 0.011
         started = sum(since < each.started < until for each in claims)
         if counted > started and history.is_calm(since - CONFIRM_S, until):
             yield "rate share", f"{task} counts {counted} of {started} starts at {at - 1000:.3f} s"

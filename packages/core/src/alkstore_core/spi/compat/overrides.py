@@ -23,6 +23,7 @@ _BUILT_ON: Final = {
     "scan_prefixes": ("scan_records",),
     "sweep_unclaimed": ("sweep",),
     "ended_refs": ("find_jobs", "locate_jobs"),
+    "claimed_refs": ("find_jobs", "locate_jobs"),
     "locate_jobs": ("find_jobs",),
     "search_jobs": ("list_jobs", "list_dead"),
     "list_deaths": ("list_dead",),

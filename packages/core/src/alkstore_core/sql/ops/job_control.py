@@ -20,9 +20,9 @@ from alkstore_core.sql.expressions import (
     without_payload,
 )
 from alkstore_core.sql.ops.queues import given_back
-from alkstore_core.sql.refs import has_any_ref, has_ref
+from alkstore_core.sql.refs import has_any_ref, has_ref, ref_in, starts_with_ref
 from alkstore_core.sql.rows import job_from_row
-from alkstore_core.sql.tables import DELAYED, READY, dead_jobs, jobs
+from alkstore_core.sql.tables import DELAYED, PROCESSING, READY, dead_jobs, jobs
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -46,6 +46,19 @@ LOCATE_JOBS = union_all(
 _unexpired = func.coalesce(jobs.c.expires_at > NOW, true())
 _live = select(func.count()).where(has_ref(jobs, _refs.text), _unexpired).select_from(jobs)
 ENDED_REFS = select(_refs.text).where(_live.correlate(_refs.table).scalar_subquery() == ZERO)
+_with_ref = select(jobs.c.id, case((starts_with_ref(jobs), ref_in(jobs))).label("ref"))
+CLAIMED_REFS = union_all(
+    _with_ref.where(
+        has_any_ref(jobs, _refs),
+        unindexed(jobs.c.state) == PROCESSING,
+        jobs.c.claim_expires_at >= argument("at"),
+    ),
+    _with_ref.where(
+        jobs.c.state == PROCESSING,
+        in_rows(jobs.c.queue, select(Elements("queues").text)),
+        jobs.c.claim_expires_at >= argument("at"),
+    ),
+)
 SNOOZE = (
     update(jobs)
     .where(under_claims(), unlapsed)
@@ -84,6 +97,12 @@ def locate_jobs(refs: Sequence[str]) -> Op[list[Job]]:
 def ended_refs(refs: Sequence[str]) -> Op[set[str]]:
     """Return the refs that have no live, unexpired job."""
     return {ref for (ref,) in (yield ENDED_REFS, {"refs": as_json(refs)}).rows}
+
+
+def claimed_refs(refs: Sequence[str], queues: Sequence[str], at: int) -> Op[list[str]]:
+    """Return the refs of the claimed jobs that have these refs or queues, ordered by job id."""
+    found = yield CLAIMED_REFS, {"refs": as_json(refs), "queues": as_json(queues), "at": at}
+    return [ref for _, ref in sorted({(id_, ref) for id_, ref in found.rows if ref})]
 
 
 def snooze(queue: str, claims: Sequence[Claim], delay: int) -> Op[int]:

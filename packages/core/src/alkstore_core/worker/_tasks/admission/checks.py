@@ -96,6 +96,7 @@ class TaskAdmission(Admission):
         self._gate_changed = asyncio.Event()
         self._series: deque[str] = deque(maxlen=SERIES)
         """The groups and locks of the latest jobs that had one."""
+        self._starting: set[Run] = set()
         self._parking: dict[Run, str] = {}
         """For each job that is being delayed for a busy unique key, the digest of that key."""
 
@@ -107,7 +108,7 @@ class TaskAdmission(Admission):
                 self._wake()
             executor.allowed, executor.allowed_ahead = count, ahead
 
-        task = executor.task
+        task, executor.on_retry_start = executor.task, self._retry_started
         if task.rate or task.global_concurrency:
             limits = Limits(task.name, task_key(task.name), task.rate, task.global_concurrency)
             self.limiters[executor] = Limiter(self._records, limits, allow)
@@ -177,10 +178,23 @@ class TaskAdmission(Admission):
     def started(self, runs: Iterable[Run]) -> None:
         """Count the jobs that really started against their task and group rate limits."""
         for run in runs if self.limiters or self._group_rates.reserved else ():
-            if limiter := self.limiters.get(run.route.executor):
-                limiter.started(run.ref, really=run.task is not None)
-            if self._group_rates.started(run):
-                self.watcher.ring()
+            if run.task is None or run.job.attempts == 1:
+                self._count_start(run, really=run.task is not None)
+            else:
+                # A retry may read its records first, so its executor reports the real start.
+                self._starting.add(run)
+                run.task.add_done_callback(partial(self._retry_started, run))
+
+    def _retry_started(self, run: Run, _: object = None) -> None:
+        if run in self._starting:
+            self._starting.remove(run)
+            self._count_start(run, really=True)
+
+    def _count_start(self, run: Run, *, really: bool) -> None:
+        if limiter := self.limiters.get(run.route.executor):
+            limiter.started(run.ref, really=really)
+        if self._group_rates.started(run, really=really):
+            self.watcher.ring()
 
     def committed(self, batch: Committed) -> None:
         """Free the locks and concurrency slots of ended jobs, and resume the jobs that wait."""
@@ -290,7 +304,11 @@ class TaskAdmission(Admission):
         for run in sorted(runs, key=held.__contains__):
             limited.setdefault(self.limiters[run.route.executor], []).append(run)
         counts = await run_all(
-            limiter.admit([run.ref for run in some], sum(run in held for run in some))
+            limiter.admit(
+                [run.ref for run in some],
+                sum(run in held for run in some),
+                {run.route.queue for run in some},
+            )
             for limiter, some in limited.items()
         )
         admitted = zip(limited.values(), counts, strict=True)

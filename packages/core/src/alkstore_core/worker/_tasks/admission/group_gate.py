@@ -73,10 +73,10 @@ class GroupRates:
             await run_all(reserve(limits, some) for limits, some in limited.items())
         return parked
 
-    def started(self, run: Run) -> bool:
+    def started(self, run: Run, *, really: bool) -> bool:
         """Note whether a job has really started. Return whether `confirm` must save that."""
         if limiter := self.reserved.pop(run, None):
-            limiter.started(run.ref, really=run.task is not None)
+            limiter.started(run.ref, really=really)
             self._unconfirmed[limiter] = layout.group_of(run.job.headers) or ""
         return limiter is not None
 
