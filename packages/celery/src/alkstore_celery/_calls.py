@@ -8,8 +8,10 @@ import contextlib
 import hashlib
 import json
 import re
+import uuid
 from typing import TYPE_CHECKING, Any, Final
 
+from celery import current_task, signals
 from celery.utils.saferepr import saferepr
 from kombu.compression import decompress
 from kombu.utils import json as kombu_json
@@ -64,6 +66,18 @@ def call_of(message: Message) -> TaskCall | None:
     return TaskCall(task, id_, arguments, CANCELLED in message["properties"])
 
 
+@signals.before_task_publish.connect
+def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:
+    """Give a retry the texts of the arguments that it repeats. Celery would reveal them."""
+    request = current_task.request if headers and headers.get("retries") and current_task else None
+    if request and request.id == headers.get("id"):
+        sent = {"args": list(body[0]), "kwargs": body[1]}
+        for name, old in (("args", list(request.args or ())), ("kwargs", request.kwargs)):
+            # Compare texts, because some values, such as arrays, have no plain equality.
+            if (text := request.get(f"{name}repr")) is not None and repr(old) == repr(sent[name]):
+                headers[f"{name}repr"] = text
+
+
 def _shown(value: Any, text: object) -> Any:
     """Return decoded arguments if `text` is Celery's own text for them, or else what it shows.
 
@@ -78,7 +92,7 @@ def _shown(value: Any, text: object) -> Any:
             return value
         encoded = json.dumps(value)
         if saferepr(kombu_json.loads(encoded), _REPR_SIZE).translate(_AS_JSON) == wanted:
-            return json.loads(encoded, object_hook=lambda each: each.get("__value__", each))
+            return json.loads(encoded, object_hook=_untagged)
     with contextlib.suppress(SyntaxError, ValueError, RecursionError, MemoryError):
         source = _OBJECT.sub(lambda found: found[1] or repr(found[0]), text)
         # Celery escapes only the quotes in a string.
@@ -86,6 +100,14 @@ def _shown(value: Any, text: object) -> Any:
         if isinstance(parsed := _parsed(ast.parse(source, mode="eval").body), (list, dict)):
             return parsed
     return text
+
+
+def _untagged(value: dict[str, Any]) -> Any:
+    """Return a date, UUID or other type that kombu has tagged as native tasks store it."""
+    match value:
+        case {"__type__": "uuid", "__value__": {"hex": digits}}:
+            return str(uuid.UUID(digits))
+    return value.get("__value__", value)
 
 
 def _parsed(node: ast.expr | None) -> Any:

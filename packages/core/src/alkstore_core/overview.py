@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Literal
 
 from attrs import evolve, frozen
 
+from alkstore_core._state.messages import Activity
 from alkstore_core._state.pauses import read_paused
 from alkstore_core._state.selection import pauses_of, total
 from alkstore_core._state.task_names import TaskNames
@@ -111,8 +112,9 @@ async def _queues(
     store: Store, paused: Collection[str], *, idle_tasks: bool
 ) -> tuple[list[QueueOverview], list[QueueOverview]]:
     """Return two lists of overviews: one of tasks and plain queues, and one of named queues."""
-    names = await TaskNames.read(store)
+    names, activity = await TaskNames.read(store), await Activity.read(store)
     listed = names.stored | {name for name in paused if outbox_behind(name) is None}
+    listed |= activity.queues
     live = await names.live_tasks() if idle_tasks else ()
     idle = {names.defaults.get(task, task) for task in live}
     pairs = await names.pairs(listed | idle)
@@ -126,7 +128,7 @@ async def _queues(
     # stored queue has the same name, or it would also be shown as an empty plain queue.
     for name in sorted(listed - (by_queue.keys() - names.stored) | idle):
         pauses = pauses_of(name, pairs.get(name, ()), paused)
-        stats = total(()) if name in idle else await store.queue(name).stats()
+        stats = total(()) if name in idle else await activity.stats(store.queue(name))
         part = QueueOverview(
             name=name, kind="queue", stats=stats, paused=bool(pauses), paused_by=pauses
         )

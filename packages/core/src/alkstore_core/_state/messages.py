@@ -12,13 +12,14 @@ from urllib.parse import unquote
 
 from attrs import Factory, evolve, frozen
 
+from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.frameworks import call_in, envelope, framework_of
 from alkstore_core._state.started import read_started
 from alkstore_core._store.records import PAGE, OptionalRecords, ref_of
 from alkstore_core.integers import I64_MAX
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
-from alkstore_core.spi._search import Scan
+from alkstore_core.spi._search import Position, Scan
 from alkstore_core.support.names import is_own_worker_id
 from alkstore_core.values import JobState
 
@@ -59,6 +60,11 @@ class Activity:
             return cls()
         return cls(await read_started(records), await store.now())
 
+    @property
+    def queues(self) -> set[str]:
+        """The queues of the running tasks, which may have no rows left."""
+        return {job.queue for job in self.started.values()}
+
     def actual(self, job: Job) -> Job:
         """Return a row as running if its task has started, and as pending if it is prefetched."""
         if self.now is None or job.standing(self.now) != "processing":
@@ -68,12 +74,6 @@ class Activity:
         if is_own_worker_id(job.worker_id or "") and envelope(job.payload):
             return evolve(job, state=JobState.PENDING, headers={PREFETCHED_HEADER: "true"})
         return job
-
-    async def get_job(self, source: JobSource, job_id: int) -> Job | None:
-        """Like `JobSource.get_job`."""
-        if job := await source.get_job(job_id):
-            return self.actual(job)
-        return self._started_in(source).get(job_id)
 
     async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:
         """Like `JobSource.jobs`."""
@@ -111,22 +111,32 @@ class Activity:
         return {job.id: self.actual(job) for job in found}
 
 
+async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None:
+    """Like `JobSource.get_job`, with the corrections of `Activity`."""
+    job = await source.get_job(job_id)
+    if job and not (job.state is JobState.PROCESSING and envelope(job.payload)):
+        return job
+    activity = await Activity.read(store)
+    job = job or activity.started.get(job_id)
+    return activity.actual(job) if job and job.queue == source.name else None
+
+
 async def find_message(records: Records, ref: str) -> Job | None:
     """Return the newest live or dead job whose call's id is this UUID. Ids have no index."""
 
     def is_wanted(job: Job) -> bool:
         return bool((call := call_in(job.payload)) and call.id.replace("-", "").lower() == ref)
 
-    activity, names = await Activity.read(records.store), await records.store.queues()
+    names = await records.store.queues()
     samples, before = await records.reader().sample_payloads(names), I64_MAX
     queues = [queue for queue, payload in samples.items() if envelope(payload)]
     scan = Scan(("pending", "running", "failed"), None, None, 0, I64_MAX, [ref[-12:]], 20_000, 100)
     while queues and before:
         jobs, floor = await records.reader().search_jobs(scan, queues, before)
         for job in filter(is_wanted, jobs):
-            return activity.actual(job)
+            return (await Activity.read(records.store)).actual(job)
         before = floor.id if floor else 0
-    return next(filter(is_wanted, activity.started.values()), None)
+    return next(filter(is_wanted, (await read_started(records)).values()), None)
 
 
 async def cancel_message(records: Records, job: Job) -> Literal["removed", "requested"] | None:
@@ -144,7 +154,20 @@ async def cancel_message(records: Records, job: Job) -> Literal["removed", "requ
             if not await session.delete_unclaimed(job.queue, job.id):
                 return "requested"
             await _insert(session, evolve(job, priority=_FIRST), payload)
-    return "removed"
+    return "requested" if job.state is JobState.PROCESSING else "removed"
+
+
+async def redrive_job(records: Records, source: JobSource, job_id: int) -> int | None:
+    """Like `JobSource.redrive`, but let a message's framework prepare it."""
+    if (job := await source.get_job(job_id)) and call_in(job.payload):
+        return await redrive_message(records, job)
+    if job is None and await read_parameters(records.store):  # It may be a kept failure.
+        scan = Scan(("failed",), None, source.name, 0, I64_MAX, (), 100_000, 1, job_id)
+        rows, _ = await records.reader().search_finished(scan, Position(I64_MAX, 0), Position(0, 0))
+        for row in rows:
+            if (row.job_id, row.queue, row.state) == (job_id, source.name, "failed"):
+                return await redrive_message(records, as_job(row))
+    return await source.redrive(job_id)
 
 
 async def redrive_message(records: Records, job: Job) -> int | None:
@@ -161,12 +184,13 @@ async def redrive_message(records: Records, job: Job) -> int | None:
         return await _insert(session, job, payload) if is_ours else None
 
 
-async def rerun_message(session: Session, job: Job) -> str | None:
-    """Enqueue a message's call again and return its new id. Return `None` for any other job."""
+async def rerun_message(records: Records, job: Job) -> str | None:
+    """Enqueue a message's call again and return its new ref. Return `None` for any other job."""
     if (framework := framework_of(job.payload)) is None:
         return None
-    await _insert(session, job, payload := framework.rewrite(job, "rerun"))
-    return call.id if (call := framework.read(payload)) else None
+    payload = framework.rewrite(job, "rerun")
+    await _insert(await records.writer(), job, payload)
+    return call.id.replace("-", "") if (call := framework.read(payload)) else None
 
 
 async def _insert(session: Session, like: Job, payload: bytes) -> int:

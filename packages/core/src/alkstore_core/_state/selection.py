@@ -11,7 +11,13 @@ from typing import TYPE_CHECKING, Final
 
 import attrs
 
+from alkstore_core._state.messages import (
+    Activity,
+    actual_job,
+    redrive_job,
+)
 from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import Records
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import QueueStats
 
@@ -48,6 +54,7 @@ class Selection:
     Its methods work like those of `JobSource`, but across all of these queues.
     """
 
+    store: Store
     name: str
     sources: tuple[JobSource, ...]
     """First the queue called `name`, then the other selected queues.
@@ -97,23 +104,25 @@ class Selection:
 
     async def get_job(self, job_id: int) -> Job | None:
         """Return a live or dead job."""
-        return await (await self.locate(job_id)).get_job(job_id)
+        return await actual_job(self.store, await self.locate(job_id), job_id)
 
     async def redrive(self, job_id: int) -> int | None:
         """Enqueue a dead job again, in the queue where it died."""
-        return await (await self.locate(job_id)).redrive(job_id)
+        return await redrive_job(Records(self.store), await self.locate(job_id), job_id)
 
     async def jobs(self, state: str | None, limit: int, after_id: int) -> list[Job]:
         """List jobs in id order."""
         page: list[Job] = []
+        activity = await Activity.read(self.store)
         for source in self.sources:
-            page += await source.jobs(state, limit, after_id)
+            page += await activity.jobs(source, state, limit, after_id)
             page = sorted(page, key=attrgetter("id"))[:limit]
         return page
 
     async def stats(self) -> QueueStats:
         """Count the jobs by state."""
-        return total([await source.stats() for source in self.sources])
+        activity = await Activity.read(self.store)
+        return total([await activity.stats(source) for source in self.sources])
 
     async def purge_dead(self, before: int | None) -> int:
         """Delete dead jobs, and return how many."""
@@ -127,7 +136,7 @@ class Selection:
 async def select(store: Store, queue: str | JobSource) -> Selection:
     """Select a queue, task or named queue by name. A `JobSource` selects only itself."""
     if not isinstance(queue, str):
-        return Selection(name=queue.name, sources=(queue,))
+        return Selection(store=store, name=queue.name, sources=(queue,))
     own, names = store.queue(queue), await TaskNames.read(store)
     pairs = await names.pairs(
         each
@@ -136,6 +145,7 @@ async def select(store: Store, queue: str | JobSource) -> Selection:
     )
     others = (names.stored | {*names.defaults.values()}) & (pairs.keys() - {queue})
     return Selection(
+        store=store,
         name=queue,
         sources=(own, *map(store.queue, sorted(others))),
         pairs=pairs,

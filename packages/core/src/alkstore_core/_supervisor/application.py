@@ -13,7 +13,8 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._app.shard_runner import ShardRunner
-from alkstore_core.errors import CodecError, DatabaseError
+from alkstore_core._state.frameworks import envelope
+from alkstore_core.errors import DatabaseError
 from alkstore_core.overview import overview
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._definition.naming import other_names
@@ -99,7 +100,7 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
     try:
         seen = await overview(store)
         ready = [queue for queue in seen.queues if queue.stats.ready]
-        celery = [q.name for q in ready if q.kind == "queue" and await _is_celerys(store, q.name)]
+        others = [q.name for q in ready if q.kind == "queue" and await _has_messages(store, q.name)]
     except DatabaseError as error:
         _log.warning("cannot look for jobs that the App has no handler for: %s", error)
         return
@@ -107,7 +108,7 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
     # others may run in another process.
     handled = [f"{kind} {name!r}" for kind, name in app.handled]
     waiting = [f"{queue.kind} {queue.name!r}" for queue in ready]
-    handled += [f"queue {name!r}" for name in celery]
+    handled += [f"queue {name!r}" for name in others]
     tasks = app._tasks  # noqa: SLF001 - internal to core.
     names = {*tasks, *(n for t in tasks.values() for n in other_names(t.name, t.function))}
     handled += [f"queue {q.name!r}" for q in seen.queues if split_task_queue(q.name)[0] in names]
@@ -119,14 +120,9 @@ async def log_start(app: App, store: Store, runners: Sequence[Runner], where: st
             _log.warning("schedule %r fills %s, which the App has no handler for", each.name, what)
 
 
-async def _is_celerys(store: Store, queue: str) -> bool:
-    """Return whether a queue's first job is a Celery message, which Celery's workers will run."""
-    for job in await store.queue(queue).jobs(limit=1):
-        with contextlib.suppress(CodecError):
-            match job.payload_as(object):
-                case {"body": _, "properties": {"delivery_info": _}}:
-                    return True
-    return False
+async def _has_messages(store: Store, queue: str) -> bool:
+    """Return whether a queue's first job is for the workers of another framework."""
+    return any(envelope(job.payload) for job in await store.queue(queue).jobs(limit=1))
 
 
 def describe(error: BaseException) -> str:

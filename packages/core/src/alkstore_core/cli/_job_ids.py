@@ -10,9 +10,9 @@ from alkstore_core._display.states import state_label
 from alkstore_core.cli._errors import Refused
 from alkstore_core.cli._params import I64, JOB_IDS
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._reading import is_selected
 from alkstore_core.headers import is_ref
-from alkstore_core.support.shards import split_id
 
 if TYPE_CHECKING:
     from alkstore_core import Store
@@ -27,7 +27,7 @@ def job_id(text: str) -> int | str:
     """
     if (ctx := click.get_current_context(silent=True)) is not None:
         ctx.meta.setdefault(JOB_IDS, []).append(text)
-    return text if is_ref(split_id(text)[1]) else I64.convert(text, None, None)
+    return text if is_ref(stored_ref(text)) else I64.convert(text, None, None)
 
 
 async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
@@ -38,6 +38,8 @@ async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
     if isinstance(given, int):
         return given
     details = await task_job(store, jobs, given)
+    if details.kept and details.kept.state == "failed":
+        return details.kept.id
     if details.job is None:
         raise Refused(f"job {given} has ended: {state_label(details.status.state)}")
     return details.job.id

@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING
 
 import click
 
+from alkstore_core._state.messages import (
+    read_parameters,
+)
 from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import Refused, say
@@ -49,7 +52,7 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
         say(f"{name!r} is an outbox, not a queue: add --outbox")
     elif kind == "outbox" and name in await store.queues():
         say(f"{name!r} is a queue, not an outbox: omit --outbox")
-    elif kind == "queue" and (shared := await _shared_queue(store, name)):
+    elif kind == "queue" and (shared := await shared_queue(store, name)):
         say(
             f"{name!r} is a task of django.tasks or Celery, which shares the queue {shared!r}; "
             "use that name, or `alkstore search --task` for its jobs"
@@ -59,7 +62,13 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
     return True
 
 
-async def _shared_queue(store: Store, task: str) -> str | None:
+async def mention_failures(store: Store, queue: str) -> None:
+    """Point to the failed Celery tasks, which are kept apart from a queue's dead jobs."""
+    if await read_parameters(store) and queue not in (await TaskNames.read(store)).defaults:
+        say("for Celery tasks that raised an exception, use `alkstore search --state dead`")
+
+
+async def shared_queue(store: Store, task: str) -> str | None:
     """Return the queue of a task's latest job, if that queue is not the task's own."""
     with contextlib.suppress(SearchTimeout):
         for job in await Fleet(store).search(task=task, limit=1, timeout=0.5):

@@ -38,9 +38,9 @@ class FleetAccess:
 
 
 def stored_ref(ref: str) -> str:
-    """Strip the shard prefix from a `TaskRef.id`.
+    """Strip the shard prefix from a `TaskRef.id`, or the hyphens from a UUID.
 
     The prefix need not be checked: the rest of the id is random, so an id from another shard will
     not match any job in this store.
     """
-    return split_id(str(ref))[1]
+    return split_id(str(ref))[1].replace("-", "")

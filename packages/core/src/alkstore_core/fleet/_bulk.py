@@ -14,6 +14,12 @@ from alkstore_core._job_records.history import ATTEMPT, ERROR
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.frameworks import call_in, framework_of
+from alkstore_core._state.messages import (
+    actual_job,
+    redrive_message,
+    rerun_message,
+)
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import PAGE, ref_of
@@ -50,7 +56,7 @@ _STATES: Final = {
     "run_now": {"pending"},
     "redrive": {"failed"},
     "rerun": {"succeeded", "failed", "cancelled"},
-    "delete": {"succeeded", "cancelled"},
+    "delete": {"succeeded", "failed", "cancelled"},
 }
 
 
@@ -81,6 +87,7 @@ class _Target(NamedTuple):
     parent: str | None
     run_at: int | None
     size: int
+    is_message: bool
 
 
 @frozen
@@ -159,7 +166,9 @@ class Plan:
             if self._action == "rerun":
                 reruns = await Reruns.read(records)
                 async for batch in records.paced(batches):
-                    done += await reruns.many({each.ref: each.id for each in batch})
+                    done += await reruns.many({t.ref: t.id for t in batch if not t.is_message})
+                    for target in (each for each in batch if each.is_message):
+                        done += bool(await self._change(records, target))
             elif self._action == "delete":
                 async for some in records.paced(batches):
                     done += await _erase(records, some)
@@ -176,20 +185,25 @@ class Plan:
     async def _change(self, records: Records, target: _Target) -> Cancelled | bool | None:
         store, outbox = records.store, outbox_behind(target.queue)
         queue = store.queue(target.queue) if outbox is None else store.outbox(outbox).backing
+        if target.is_message and self._action in {"redrive", "rerun"}:
+            kept = await records.reader().get_finished((target.ref,)) if target.ref else ()
+            job = as_job(kept[0]) if kept else await queue.get_job(target.id)
+            act = redrive_message if self._action == "redrive" else rerun_message
+            return bool(job and job.id == target.id and await act(records, job))
         if self._action == "redrive":
             return await queue.redrive(target.id) is not None
         if self._action == "run_now":  # With another due time, it may be in another kind of wait.
             job = await queue.get_job(target.id)
             return job and job.run_at == target.run_at and await run_now(records, job)
         # A job's id changes if a worker applies its task's options, but its ref does not.
-        job = await records.locate_job(target.ref) if target.ref else await queue.get_job(target.id)
+        job = await (
+            records.locate_job(target.ref) if target.ref else actual_job(store, queue, target.id)
+        )
         if job is None and target.parent:  # It may have been cancelled with its parent.
             status, _ = await read_status(records, target.ref, with_result=False)
             return status.state == "cancelled"
-        if job is None:
-            return None
-        standing = job.standing(await store.now())
-        if {standing, TASK_STATES.get(standing, "pending")}.isdisjoint(self._states):
+        standing = job.standing(await store.now()) if job else ""
+        if not job or {standing, TASK_STATES.get(standing, "pending")}.isdisjoint(self._states):
             return None
         source = queue if job.queue == target.queue else store.queue(job.queue)
         return await cancel_job(records, source, job.id, stop="running" in self._states)
@@ -207,7 +221,8 @@ async def _pages(
             row = found.row if isinstance(found.row, Job) else None
             queue, parent = sys.intern(job.engine_queue), _parent(found.row)
             ref, run_at = job.ref or "", row.run_at if row else None
-            page[_Target(queue, job.id, ref, job.state, ended_at, parent, run_at, found.size)] = row
+            facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
+            page[_Target(queue, job.id, ref, *facts)] = row
             size += found.size
         if len(page) == BATCH or size > RECORD_BATCH_BYTES:
             yield page
@@ -220,6 +235,13 @@ def _batches(items: Sequence[T]) -> Iterator[Sequence[T]]:
 
 
 def _applies(action: Action, found: Found) -> bool:
+    if action == "delete":
+        return found.summary.kept
+    if found.summary.task_id and action != "run_now":
+        job = found.row if isinstance(found.row, Job) else as_job(found.row)
+        if framework := framework_of(job.payload):
+            framework.rewrite(job, action)  # If it refuses, it does so before any job is changed.
+        return action != "cancel" or not ((call := call_in(job.payload)) and call.is_cancelled)
     if action == "redrive":  # An expired job has failed, but is not dead until it is swept.
         return isinstance(found.row, Job) and found.row.died_at is not None
     return action != "rerun" or bool(found.summary.ref)

@@ -7,6 +7,11 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._job_records.schedule_runs import save_endings
 from alkstore_core._state import status
+from alkstore_core._state.frameworks import call_in
+from alkstore_core._state.messages import (
+    actual_job,
+    cancel_message,
+)
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import NotSupported
 from alkstore_core.values import JobState
@@ -23,8 +28,11 @@ async def cancel_job(
 
     Unless `stop` is true, leave a running job alone and return `None`.
     """
-    if (job := await source.get_job(job_id)) is None:
+    if (job := await actual_job(records.store, source, job_id)) is None:
         return None
+    if call_in(job.payload):
+        is_spared = not stop and job.standing(await records.store.now()) == "processing"
+        return None if is_spared else await cancel_message(records, job)
     is_claimed = job.state is JobState.PROCESSING
     with contextlib.suppress(NotSupported):
         if ref_of(job):

@@ -15,12 +15,12 @@ from attrs import evolve, field, frozen
 from alkstore_core._display.states import COUNTS, SYNONYMS, state_label
 from alkstore_core._display.states import STATES as WORDS
 from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.fleet._access import stored_ref
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import decode_payload, encode_stored, to_json
 from alkstore_core.support.durations import parse_time, to_seconds, unix_time
 from alkstore_core.support.names import check_label
 from alkstore_core.support.quoting import quoted
-from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._api.task import Task
 
 if TYPE_CHECKING:
@@ -125,7 +125,7 @@ def _headers(given: object) -> dict[str, str]:
 def _check_text(_: object, attribute: Attribute[Any], value: object) -> None:
     if value is not None and not (isinstance(value, str) and value):
         raise InvalidArgument(f"{attribute.name} must be a non-empty string, not {quoted(value)}")
-    if attribute.name == "ref" and value is not None and not is_ref(split_id(str(value))[1]):
+    if attribute.name == "ref" and value is not None and not is_ref(stored_ref(str(value))):
         raise InvalidArgument(f"ref must be the id of a TaskRef, not {quoted(value)}")
 
 
@@ -186,7 +186,7 @@ class JobFilter:
     until: Moment | None = field(default=None, converter=_moment, validator=_check_moment)
     """Jobs that were enqueued before this time."""
     ref: str | None = field(default=None, validator=_check_text)
-    """A `TaskRef.id`."""
+    """A `TaskRef.id`, or the id of a Celery task."""
 
     @classmethod
     def parse(

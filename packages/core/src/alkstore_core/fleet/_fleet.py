@@ -9,6 +9,10 @@ from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
+from alkstore_core._state.messages import (
+    find_message,
+    read_parameters,
+)
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
@@ -21,6 +25,7 @@ from alkstore_core.fleet._access import FleetAccess, stored_ref
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._search import find_kept
 from alkstore_core.fleet._search_api import FleetSearch
+from alkstore_core.fleet._short_names import is_in_use
 from alkstore_core.fleet._task_summaries import TaskSummary, summarize_tasks
 from alkstore_core.fleet._timeline import read_timeline
 from alkstore_core.fleet._workflows import COUNTED, describe, read_run
@@ -72,8 +77,18 @@ class Fleet(FleetSearch, FleetAccess):
 
         Running jobs finish and enqueueing continues. The pause survives restarts. It does not
         affect direct calls of `claim_one` and `claim_batch`.
+
+        Raises:
+            InvalidArgument: The name is that of a Celery task. Only its queue can be paused.
+
         """
-        return await set_paused(self._records, self._source(queue).name, paused=True)
+        name = self._source(queue).name
+        if name in await read_parameters(self._store) and not await is_in_use(self._store, name):
+            raise InvalidArgument(
+                f"cannot pause task {name!r}, because its workers take every message of a queue; "
+                "pause its queue instead"
+            )
+        return await set_paused(self._records, name, paused=True)
 
     async def resume(self, queue: str | JobSource) -> bool:
         """Resume a queue, task or named queue. Return false if it was not paused.
@@ -93,9 +108,9 @@ class Fleet(FleetSearch, FleetAccess):
     async def cancel(self, queue: str | JobSource, job_id: int) -> bool:
         """Cancel a job. Return false if it has finished, is dead or does not exist.
 
-        A task's job is cancelled as by `TaskRef.cancel`. Any other job is deleted; if it is
-        running, its worker notices at the next heartbeat. Either way, a job that a worker has
-        already claimed may still start and finish after this returns true.
+        A task's job is cancelled as by `TaskRef.cancel`, and a Celery task is revoked. Any other
+        job is deleted; if it is running, its worker notices at the next heartbeat. A job that a
+        worker has already claimed may still start and finish after this returns true.
         """
         return bool(await cancel_job(self._records, await self._locate(queue, job_id), job_id))
 
@@ -277,7 +292,9 @@ class Fleet(FleetSearch, FleetAccess):
             kept = await find_kept(
                 self._records, job_id, None if selection.is_named_queue else task
             )
-            details = await self.task_job(kept) if kept else None
+            if kept is None and await read_parameters(self._store):  # Tasks share Celery's queues.
+                kept = await find_kept(self._records, job_id, None)
+            details = await reading.task_details(self._records, kept, None) if kept else None
             return details if details and reading.is_selected(details, selection) else None
         if ref := ref_of(job):
             with contextlib.suppress(NotSupported):
@@ -285,13 +302,16 @@ class Fleet(FleetSearch, FleetAccess):
         return await reading.plain_details(self._records, job)
 
     async def task_job(self, ref: str) -> JobDetails | None:
-        """Return the job with this `TaskRef.id`, or `None`.
+        """Return the job with this `TaskRef.id` or Celery task id, or `None`.
 
         A finished job is found while its task's `keep_finished` or `keep_result` lasts.
         """
         if not is_ref(ref := stored_ref(ref)):
             return None
-        return await reading.task_details(self._records, ref, await self._records.find_job(ref))
+        details = await reading.task_details(self._records, ref, await self._records.find_job(ref))
+        if (not details or details.task_id) and (job := await find_message(self._records, ref)):
+            return await reading.plain_details(self._records, job)
+        return details
 
     async def workflow(
         self, ref: str, *, offset: int = 0, limit: int = 50

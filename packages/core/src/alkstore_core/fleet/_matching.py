@@ -24,11 +24,18 @@ _PLAIN: Final = re.compile(r"[A-Za-z0-9_.@-]{1,100}")
 class Matcher:
     """Decides exactly whether a job matches a filter.
 
-    `var_keywords` has the name of the `**` parameter of each task that a worker has declared.
+    `var_keywords` has the name of the `**` parameter of each task that a worker has declared, and
+    `parameters` has the names for the `args` of Celery tasks.
     """
 
-    def __init__(self, wanted: JobFilter, now: int, var_keywords: dict[str, str | None]) -> None:
-        self._wanted, self._var_keywords = wanted, var_keywords
+    def __init__(
+        self,
+        wanted: JobFilter,
+        now: int,
+        var_keywords: dict[str, str | None],
+        parameters: dict[str, list[str]],
+    ) -> None:
+        self._wanted, self._var_keywords, self._parameters = wanted, var_keywords, parameters
         self.since, self.until = wanted.period(now)
         self._arguments = {name: readings(value) for name, value in wanted.arguments.items()}
 
@@ -70,6 +77,8 @@ class Matcher:
         given, var_keyword = job.arguments, self._var_keywords.get(job.task or "", "kwargs")
         if isinstance(given, dict) and isinstance(more := given.get(var_keyword), dict):
             given = more | given
+        if job.task_id and isinstance(given, dict) and isinstance(args := given.get("args"), list):
+            given = given | dict(zip(self._parameters.get(job.task or "", ()), args, strict=False))
         return all(
             any(_equal(found, value) for found in _at(given, path) for value in values)
             for path, values in self._arguments.items()
@@ -127,7 +136,9 @@ def _equal(one: Any, other: Any) -> bool:
 def _has_text(job: JobSummary, text: str) -> bool:
     # Text that was copied from a list may span a name and its value, or lines of an error.
     printed = json.dumps(job.arguments, ensure_ascii=False) if {*text} & {*'",'} else ""
-    return any(text in _folded(each) for each in _texts([printed, job.error or "", job.arguments]))
+    found = _texts([printed, job.error or "", job.arguments])
+    # A part of a random id would match by chance.
+    return text == (job.task_id or "").lower() or any(text in _folded(each) for each in found)
 
 
 def _folded(text: str) -> str:

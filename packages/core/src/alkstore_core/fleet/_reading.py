@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import dataclasses
 import json
 from typing import TYPE_CHECKING
 
+from attrs import evolve
+
 from alkstore_core._job_records.finished import as_job
+from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in
 from alkstore_core._state.statistics.failures import failures_of
 from alkstore_core._state.statistics.history import Totals
 from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, read_status
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.fleet._timeline import attempt_start
 from alkstore_core.fleet._values import (
     HistoryPoint,
     JobDetails,
@@ -86,7 +91,9 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
         last_error=job.last_error,
     )
     (reason,) = await explain(records.store, (job,))
-    return JobDetails(queue=job.queue, job=job, ref=None, status=status, waiting_for=reason)
+    details = JobDetails(queue=job.queue, job=job, ref=None, status=status, waiting_for=reason)
+    call = call_in(job.payload)
+    return evolve(details, task=call.task, task_id=call.id) if call else details
 
 
 async def task_details(records: Records, ref: str, job: Job | None) -> JobDetails | None:
@@ -95,7 +102,20 @@ async def task_details(records: Records, ref: str, job: Job | None) -> JobDetail
     kept = None if job else next(iter(await records.reader().get_finished((ref,))), None)
     if job is None and kept is None and not outcome:
         return None
+    task_id = json.loads(kept.headers).get(TASK_ID_HEADER) if kept else None
+    if kept and kept.state == "failed":
+        saved = json.loads(kept.details or "{}").get("timeline", {})
+        errors = [
+            AttemptError(
+                **{field.name: each[field.name] for field in dataclasses.fields(AttemptError)}
+            )
+            for part, each in saved.items()
+            if part.startswith("error/")
+        ]
+        status = dataclasses.replace(status, errors=tuple(errors))
     return JobDetails(
+        task=kept.task if kept and task_id else None,
+        task_id=task_id,
         queue=job.queue if job else as_job(kept).queue if kept else outcome["task"],
         job=job,
         ref=ref,
@@ -118,7 +138,7 @@ def is_selected(details: JobDetails, selection: Selection) -> bool:
 
 
 def _kept_job(row: FinishedJob) -> KeptJob:
-    fields = row._asdict()
+    fields = row._asdict() | {"started_at": attempt_start(row)}
     del fields["ref"], fields["details"]
     fields.update(arguments=json.loads(row.arguments), headers=json.loads(row.headers))
     return KeptJob(id=fields.pop("job_id"), **fields)

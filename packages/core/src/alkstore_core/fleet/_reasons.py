@@ -14,7 +14,9 @@ from alkstore_core._state.exclusion import LOCKS, lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.releasing import locate, released_in
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.limits import next_start
+from alkstore_core._state.messages import PREFETCHED_HEADER
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.waits import (
     Reason,
@@ -57,7 +59,7 @@ _CHECKPOINTS: Final = {
     "call": "the child of",
 }
 
-WaitKind = Literal["delay", "lost_worker", Reason, CauseKind]
+WaitKind = Literal["delay", "lost_worker", "cancelling", "prefetched", Reason, CauseKind]
 
 
 @frozen(kw_only=True)
@@ -148,11 +150,17 @@ class _Facts:
                 refs = [self.records[k].owner or "" for k in self._keys(job) if k in self.records]
             self.in_way[ref] = [other for other in refs if other != ref]
         self.others = await locate(records, (r for refs in self.in_way.values() for r in refs))
+        claimed = (job for job in (*jobs, *self.others.values()) if job.worker_id)
+        await load(keys.CANCELS + ref_of(job) for job in claimed)
 
     def reason(self, job: Job) -> WaitReason | None:
         standing, is_task = job.standing(self.now), bool(ref_of(job))
         if standing == "processing":
-            return self._lost(job)
+            return self._cancelling(job) or self._lost(job)
+        if PREFETCHED_HEADER in (job.headers or ()):
+            text = f"its turn on worker {job.worker_id!r}, which has prefetched it"
+            held = WaitReason(kind="prefetched", text=text, since=job.claimed_at or 0)
+            return self._lost(job) or held
         if standing == "delayed":
             own, causes = self._delayed(job), self.causes.stops(job.queue, is_task=is_task)
             return evolve(own, text=", and ".join([own.text, *(each.text for each in causes)]))
@@ -160,6 +168,9 @@ class _Facts:
         is_late = self.now - (since or 0) > REPORTED_S
         causes = self.causes.of(job.queue, is_task=is_task, is_late=is_late)
         text, first = ", and ".join(cause.text for cause in causes), causes[0]
+        if (call := call_in(job.payload)) and call.is_cancelled:
+            text = f"its removal, as it was cancelled; that needs {text}"
+            return WaitReason(kind="cancelling", text=text, since=job.created_at)
         if standing == "lapsed":
             text += f"; the claim of worker {job.worker_id!r} has expired"
         reason = WaitReason(
@@ -170,6 +181,18 @@ class _Facts:
             text += f", and {self._lock(job, holder)}"
             return evolve(reason, text=text, blocker=ref_of(holder))
         return reason
+
+    def _cancelling(self, job: Job) -> WaitReason | None:
+        """Return a reason if a running job has been asked to stop."""
+        if keys.CANCELS + ref_of(job) not in self.records:
+            return None
+        if lost := self._lost(job):
+            return evolve(lost, text=f"{lost}; the job was cancelled, and will not start again")
+        text = (
+            f"its function to end: it was cancelled, but still runs on worker {job.worker_id!r}; "
+            "if it hangs, restart that worker"
+        )
+        return WaitReason(kind="cancelling", text=text, since=job.claimed_at or 0)
 
     def _lost(self, job: Job) -> WaitReason | None:
         """Return a reason if the worker that claimed a job should be reporting, but is not."""
@@ -275,6 +298,8 @@ class _Facts:
         state: str = job.standing(self.now)
         is_lost = state == "processing" and self._lost(job)
         label = COUNTS[state] if state in {"lapsed", "expired"} else state_label(state)
+        if state == "processing" and self._cancelling(job):
+            label = f"cancelled, but runs until it returns or worker {job.worker_id!r} is restarted"
         state = "its worker is not reporting" if is_lost else label
         return f"job {job.id} of {job.queue!r} ({state})"
 

@@ -9,6 +9,10 @@ from typing import TYPE_CHECKING, Any, Final, cast
 from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, as_job
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.messages import (
+    find_message,
+    rerun_message,
+)
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import ref_of
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -57,13 +61,16 @@ class Reruns:
 
     async def one(self, ref: str) -> tuple[str, bool]:
         """Run a job again. Return the new ref and true, or its unique key's holder and false."""
-        if (job := await self._records.find_job(ref)) and not layout.has_ended(job, self._now):
+        job = await self._records.find_job(ref) or await find_message(self._records, ref)
+        if job and not layout.has_ended(job, self._now):
             raise InvalidArgument(f"job {ref} has not finished; wait for it, or cancel it first")
-        if not (jobs := await self._ended([ref])):
+        if not (jobs := await self._ended([ref]) or ([job] if job else [])):
             raise InvalidArgument(
                 f"there is no job {ref}; a finished job can run again only while keep_finished "
                 "keeps it"
             )
+        if new := await rerun_message(self._records, jobs[0]):
+            return new, True
         if not (written := await self._write([(jobs[0], await self._new_job(jobs[0]))])):
             raise InvalidArgument(f"job {ref} has just been redriven or deleted")
         return written[0]

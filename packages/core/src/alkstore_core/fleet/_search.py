@@ -18,6 +18,12 @@ from urllib.parse import unquote
 from attrs import evolve
 
 from alkstore_core._state import keys
+from alkstore_core._state.frameworks import TASK_ID_HEADER, envelope, framework_of
+from alkstore_core._state.messages import (
+    Activity,
+    find_message,
+    read_parameters,
+)
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, ref_of
@@ -129,7 +135,7 @@ class Search:
         at = Cursor(at.id, min(at.position, Position(self._scan.until, 0)))
         while at.id or at.position > _END:
             waiting, end = await self._unfinished(at)
-            refs = {found.summary.ref for found in waiting}
+            refs = {found.summary.ref or found.summary.id for found in waiting}
             while True:
                 batch_, floor = await self._finished(at, end.position, refs)
                 while waiting and waiting[-1].cursor.position >= floor:
@@ -149,7 +155,8 @@ class Search:
             async for stored in OptionalRecords(store).scan(keys.OPTIONS):
                 task = unquote(stored.key.removeprefix(keys.OPTIONS))
                 var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
-        self._matches = matcher = Matcher(wanted, self._now, var_keywords)
+        self._parameters = await read_parameters(store)
+        self._matches = matcher = Matcher(wanted, self._now, var_keywords, self._parameters)
         self._scan = Scan(
             states=[state for state in STATES if wanted.states_among([state])],
             task=wanted.task and str(wanted.task),
@@ -168,6 +175,8 @@ class Search:
         queues = [*names.stored, *map(backing_queue, await store.outboxes())]
         queues = [q for q in queues if wanted.queue in {None, q, self._home(q)[1]}]
         self._groups = [group for group in await self._grouped(queues) if group[0]]
+        if self._parameters and wanted.task not in self._homes.keys() - self._parameters:
+            self._scan = self._scan._replace(needles=_values(self._scan.needles))  # For kept jobs.
 
     async def _grouped(self, queues: list[str]) -> list[tuple[list[str], Sequence[str]]]:
         """Choose the queues to read, in groups with the needles of their live and dead jobs."""
@@ -182,19 +191,26 @@ class Search:
             for q in queues
             if (names_its_task(samples[q]) if q in samples else not (task and own))
         ]
-        # Their positional arguments are stored apart from their names.
-        values = [each.rpartition(":")[2].rstrip(",") for each in needles]
+        encoded = [q for q in shared if q not in samples or envelope(samples[q])]
         name = [] if task in shared else words_of(task)
-        return [([q for q in own if q not in shared], needles), (shared, name + values)]
+        return [
+            ([q for q in own if q not in shared], needles),
+            ([q for q in shared if q not in encoded], name + _values(needles)),
+            (encoded, name),
+        ]
 
     def _home(self, queue: str) -> tuple[str | None, str | None]:
         return self._homes.get(queue) or (None, outbox_behind(queue))
 
     async def _by_ref(self, ref: str) -> list[Found]:
         row: Job | FinishedJob
-        if job := await self._records.find_job(ref):
+        job = await self._records.find_job(ref)
+        kept = () if job else await self._records.reader().get_finished((ref,))
+        if not job and all(TASK_ID_HEADER in each.headers for each in kept):
+            job = await find_message(self._records, ref)
+        if job:
             row, summary = job, summarize(job, *self._home(job.queue), self._now)
-        elif kept := await self._records.reader().get_finished((ref,)):
+        elif kept:
             row, summary = kept[0], summarize_finished(kept[0])
         else:
             return []
@@ -225,12 +241,16 @@ class Search:
         read = self._records.reader().search_jobs
         steps = [await read(scan._replace(needles=n), queues, at.id) for queues, n in self._groups]
         floor = max((end for _, end in steps if end), key=lambda end: end.id, default=None)
-        by_id = {job.id: job for some, _ in steps for job in some}
+        activity = await Activity.read(self._records.store) if self._parameters else Activity()
+        by_id = {id_: job for id_, job in activity.started.items() if id_ < at.id}
+        by_id |= {job.id: activity.actual(job) for some, _ in steps for job in some}
         jobs = [by_id[n] for n in sorted(by_id, reverse=True) if not floor or n >= floor.id]
         self._rows += len(jobs)
         found, position, retried = [], at.position, await self._retried(jobs)
         for job in jobs:
             summary = summarize(job, *self._home(job.queue), self._now)
+            if summary.task_id and (self._wanted.arguments or self._wanted.text):
+                framework_of(job.payload)  # Raises if the arguments cannot be read.
             if self._matches(summary, job.standing(self._now), has_run=job.id in retried):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
@@ -238,7 +258,7 @@ class Search:
         return found[::-1], Cursor(floor.id, min(position, floor)) if floor else Cursor(0, _END)
 
     async def _finished(
-        self, at: Cursor, floor: Position, seen: set[str | None]
+        self, at: Cursor, floor: Position, seen: set[str | int]
     ) -> tuple[list[Found], Position]:
         """Return the next finished matches down to `floor`, and the lowest position examined."""
         if at.position <= floor or {*self._scan.states} <= {"pending", "running"}:
@@ -248,7 +268,8 @@ class Search:
         return [
             Found(Cursor(at.id, Position(job.enqueued_at, job.job_id)), summary, job)
             for job in jobs
-            if job.ref not in seen and self._matches(summary := summarize_finished(job))
+            if seen.isdisjoint((job.ref, job.job_id))
+            and self._matches(summary := summarize_finished(job))
         ], floor
 
     def _end_step(self, at: Cursor) -> None:
@@ -268,6 +289,11 @@ class Search:
             raise error
 
 
+def _values(needles: Sequence[str]) -> list[str]:
+    """Return needles for positional arguments, which are stored apart from their names."""
+    return [each.rpartition(":")[2].rstrip(",") for each in needles]
+
+
 async def resolved(records: Records, wanted: JobFilter, seconds: float | None = None) -> JobFilter:
     """Replace a filter's short task names with full ones, in at most half of `seconds`.
 
@@ -280,6 +306,7 @@ async def resolved(records: Records, wanted: JobFilter, seconds: float | None = 
         return wanted
     names = await TaskNames.read(store)
     tasks = {*names.defaults, *await records.reader().finished_tasks()}
+    tasks.update(await read_parameters(store))
     if name and "@" in name and name not in tasks and not wanted.queue:
         wanted, name = evolve(wanted, task=None, queue=name), None
     if (queue := wanted.queue) and "@" in queue:

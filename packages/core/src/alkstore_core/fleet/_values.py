@@ -88,7 +88,7 @@ class HistoryPoint:
 
 @frozen(kw_only=True)
 class KeptJob:
-    """A job that has succeeded or was cancelled, and whose task has `keep_finished`."""
+    """A job that `keep_finished` has kept: it succeeded, was cancelled, or failed in Celery."""
 
     id: int
     task: str
@@ -158,6 +158,10 @@ class JobDetails:
     """The job as `keep_finished` has stored it, once it has succeeded or was cancelled."""
     waiting_for: WaitReason | None = None
     """Why the job is not running, if it is pending."""
+    task: str | None = None
+    """The name of the task, if it is Celery's."""
+    task_id: str | None = None
+    """The id that Celery has given the task."""
 
 
 @frozen(kw_only=True)

@@ -13,7 +13,7 @@ from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
 from alkstore_core.prometheus._families import families_of, stored_queues
-from alkstore_core.tasks._schedules.control import scan_schedules
+from alkstore_core.tasks._schedules.control import deleted_tasks, scan_schedules
 from alkstore_core.tasks._schedules.stored import schedule_in
 
 if TYPE_CHECKING:
@@ -52,11 +52,12 @@ async def read_families(records: Records, limit: int) -> list[Metric]:
 
 
 async def _next_runs(records: Records) -> dict[tuple[str, str], int]:
-    """Return the next run time by task and kind of schedule, without the paused schedules."""
+    """Return the next run time by task and kind of schedule, without paused and deleted ones."""
+    deleted = await deleted_tasks(records)
     times = {
         (schedule.task, "periodic"): schedule.state["next"]
         async for schedule in scan_schedules(records, keys.PERIODIC)
-        if not schedule.paused
+        if not schedule.paused and schedule.name not in deleted
     }
     # The index is sorted by time, and has no entry for a paused schedule.
     index = await records.reader().scan_records(keys.DUE, "", NEXT_SCHEDULES)

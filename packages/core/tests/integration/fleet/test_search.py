@@ -214,8 +214,8 @@ async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
     call |= {"names": ["to"]}
     opts = EnqueueOpts(headers={"alkstore-ref": "a" * 32})
     await store.queue("default").enqueue({"call": call}, opts)
-    message = {"headers": {"task": "proj.add"}, "properties": {"delivery_info": {}}}
-    await store.queue("celery").enqueue(message)
+    message = {"headers": {"task": "proj.add", "id": "1"}, "properties": {"delivery_info": {}}}
+    await store.queue("celery").enqueue(message | {"body": ""})
     await (await store.queue("celery").claim_one("w")).fail("OOM")
     async with store.transaction() as tx:
         await tx.outbox_enqueue_tx("hooks", "text")
@@ -223,7 +223,7 @@ async def test_jobs_of_other_kinds(store, fleet, monkeypatch, defaults):
         *((None, "hooks"), ("proj.add", "celery"), ("shop.tasks.mail", "default"))
     ]
     assert await refs(fleet, task="shop.tasks.mail", arguments={"to": "ada"}) == ["a" * 32]
-    assert await fleet.redrive_matching(task="proj.add", text="oom") == BulkResult(1, 0)
+    assert await fleet.count_matching(task="proj.add", state="dead") == 1
     assert await fleet.cancel_matching(queue="hooks") == BulkResult(1, 0)
     spec = store.queue("huge")._spec
     await (await Records(store).writer()).insert_jobs("huge", (b"[1e999]",), spec)

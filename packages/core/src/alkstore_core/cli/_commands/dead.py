@@ -7,6 +7,9 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.messages import (
+    redrive_job,
+)
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
@@ -22,7 +25,7 @@ from alkstore_core.cli._params import (
     url_option,
     yes_option,
 )
-from alkstore_core.cli._prompts import ask, mention_absence
+from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit
 
@@ -141,6 +144,8 @@ async def _redrive(
                 emit({"id": number, "new_id": new})
             else:
                 click.echo(f"{number} → {new}")
+        if not given:
+            await mention_failures(store, name)
         if not done:
             await mention_absence(store, "outbox" if outbox else "queue", name)
     if missing:
@@ -192,7 +197,7 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
         async for job in pacer.each(page):
             if end is not None and job.id >= end:
                 return
-            new = await source.redrive(job.id)
+            new = await redrive_job(Records(store), source, job.id)
             end = new if end is None else end
             yield job.id, new
         last = page[-1].id

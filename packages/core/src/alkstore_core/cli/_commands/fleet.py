@@ -15,7 +15,7 @@ from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import json_option, outbox_option, url_option
-from alkstore_core.cli._prompts import mention_absence
+from alkstore_core.cli._prompts import mention_absence, shared_queue
 from alkstore_core.cli._render.numbers import age, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -23,6 +23,7 @@ from alkstore_core.cli._task_names import full_schedule_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._cancelling import cancel_job
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.fleet._short_names import is_in_use
 from alkstore_core.support.names import outbox_behind
 
 if TYPE_CHECKING:
@@ -71,6 +72,8 @@ def cancel(queue: str, number: int | str, url: str | None, *, outbox: bool, as_j
     task is interrupted only if it has interrupt=True; otherwise it continues, and can check
     current_job().cancelled. If it returns without checking, it succeeds. A prefetched job counts as
     running, and may still start.
+
+    A Celery task is revoked. If it is running, it continues, but is not retried.
 
     An async queue handler is interrupted at its next heartbeat, and a plain one continues.
     """
@@ -141,6 +144,9 @@ async def _set_paused(
         else:
             jobs = await selected(store, name, outbox=outbox)
         source, name = jobs.sources[0], name if outbox else jobs.name
+        is_new = paused and not outbox and not await is_in_use(store, name)
+        if is_new and (shared := await shared_queue(store, name)):
+            raise Refused(f"cannot pause task {name!r} alone; pause its queue {shared!r} instead")
         changed = await (fleet.pause(source) if paused else fleet.resume(source))
         served = {queue.name for worker in await fleet.workers() for queue in worker.queues}
         # Warn about an unknown name, or a typo would look like a successful pause.
@@ -187,7 +193,7 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
         name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
         fleet, source = Fleet(store), await jobs.locate(number)
-        job = await source.get_job(number)
+        job = await jobs.get_job(number)
         reason = (await explain(store, (job,)))[0] if job else None
         if (
             job
@@ -197,7 +203,7 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
         ):
             raise Refused(f"job {number} cannot run now: it is waiting for {reason}")
         if not await fleet.run_now(source, number):
-            job = await source.get_job(number)
+            job = await jobs.get_job(number)
             state = f"; it is {await _state_of(store, job)}" if job else ""
             raise Refused(f"{name!r} has no delayed job {number}{state}")
         for other in jobs.pauses(source.name, await fleet.paused()):

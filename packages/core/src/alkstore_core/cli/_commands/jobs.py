@@ -24,7 +24,7 @@ from alkstore_core.cli._params import (
     outbox_option,
     url_option,
 )
-from alkstore_core.cli._prompts import mention_absence
+from alkstore_core.cli._prompts import mention_absence, mention_failures
 from alkstore_core.cli._render.escaping import lines, payload_line, payload_text, shown
 from alkstore_core.cli._render.json_fields import job_fields
 from alkstore_core.cli._render.numbers import iso_time, until
@@ -152,6 +152,8 @@ async def show_page(
             counts = f"{live(stats)} pending or running and {stats.dead} dead in total"
             wanted = state_label(state) if state else "pending or running"
             say(f"{name!r} has no {wanted} jobs{above}; {counts}")
+        if state and QUEUE_FILTERS[state] == "dead":
+            await mention_failures(store, name)
         now = await store.now()
         rows = list(zip(page[:limit], await explain(store, page[:limit]), strict=True))
     following = page[limit - 1].id if len(page) > limit else None

@@ -28,6 +28,7 @@ from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._bulk import Action, Plan
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, resolved
+from alkstore_core.headers import is_ref
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -81,7 +82,7 @@ def _ref(text: str) -> str:
 @click.option("--text", help="Text in the arguments or the last error, in any case.")
 @click.option("--since", metavar="TIME", help="Enqueued, run or finished since: 1d, 2026-01-31.")
 @click.option("--until", metavar="TIME", help="Enqueued before this time.")
-@click.option("--ref", type=_ref, metavar="REF", help="The job with this ref.id.")
+@click.option("--ref", type=_ref, metavar="REF", help="The job with this ref.id or Celery id.")
 @click.option("--limit", type=LIMIT, help=f"Maximum number of jobs to list.  [default: {_PAGE}]")
 @click.option("--after", metavar="CURSOR", help="Continue after the previous page.")
 @click.option("--count", is_flag=True, help="Print the number of matches.")
@@ -231,9 +232,16 @@ def _fields(job: JobSummary) -> dict[str, Any]:
     return fields
 
 
+def _handle(job: JobSummary) -> str:
+    """Return an id of a job that the other commands accept."""
+    if job.task_id and is_ref(ref := stored_ref(job.task_id)) and job.ref in {None, ref}:
+        return job.task_id
+    return ref_id(job.ref) if job.ref else str(job.id)
+
+
 def _row(job: JobSummary) -> list[str]:
     return [
-        ref_id(job.ref) if job.ref else str(job.id),
+        _handle(job),
         *(job.task or "-", job.queue or "-", state_label(job.state)),
         iso_time(int(job.enqueued_at)),
         iso_time(None if job.finished_at is None else int(job.finished_at)),

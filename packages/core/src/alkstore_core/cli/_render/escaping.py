@@ -9,6 +9,7 @@ from typing import Any
 
 from alkstore_core import CodecError, decode_payload
 from alkstore_core._display.formatting import BODY_LIMIT, laid_out
+from alkstore_core._state.frameworks import shown_payload
 
 # Match up to the line's last @, because an unescaped password can contain any character.
 _PASSWORD = re.compile(r"(://[^:/@\s]*):.*@")
@@ -42,14 +43,14 @@ def payload_line(data: bytes, most: int = 200) -> str:
     """Return the start of a payload as one escaped line, for a table."""
     # A UTF-8 character has up to four bytes. Decode one character more than is shown, so that a
     # character split by the slice never appears in the result.
-    text = data[: 4 * most + 4].decode(errors="backslashreplace")
+    text = shown_payload(data)[: 4 * most + 4].decode(errors="backslashreplace")
     return shown(text) if len(text) <= most else f"{shown(text[:most])}…"
 
 
 def payload_text(data: bytes) -> tuple[str, bool]:
     """Return a payload as indented JSON or escaped text, and whether it was truncated."""
     try:
-        text, cut = laid_out(data)
+        text, cut = laid_out(shown_payload(data))
     except CodecError as error:
         head = data[:BODY_LIMIT].decode(errors="backslashreplace")
         return f"{error} ({len(data)} bytes): {shown(head)}", len(data) > BODY_LIMIT
@@ -62,7 +63,7 @@ def payload_fields(data: bytes) -> dict[str, Any]:
     Base64 is used for invalid JSON and for numbers that overflow a float, such as 1e999.
     """
     try:
-        payload = decode_payload(data)
+        payload = decode_payload(data := shown_payload(data))
         # The JSON output nests the payload in other objects, where a very deep payload could exceed
         # the recursion limit. Try encoding it with extra nesting here, and use base64 if that
         # fails.
