@@ -20,6 +20,7 @@ from benchmarks.peers.redis_server import redis_databases
 APP = "benchmarks.peers.celery_app"
 BROKERS = {
     "alkstore": ("alkstore+postgresql:", {}),
+    "alkstore-keep-finished": ("alkstore+postgresql:", {"keep_finished": "7d"}),
     "redis": ("redis:", {}),
     # With their default of one second between polls, these two would mostly sleep.
     # `celery_app` shortens it for SQLAlchemy, which passes all options to its engine.
@@ -106,7 +107,7 @@ def main() -> None:
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     python, names, settings = install(), args.broker or list(BROKERS), machine()
     if args.events:
-        names = [name for name in names if name in {"alkstore", "redis"}]
+        names = [name for name in names if name.startswith(("alkstore", "redis"))]
     results: dict[str, list[list[float]]] = {name: [] for name in names}
     with ExitStack() as stack:
         postgres, postgres_settings = stack.enter_context(databases("postgres"))

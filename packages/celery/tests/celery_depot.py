@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 from celery import current_app, shared_task
-from celery.exceptions import Reject
+from celery.exceptions import Ignore, Reject
 
 
 def note(name):
@@ -43,6 +43,16 @@ def refuse_later():
     """Requeue the message when the test lets the task finish."""
     occupy("refuse_later")
     raise Reject(requeue=True)
+
+
+@shared_task(name="end", bind=True)
+def end(self, how):
+    """End in an unusual way, without `acks_late`."""
+    if how == "replace":
+        self.replace(current_app.signature("echo", ["replacement"]))
+    if how == "kill":
+        os.kill(os.getpid(), signal.SIGKILL)
+    raise {"ignore": Ignore, "reject": Reject, "exit": SystemExit}[how]
 
 
 @shared_task(name="errback")

@@ -10,7 +10,7 @@ import pytest
 from celery import chord, group
 from celery.contrib.testing.worker import start_worker
 from celery.exceptions import ImproperlyConfigured
-from celery_rig import until
+from celery_rig import PATIENCE, until
 from celery_shop import make_app
 from django.conf import settings
 from django.core.management import call_command
@@ -18,13 +18,18 @@ from django.core.signals import request_started
 from django.db import OperationalError, ProgrammingError, connection, transaction
 
 from alkstore_celery import UncommittedTaskError
+from alkstore_core.sync import SyncFleet
 
 url = urlsplit(os.environ["URL"])
 database = {"ENGINE": "django.db.backends.sqlite3", "NAME": url.path[1:]}
 if url.scheme != "sqlite":
     database |= {"ENGINE": "django.db.backends.postgresql", "HOST": url.hostname, "PORT": url.port}
     database |= {"USER": url.username, "PASSWORD": url.password or ""}
-settings.configure(DATABASES={"default": database}, INSTALLED_APPS=["alkstore_core.django"])
+settings.configure(
+    ALKSTORE={"KEEP_FINISHED": "1d"},
+    DATABASES={"default": database},
+    INSTALLED_APPS=["alkstore_core.django"],
+)
 django.setup()
 call_command("migrate", verbosity=0)
 app = make_app({"broker_url": "alkstore+django://", "result_backend": "alkstore+django://"})
@@ -70,6 +75,8 @@ def check_transactions():
             assert "PENDING" == app.AsyncResult("later").state
             app.backend.store_result("later", 2, "SUCCESS")
             assert "SUCCESS" == app.AsyncResult("later").state
+        with start_worker(app, perform_ping_check=False, shutdown_timeout=PATIENCE):
+            until(lambda: SyncFleet(project.store).search(task="echo", state="succeeded"))
     elif connection.is_in_memory_db():
         with pytest.raises(ImproperlyConfigured, match="TEST"):
             start_worker(app, perform_ping_check=False).__enter__()

@@ -110,7 +110,8 @@ def test_storage_is_bounded(postgres_url, rigs):
     assert until(rig.app.control.ping)
     until(rig.is_idle)
     query = (
-        "SELECT (SELECT count(*) FROM alkstore.__alkstore_records WHERE key !~ '/binding/|^chore/')"
+        "SELECT (SELECT count(*) FROM alkstore.__alkstore_records WHERE key !~ "
+        "'/binding/|/parameters/|^(chore|worker|history|runtimes)/')"
         " + (SELECT count(*) FROM alkstore.__alkstore_events)"
     )
     with psycopg.connect(postgres_url, autocommit=True) as connection:

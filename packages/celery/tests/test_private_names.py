@@ -23,7 +23,14 @@ NAMES = {
     "celery.worker:WorkController": ["wait_for_soft_shutdown"],
     "celery.worker.consumer:Gossip": ["compatible_transports"],
     "celery.worker.consumer:Mingle": ["compatible_transports"],
-    "celery.worker.state": ["requests", "revoked", "should_stop", "should_terminate"],
+    "celery.worker.request:Request": ["acknowledged", "revoked", "send_event"],
+    "celery.worker.state": [
+        "requests",
+        "reserved_requests",
+        "revoked",
+        "should_stop",
+        "should_terminate",
+    ],
     "kombu.transport.virtual:Channel": ["_get_message_priority", "_inplace_augment_message"],
 }
 

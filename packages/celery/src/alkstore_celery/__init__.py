@@ -30,6 +30,6 @@ __all__ = [
 
 # Register the transport directly, because kombu has no entry point for transports.
 _TRANSPORTS["alkstore"] = "alkstore_celery:Transport"
+_signals.worker_init.connect(_add_worker_step)  # First, so that its imports are frozen too.
 _signals.worker_init.connect(_prepare_worker)
-_signals.worker_init.connect(_add_worker_step)
 _signals.before_task_publish.connect(_note_task_ids)

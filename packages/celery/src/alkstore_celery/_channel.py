@@ -148,6 +148,10 @@ class Channel(PublishingChannel):
         log.warning("not running job %d of queue %r: its claim has ended", job.id, job.queue)
         return False
 
+    def stored_queues(self) -> list[str]:
+        """Return the stored names of the queues that this channel claims from."""
+        return running[1].stored_queues() if (running := self._own()) else []
+
     def refill(self) -> None:
         """Check whether there is room to claim more messages."""
         if running := self._own():
@@ -167,12 +171,16 @@ class Channel(PublishingChannel):
         if feeder.dead and self.worker:
             self.worker.report(*feeder.dead.popleft())
             return True
+        if feeder.revoked and self.worker:
+            self.worker.discard(task_id_of(feeder.revoked.popleft().message))
+            return True
         while feeder.ready:
             delivery = feeder.ready.popleft()
             if not feeder.prefetch:
                 feeder.changed.set()
             if delivery.lease.outcome is None and (consumer := self._consumer_of(delivery.queue)):
-                revoked = task_id_of(delivery.message) if delivery.is_revoked else None
+                is_revoked = "revoke" in delivery.lease.votes
+                revoked = task_id_of(delivery.lease.message) if is_revoked else None
                 with self.worker.revoking(revoked) if self.worker else contextlib.nullcontext():
                     consumer.callback(self._message(delivery, no_ack=consumer.no_ack))
                 return True
@@ -204,11 +212,14 @@ class Channel(PublishingChannel):
         return next((each for each in consumers if each.queue == queue), None)
 
     def _message(self, delivery: Delivery, *, no_ack: bool) -> Any:
-        tag = delivery.message["properties"]["delivery_tag"] = next(self._tags)
+        tag = delivery.lease.message["properties"]["delivery_tag"] = next(self._tags)
         self._leases[tag] = delivery.lease
         if no_ack:
             self._settle(tag, Outcome.ACK)
-        return self.Message(delivery.message, channel=self)
+        message = self.Message(delivery.lease.message, channel=self)
+        if self.worker:
+            self.worker.received(message, delivery.lease)
+        return message
 
     def _settle(self, tag: Any, outcome: Outcome) -> None:
         if (lease := self._leases.pop(tag, None)) and (running := self._own()):

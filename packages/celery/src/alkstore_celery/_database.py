@@ -260,7 +260,11 @@ def _despite_rollback(tx: Any) -> Generator[None]:
         tx.needs_rollback = True
 
 
+def django_settings() -> dict[str, Any]:
+    """Return Django's setting `ALKSTORE`."""
+    return getattr(importlib.import_module("django.conf").settings, "ALKSTORE", {})
+
+
 def _django_connection() -> Any:
-    settings = importlib.import_module("django.conf").settings
-    alias = getattr(settings, "ALKSTORE", {}).get("DATABASE", "default")
+    alias = django_settings().get("DATABASE", "default")
     return importlib.import_module("django.db").connections[alias]

@@ -10,13 +10,13 @@ import os
 import socket
 import time
 from collections import deque
-from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol
 
 from alkstore_celery import _revokes as revokes
 from alkstore_celery._background import Signal, retry_until_done
 from alkstore_celery._broadcasts import trim_all
 from alkstore_celery._leases import REJECTED, Lease, Leases, Outcome, follows_a_crash
-from alkstore_celery._messages import Message, from_payload
+from alkstore_celery._messages import apply_actions, from_payload
 from alkstore_core.extensions import Deaths, prune_expired
 
 if TYPE_CHECKING:
@@ -30,6 +30,8 @@ BATCH: Final = 100
 PAUSE_CHECK_S: Final = 1.0
 CLEANUP_S: Final = 60.0
 REVOKES_CLEANUP_S: Final = 3600.0
+REVOKES_CHECK_S: Final = 0.5
+"""Seconds between checks for revokes of prefetched messages, for each `BATCH` of them."""
 DEATHS_CHECK_S: Final = 3.0
 REJECTION_GRACE_S: Final = 2
 """Seconds before a rejected message is reported. Celery may still be storing its own failure."""
@@ -53,11 +55,14 @@ class Worker(Protocol):
 
     disables_prefetch: bool
     control_exchange: str
+    worker_id: str
 
     @property
     def is_stopping(self) -> bool: ...
     def free_slots(self) -> int: ...
     def revoking(self, task_id: str | None) -> AbstractContextManager[None]: ...
+    def received(self, message: Any, lease: Lease) -> None: ...
+    def discard(self, task_id: str | None) -> None: ...
     def report(self, deaths: Deaths, job: Job) -> None: ...
 
 
@@ -65,9 +70,7 @@ class Delivery(NamedTuple):
     """A claimed message. `queue` is kombu's name for its queue, without `global_keyprefix`."""
 
     queue: str
-    message: Message
     lease: Lease
-    is_revoked: bool
 
 
 class Feeder:
@@ -83,6 +86,7 @@ class Feeder:
     def __init__(self, background: Background, options: Options) -> None:
         self.ready: deque[Delivery] = deque()
         self.dead: deque[tuple[Deaths, Job]] = deque()
+        self.revoked: deque[Lease] = deque()
         self.changed = Signal(background.loop)
         self.leases = Leases(background, options.visibility_timeout, self.changed.set)
         self.prefetch = 0
@@ -102,6 +106,10 @@ class Feeder:
         self._isolated: Lease | None = None
         self._revokes_pruned_at = -math.inf
 
+    def stored_queues(self) -> list[str]:
+        """Return the stored names of the queues that it claims from."""
+        return list(map(self._stored, self._queues))
+
     async def add(self, queue: str) -> None:
         """Start claiming from a queue."""
         self._store.queue(self._stored(queue))  # Reject a bad name in the caller's thread.
@@ -112,6 +120,7 @@ class Feeder:
         self._background.start("cleanup", self._clean_up)
         if self.worker:
             self._background.start("deaths", self._find_deaths)
+            self._background.start("revokes", self._follow_revokes)
 
     async def remove(self, queue: str) -> None:
         """Stop claiming from a queue, and release its undelivered messages."""
@@ -133,7 +142,8 @@ class Feeder:
 
     async def _claim(self, queue: str, limit: int) -> list[JobHandle]:
         source, timeout = self._store.queue(self._stored(queue)), self._options.visibility_timeout
-        handles = await source.claim_batch(self._worker_id, limit)
+        worker_id = self.worker.worker_id if self.worker else self._worker_id
+        handles = await source.claim_batch(worker_id, limit)
         # A claim starts with the visibility timeout that the sender stored. Replace it if the
         # worker's setting differs.
         if others := [each for each in handles if each.job.visibility_timeout_s != timeout]:
@@ -213,24 +223,38 @@ class Feeder:
     async def _accept(self, queue: str, handles: list[JobHandle]) -> list[Delivery]:
         messages = {handle: from_payload(handle.job.payload) for handle in handles}
         # Hold the claims before the first wait, so that they are renewed, and released on closing.
-        held = [
-            (handle.job, message, lease)
-            for handle, message in messages.items()
-            if message and (lease := self.leases.hold(handle))
-        ]
+        held = []
+        for handle, message in messages.items():
+            if message and (lease := self.leases.hold(handle)):
+                message["properties"]["delivery_info"]["redelivered"] = handle.job.attempts > 1
+                apply_actions(handle.job, message)
+                lease.message = message
+                held.append(lease)
 
-        async def check() -> set[int]:
+        async def check() -> None:
             for handle in (handle for handle, message in messages.items() if not message):
                 await handle.fail("not a Celery message: use another queue for other jobs")
-            if self.worker is None:
-                return set()
-            prefix = self._options.global_keyprefix + self.worker.control_exchange
-            return await revokes.find(self._store, prefix, [each[:2] for each in held])
+            await self._mark_revoked(held)
 
-        revoked = await retry_until_done("check messages", check)
-        for job, message, _ in held:
-            message["properties"]["delivery_info"]["redelivered"] = job.attempts > 1
-        return [Delivery(queue, message, lease, job.id in revoked) for job, message, lease in held]
+        await retry_until_done("check messages", check)
+        return [Delivery(queue, lease) for lease in held]
+
+    async def _mark_revoked(self, leases: list[Lease]) -> list[Lease]:
+        if self.worker is None:
+            return []
+        prefix = self._options.global_keyprefix + self.worker.control_exchange
+        ids = await revokes.find(self._store, prefix, [(e.handle.job, e.message) for e in leases])
+        return [each for each in leases if each.handle.job.id in ids and each.decide("revoke")]
+
+    async def _follow_revokes(self) -> None:
+        """Find revokes of prefetched messages. The operator tools store them but send nothing."""
+        while True:
+            waiting = [each for each in list(self.leases.unsettled) if not each.votes]
+            check = functools.partial(self._mark_revoked, waiting)
+            if revoked := await retry_until_done("check for revokes", check):
+                self.revoked += revoked
+                self._background.wake()
+            await asyncio.sleep(REVOKES_CHECK_S * max(len(waiting) / BATCH, 1))
 
     async def _find_deaths(self) -> None:
         finder = functools.cache(lambda queue: Deaths(self._store, self._stored(queue)))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import time
 from collections import defaultdict, deque
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Literal
 
 import attrs
 
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
 
     from alkstore_celery._background import Background
+    from alkstore_celery._messages import Message
     from alkstore_core import Job, JobHandle, JobSource
 
 LINGER_S: Final = 0.01
@@ -55,6 +56,13 @@ class Lease:
     outcome: Outcome | None = None
     is_lost: bool = False
     may_be_deleted: bool = False
+    message: Message = attrs.Factory(dict)
+    votes: list[str] = attrs.Factory(list)
+
+    def decide(self, vote: Literal["start", "revoke"]) -> bool:
+        """Return whether the task may start, or be revoked. The first call in any thread wins."""
+        self.votes.append(vote)
+        return self.votes[0] == vote
 
     async def delete(self, call: Awaitable[bool]) -> bool:
         """Await a call that deletes the message, and remember a failure that may have committed."""

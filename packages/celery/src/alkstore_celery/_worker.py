@@ -6,26 +6,33 @@ Only workers import this module.
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib
 import logging
 from typing import TYPE_CHECKING, Any
 
 from billiard.einfo import ExceptionInfo  # type: ignore[import-untyped]
-from celery import bootsteps
+from celery import bootsteps, signals
 from celery.app.trace import fast_trace_task, trace_task_ret
 from celery.concurrency import solo, thread
-from celery.exceptions import Ignore
+from celery.exceptions import Ignore, TaskRevokedError
 from celery.worker import state
 from celery.worker.consumer import Tasks
 from celery.worker.request import Request
 
 from alkstore_celery import _deaths
-from alkstore_celery._background import log
+from alkstore_celery._attempts import Attempt, describe, note_revoked
+from alkstore_celery._background import Background, log
 from alkstore_celery._channel import Channel
+from alkstore_celery._database import django_settings
+from alkstore_celery._operator import declare_parameters
+from alkstore_core import Closed
+from alkstore_core.worker import ExternalWorker
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
 
+    from alkstore_celery._leases import Lease
     from alkstore_core import Job
     from alkstore_core.extensions import Deaths
 
@@ -45,19 +52,26 @@ class WorkerStep(bootsteps.StartStopStep):
             logging.getLogger(Tasks.__module__).addFilter(self._filter_warning)
         self._on_apply: Any = None
         self._is_in_process = False
+        self._background: Background | None = None
 
     def start(self, consumer: Any) -> None:
         """Attach to the channel, unless it is another broker's. Runs after reconnecting too."""
         if not isinstance(channel := consumer.task_consumer.channel, Channel):
             return
-        self._channel, channel.worker, pool = channel, self, consumer.pool
+        self._channel, pool = channel, consumer.pool
+        if self._background is None or not self._background.store.is_open:
+            self._start_reporting(channel)
+        channel.worker = self
         self._is_in_process = pool.is_green or isinstance(pool, (solo.TaskPool, thread.TaskPool))
-        if self._on_apply is None and (self.disables_prefetch or self._is_in_process):
+        if self._on_apply is None:
             self._on_apply, pool.on_apply = pool.on_apply, self._apply
 
     def shutdown(self, _consumer: Any) -> None:
-        """Remove the log filter, which would outlive an embedded worker."""
+        """Stop reporting and remove the log filter, which would outlive an embedded worker."""
         logging.getLogger(Tasks.__module__).removeFilter(self._filter_warning)
+        if self._background:
+            with contextlib.suppress(Closed):
+                self._background.call(self._background.stop)
 
     @property
     def is_stopping(self) -> bool:
@@ -69,10 +83,7 @@ class WorkerStep(bootsteps.StartStopStep):
 
     def free_slots(self) -> int:
         """Return the concurrency, minus the unfinished tasks that have been acknowledged."""
-        pool = self._consumer.pool
-        # In older Celery versions, a green pool's `num_processes` counts only its busy greenlets.
-        size = pool.limit if pool.is_green else pool.num_processes
-        limit = self._consumer.controller.max_concurrency or size
+        limit = self._concurrency()
         tags = [request.message.delivery_tag for request in list(state.requests.values())]
         # A message that waits in the worker for its ETA needs no slot. Celery raises the prefetch
         # count by one for each.
@@ -91,9 +102,53 @@ class WorkerStep(bootsteps.StartStopStep):
         finally:
             state.revoked.discard(task_id)
 
+    def received(self, message: Any, lease: Lease) -> None:
+        """Follow a message that Celery is about to receive."""
+        Attempt(self._reports, message, lease)
+
+    def discard(self, task_id: str | None) -> None:
+        """Revoke a task now if it waits for a slot. Others are checked when they are due."""
+        if (request := state.requests.get(task_id)) in state.reserved_requests:
+            attempt = getattr(request.message, "alkstore_attempt", None)
+            if attempt and attempt.lease.votes:
+                self._may_start(request, attempt)
+
     def report(self, deaths: Deaths, job: Job) -> None:
         """Log a dead message and fail its task."""
         _deaths.report(self._consumer, self._channel, deaths, job)
+
+    def _start_reporting(self, channel: Channel) -> None:
+        """Report to the operator tools. Like running tasks, that outlasts a channel."""
+        keep = django_settings().get("KEEP_FINISHED") if channel.database.is_django else None
+        tasks = dict(self._consumer.app.tasks)
+        channel.database.call(lambda store: declare_parameters(store, tasks))
+        background = Background(channel.database.store(), lambda: None)
+        self._reports = ExternalWorker(
+            background.store,
+            self._consumer.hostname,
+            status=lambda: (self._channel.stored_queues(), self._concurrency(), self.is_stopping),
+            describe=describe,
+            keep_finished=channel.connection.client.transport_options.get("keep_finished", keep),
+        )
+        self._background, self.worker_id = background, self._reports.worker_id
+        signals.task_revoked.connect(note_revoked)
+        background.loop.call_soon_threadsafe(background.start, self, self._reports.run)
+
+    def _may_start(self, request: Any, attempt: Attempt) -> bool:
+        """Return true, unless the task was revoked after its delivery. Then Celery discards it."""
+        if attempt.lease.decide("start"):
+            return True
+        if next(attempt.discards) == 0:  # The consumer's thread and the pool's may both get here.
+            with self.revoking(request.id):
+                request.revoked()
+        return False
+
+    def _concurrency(self) -> int:
+        pool = self._consumer.pool
+        # In older Celery versions, a green pool's `num_processes` counts only its busy greenlets.
+        # A prefork pool that has stopped has none.
+        size = pool.limit if pool.is_green else getattr(pool, "num_processes", pool.limit)
+        return int(self._consumer.controller.max_concurrency or size)
 
     def _filter_warning(self, record: logging.LogRecord) -> bool:
         """Filter out Celery's warning that it ignores `worker_disable_prefetch`."""
@@ -106,9 +161,16 @@ class WorkerStep(bootsteps.StartStopStep):
             if target in {fast_trace_task, trace_task_ret}:
                 log.error("cannot find a task's request, so it may start before it is acknowledged")
         elif isinstance(channel := request.message.channel, Channel):
-            if self._is_in_process and not request.task.acks_late:
-                target = _timed_from_start(self._consumer.pool, target, options)
-                options["accept_callback"], target = _acknowledged_first(request, target)
+            if attempt := getattr(request.message, "alkstore_attempt", None):
+                attempt.follow(request, options)
+                may_start = functools.partial(self._may_start, request, attempt)
+                if self._is_in_process:
+                    target = functools.partial(attempt.guard, request, target)
+                    if not request.task.acks_late:
+                        target = _timed_from_start(self._consumer.pool, target, options)
+                    target = _checked_first(request, may_start, target, options)
+                elif not may_start():
+                    raise TaskRevokedError(request.id)
             for name in ("callback", "error_callback") if self.disables_prefetch else ():
                 options[name] = _followed_by(options[name], channel.refill)
         return self._on_apply(target, *args, **options)
@@ -122,25 +184,27 @@ def _followed_by(first: Callable[..., Any], then: Callable[[], None]) -> Callabl
     return both
 
 
-def _acknowledged_first(
-    request: Any, target: Callable[..., Any]
-) -> tuple[Callable[..., None], Callable[..., Any]]:
-    """Return an accept callback and a target that run a task only once its ack has committed.
+def _checked_first(
+    request: Any, may_start: Callable[[], bool], target: Callable[..., Any], options: dict[str, Any]
+) -> Callable[..., Any]:
+    """Make a task run only if it may still start, and once an early ack has committed.
 
     Celery only schedules the ack. A task that then holds the GIL, or crashes the process, would
     keep it from being saved, and would be delivered again.
     """
-    is_ours = False
+    is_ours, accepted, message = False, options["accept_callback"], request.message
 
     def accept(*args: Any) -> None:
         nonlocal is_ours
-        if is_ours := request.message.channel.take(request.message.delivery_tag):
-            request.on_accepted(*args)
+        is_late = request.task.acks_late
+        if is_ours := may_start() and (is_late or message.channel.take(message.delivery_tag)):
+            accepted(*args)
 
     def run(*args: Any, **kwargs: Any) -> Any:
         return target(*args, **kwargs) if is_ours else _ignored()
 
-    return accept, run
+    options["accept_callback"] = accept
+    return run
 
 
 def _timed_from_start(

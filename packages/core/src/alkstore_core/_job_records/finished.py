@@ -40,7 +40,7 @@ _NUL: Final = b"\\u0000"
 
 def finished_job(
     job: Job,
-    state: Literal["succeeded", "cancelled"],
+    state: Literal["succeeded", "failed", "cancelled"],
     task: str,
     queue: str | None,
     retention: int,

@@ -25,7 +25,8 @@ class FinishedJob(NamedTuple):
     task: str
     queue: str | None
     """The named queue, or `None` if the job was in its task's own queue."""
-    state: Literal["succeeded", "cancelled"]
+    state: Literal["succeeded", "failed", "cancelled"]
+    """Only an `ExternalWorker` keeps failures here. Other jobs that fail become dead jobs."""
     arguments: str
     headers: str
     """The application's headers, without those of alkstore."""

@@ -30,6 +30,7 @@ from alkstore_core.tasks._schedules.schedules import TaskSchedule
 
 if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.worker import OutboxWorker, Worker
+    from alkstore_core.worker._loop.reporting.external import ExternalWorker
     from alkstore_core.worker._loop.runner import Runner
     from alkstore_core.worker._loop.service import run
     from alkstore_core.worker._loop.streams.consumer import Consumer
@@ -37,6 +38,7 @@ else:
     # A process that only enqueues does not load the worker loop, so import these on first use.
     _IN_LOOP = {
         "Consumer": "streams.consumer",
+        "ExternalWorker": "reporting.external",
         "OutboxWorker": "jobs.worker",
         "Runner": "runner",
         "Worker": "jobs.worker",
@@ -66,6 +68,7 @@ __all__ = [
     "CurrentJob",
     "DeadJob",
     "Ending",
+    "ExternalWorker",
     "Fail",
     "Handler",
     "JobInterrupted",

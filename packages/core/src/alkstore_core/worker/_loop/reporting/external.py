@@ -1,0 +1,223 @@
+"""Report another framework's worker in the records that alkstore's own workers write."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import math
+import os
+from collections import Counter, deque
+from itertools import islice
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
+
+from attrs import evolve
+
+from alkstore_core._attempts.decision import TRACEBACK_CHARS
+from alkstore_core._job_records.finished import finished_job
+from alkstore_core._job_records.history import ERROR
+from alkstore_core._policy.error_text import storable_error
+from alkstore_core._process.timers import Retrier
+from alkstore_core._state.started import ended_record, started_record
+from alkstore_core._store.records import OptionalRecords
+from alkstore_core.errors import Closed, NotSupported
+from alkstore_core.headers import REF_HEADER
+from alkstore_core.support.logs import OutageLog, event
+from alkstore_core.support.sizes import RECORD_BATCH_BYTES, in_batches
+from alkstore_core.tasks._definition.definition import retention_of
+from alkstore_core.worker._loop.reporting.activity import Activity
+from alkstore_core.worker._loop.reporting.reporter import reporting
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Collection
+    from datetime import timedelta
+
+    from alkstore_core.spi import FinishedJob
+    from alkstore_core.store import Store
+    from alkstore_core.values import Job
+
+    Status = Callable[[], tuple[Collection[str], int, bool]]
+
+WRITE_S: Final = 0.2
+"""Seconds for which changes are collected. A job that is shorter may never be listed as running."""
+RENEW_S: Final = 8
+CLOSE_S: Final = 5
+BATCH: Final = 64
+MAX_UNSAVED: Final = 20_000
+
+_log = logging.getLogger("alkstore_core.worker.fleet")
+
+
+class _Ended(NamedTuple):
+    job: Job
+    state: Literal["succeeded", "failed", "cancelled"]
+    began: float | None
+    at: float
+    ref: str | None
+    error: str | None
+    traceback: str
+
+
+class ExternalWorker:
+    """Shows a worker of another framework, its jobs and their statistics to the operator tools.
+
+    The framework claims jobs as `worker_id` and acknowledges them itself. It calls `started` and
+    `ended` from any thread, and `run` stores those changes about 0.2 seconds later.
+
+    Args:
+        store: An open store.
+        name: The start of `worker_id`.
+        status: Returns the worker's queues, its concurrency, and whether it is shutting down.
+        describe: Returns a finished job as it should be kept, its task name and its arguments.
+        keep_finished: How long to keep finished jobs. By default, none are kept.
+
+    Raises:
+        InvalidArgument: `keep_finished` is not a duration.
+        NotSupported: `keep_finished` is set, and the store has no table of finished jobs.
+
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        name: str,
+        *,
+        status: Status,
+        describe: Callable[[Job], tuple[Job, str, Any]],
+        keep_finished: float | timedelta | str | None = None,
+    ) -> None:
+        self.worker_id: str = f"{name}:{os.getpid()}:{os.urandom(4).hex()}"
+        self._store, self._records, self._describe = store, OptionalRecords(store), describe
+        self._retention = retention_of(keep_finished) or 0
+        if self._retention and not self._records.runtime.engine.keeps_finished:
+            raise NotSupported(
+                "keep_finished is set, but this store has no table of finished jobs; upgrade its "
+                "schema, or turn keep_finished off"
+            )
+        self._activity = _Activity(self.worker_id, status)
+        # Other threads change these three. `_running` is by `id(job)`, as a job may run twice.
+        self._running: dict[int, tuple[Job, float]] = {}
+        self._starts: deque[tuple[Job, float]] = deque(maxlen=MAX_UNSAVED)
+        self._ends: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
+        self._unsaved: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
+        self._renewed_at, self._clock_offset = -math.inf, 0.0
+
+    def started(self, job: Job) -> None:
+        """List a job as running until `ended` is called with the same object."""
+        start = self._running[id(job)] = job, self._store.mark()
+        self._starts.append(start)
+
+    def ended(
+        self,
+        job: Job,
+        state: Literal["succeeded", "failed", "cancelled"],
+        *,
+        ref: str | None = None,
+        error: BaseException | str | None = None,
+        traceback: str = "",
+    ) -> None:
+        """Count the outcome of a job, which need not have started.
+
+        The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
+        will run again or becomes a dead job.
+        """
+        _, began = self._running.get(id(job), (job, None))
+        text = None if error is None else storable_error(error)
+        self._ends.append(_Ended(job, state, began, self._store.mark(), ref, text, traceback))
+        self._running.pop(id(job), None)
+
+    async def run(self) -> None:
+        """Report until cancelled, and then store the last changes. Failed writes are retried."""
+        report = OutageLog(_log, event("fleet.refused"), "cannot %s, retrying: %s", "report jobs")
+        retrier = Retrier(report, errors=Exception, fatal=(Closed,))
+        async with reporting(self._store, self._activity, lambda _: None):
+            try:
+                while True:
+                    await asyncio.sleep(WRITE_S)
+                    await retrier.call(self._write)
+            finally:
+                self._running.clear()
+                with contextlib.suppress(Exception):
+                    await asyncio.wait_for(self._write(), CLOSE_S)
+
+    async def _write(self) -> None:
+        listed = self._activity.listed
+        if not (self._starts or self._ends or self._unsaved or self._running or listed):
+            return
+        renewed_at, self._renewed_at = self._renewed_at, -math.inf  # Renew all after a failure.
+        if renew := self._store.mark() - renewed_at >= RENEW_S:
+            now, renewed_at = await self._records.runtime.measure_clock(), self._store.mark()
+            self._clock_offset = now - renewed_at
+        running = {(each[0].id, each[0].attempts): each for each in self._running.copy().values()}
+        self._count()
+        # Keep a job before it stops being listed, so that a search finds one or the other.
+        while self._unsaved:
+            sized = ((each, len(each.job.payload)) for each in islice(self._unsaved, BATCH))
+            rows = list(map(self._row, next(in_batches(sized, RECORD_BATCH_BYTES))))
+            await (await self._records.writer()).keep_finished(rows)
+            for _ in rows:
+                self._unsaved.popleft()
+        writes = [ended_record(listed[key]) for key in listed.keys() - running]
+        for key, (job, began) in running.items():
+            if renew or key not in listed:
+                listed.setdefault(key, evolve(job, claimed_at=int(began + self._clock_offset)))
+                writes.append(started_record(listed[key]))
+        for batch in in_batches(((each, len(each.value)) for each in writes), RECORD_BATCH_BYTES):
+            await (await self._records.writer()).put_records(batch)
+        self._activity.listed, self._renewed_at = {key: listed[key] for key in running}, renewed_at
+
+    def _count(self) -> None:
+        for _ in range(len(self._starts)):
+            job, began = self._starts.popleft()
+            wait = max(int(began + self._clock_offset) - max(job.run_at, job.created_at), 0)
+            totals = self._activity.totals[job.queue]
+            totals.started += 1
+            totals.wait_sum += wait
+            totals.wait_max = max(totals.wait_max, wait)
+        for _ in range(len(self._ends)):
+            end = self._ends.popleft()
+            if end.began is not None and end.state != "cancelled":
+                totals = self._activity.totals[end.job.queue]
+                totals.succeeded += end.state == "succeeded"
+                totals.failed += end.state == "failed"
+                self._activity.run_times[end.job.queue].count(end.at - end.began)
+            if end.ref and self._retention:
+                self._unsaved.append(end)
+
+    def _row(self, end: _Ended) -> FinishedJob:
+        began = None if end.began is None else end.began + self._clock_offset
+        job, task, arguments = self._describe(end.job)
+        at, call, timeline = end.at + self._clock_offset, (task, arguments), None
+        job = evolve(
+            job,
+            headers={**(job.headers or {}), REF_HEADER: end.ref or ""},
+            attempts=job.attempts - (began is None and end.state == "cancelled"),
+            last_error=end.error or job.last_error,
+        )
+        if end.state == "failed":
+            attempt = {"attempt": job.attempts, "worker": job.worker_id, "from": began, "at": at}
+            error = {"error": end.error, "traceback": end.traceback[-TRACEBACK_CHARS:]}
+            timeline = {f"{ERROR}1": attempt | error}
+        return finished_job(job, end.state, "", None, self._retention, began, at, call, timeline)
+
+
+class _Activity(Activity):
+    """What the `Reporter` reads of a worker that has no routes, and applies pauses itself."""
+
+    def __init__(self, worker_id: str, status: Status) -> None:
+        super().__init__(worker_id, (), (), (), lambda _: None, lambda _: None)
+        self.listed: dict[tuple[int, int], Job] = {}
+        self._status = status
+
+    def running(self) -> list[Job]:
+        return list(self.listed.values())
+
+    def queues(self) -> list[tuple[str, str, int, int, bool]]:
+        queues, slots, stopping = self._status()
+        counts = Counter(job.queue for job in self.running())
+        return [(q, self.worker_id, slots, counts[q], stopping) for q in {*queues, *counts}]
+
+    def describe(self) -> dict[str, Any]:
+        queues, slots, self.stopping = self._status()
+        busy = slots if len(self.listed) >= slots else None
+        return super().describe() | {"queues": sorted(queues), "busy": busy}
