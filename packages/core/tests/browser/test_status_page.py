@@ -610,7 +610,7 @@ def test_behind_a_proxy(served, browser):
 
 
 def test_a_workflow(visit, served):
-    """A workflow's page shows steps as text, pages through its children, and follows a signal."""
+    """A workflow's page shows steps as text, pages through its children, and sends a signal."""
     app = App(served.store)
     child = app.task(lambda: None, name="render")
 
@@ -626,17 +626,25 @@ def test_a_workflow(visit, served):
         await drain(app)
         return ref
 
-    async def approve():
-        await ref.signal("approval", True)
-        await drain(app)
-
     ref = served.do(start())
     browser = visit(f"job?ref={ref.id}")
     assert re.search(r"signal 'approval'.*\(times out in", text(browser, "#reason"))
     assert NASTY in text(browser, "#timeline")
     assert text(browser, "#steps tbody th") == NASTY
     assert "Run now" not in text(browser, "#control")
-    served.do(approve())
+    browser.find_element(By.CSS_SELECTOR, "#signal summary").click()
+    browser.find_element(By.NAME, "value").send_keys(f"</textarea>{NASTY}")
+    press(browser, "#signal button")
+    browser.execute_script("document.getElementById('as-of').textContent = 'stale'")
+    wait(browser, lambda b: text(b, "#as-of") != "stale")
+    assert "The signal was not sent" in text(browser, "#problem")
+    value = browser.find_element(By.NAME, "value")
+    assert value.get_attribute("value") == f"</textarea>{NASTY}"
+    value.clear()
+    value.send_keys("true")
+    press(browser, "#signal button")
+    assert text(browser, "#done") == "The signal was sent."
+    served.do(drain(app))
     wait(browser, lambda _: "51 pending" in text(browser, "#workflow"))
     assert browser.execute_script("return window.hacked") is None
     press(browser, "#next")

@@ -50,7 +50,7 @@ async def test_redrive_from_its_page(send, store, dies):
     await dies("q")
     page = await send("/redrive?queue=q", {"one": "1", "from": "job"})
     assert "Job 1 was redriven as job 2." == told(page.text)
-    assert '<h1><span class="quiet">Job</span> 2</h1>' in page.text
+    assert '<h1><span class="quiet">Job</span> 2 ' in page.text
 
 
 async def test_redrive_selected(send, store, dies):

@@ -1,5 +1,6 @@
 """Access to the fleet pages and forms, and how they behave on an engine without records."""
 
+import base64
 import html
 import re
 
@@ -25,6 +26,7 @@ from alkstore_core.web._error_groups import error_groups
         "unschedule",
         "act-on-jobs",
         "rerun",
+        "signal",
     ],
 )
 async def test_actions_are_protected(client, logged_in, action):
@@ -106,6 +108,23 @@ async def test_a_search_that_stops_can_be_continued(look, dies, monkeypatch):
     assert "Stopped; add a task" in page
     rest = await look(html.unescape(re.search(r'href="([^"]+)" id="next"', page)[1]))
     assert re.findall(r'data-key="job:(\d+)"', page + rest.text) == ["2", "1"]
+
+
+async def test_a_celery_message_is_never_shown(look, store):
+    """Lists, pages and downloads have the call instead, so redacted arguments stay hidden."""
+    body = base64.b64encode(b'[["hunter2"], {}, {}]').decode()
+    message = {
+        "body": body,
+        "content-type": "application/json",
+        "headers": {"task": "shop.login", "id": "the-id", "argsrepr": "(<b>,)", "kwargsrepr": "{}"},
+        "properties": {"delivery_info": {}, "body_encoding": "base64"},
+    }
+    await store.queue("celery").enqueue(message)
+    for path in ("/job-payload", "/queue", "/jobs", "/job"):
+        page = (await look(path, queue="celery", id=1)).raise_for_status().text
+        assert not re.search(f"hunter2|{body[:12]}", page)
+    assert re.search(r"shop\.login</h1>.*the-id", page, re.DOTALL)
+    assert "<b>" not in page
 
 
 async def test_interrupted_group_redrive(client, store, engine, dies):

@@ -19,6 +19,7 @@ from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet, OptionalFleet
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.support.names import backing_queue
+from alkstore_core.tasks._schedules.control import deleted_tasks
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -31,6 +32,9 @@ MAX_LAG: Final = 1000
 LATE_S: Final = 90
 """How overdue a schedule must be to get a warning. Replacing a killed scheduler can take 60 s."""
 
+_CHECK_BLOCKER: Final = (
+    "check the job in its way; if it hangs, cancel it, and restart its worker if it still runs"
+)
 _START_SCHEDULER: Final = "start a worker that runs schedules"
 
 
@@ -90,7 +94,7 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
         if reason is not None:
             text = f"queue {job.queue!r} has a job that has waited {age(waited)} for {reason}"
             ref = reason.blocker
-            advice = "check the job in its way, and cancel it if it hangs" if ref else ""
+            advice = _CHECK_BLOCKER if ref else ""
             found.append(
                 Attention("queue", job.queue, "queue.blocked", "warning", text, advice, blocker=ref)
             )
@@ -192,8 +196,9 @@ async def check_schedules(store: Store, seen: Overview) -> list[Attention]:
     late: list[Attention] = []
     for schedule in seen.schedules:
         check("schedule", schedule.name, schedule.next_fire_at, _START_SCHEDULER)
+    deleted = await deleted_tasks(OptionalRecords(store))
     for task in await OptionalFleet(store).periodic():
-        if not task.paused:
+        if not task.paused and task.name not in deleted:
             check("periodic task", task.name, task.next_run_at, *_start_or_remove(task.name))
     # An application may save a schedule for each of its users. Read them only if the first in
     # their index is late, and report them together.

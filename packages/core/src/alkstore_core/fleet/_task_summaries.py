@@ -86,8 +86,12 @@ async def summarize_tasks(records: Records, period: int) -> list[TaskSummary]:
     paused, names = await read_paused(records), await TaskNames.read(store)
     live, servers = await names.live_tasks(), await read_servers(records) or ()
     defaults = {task: task for task in live} | names.defaults
-    queues = sorted(names.declared.union(defaults))
-    pairs = await names.pairs(queues)
+    pairs = await names.pairs(names.declared.union(defaults, names.stored))
+    # A task that no worker has declared is known only by its jobs.
+    for queue in sorted(names.stored.difference(defaults)):
+        if queue in pairs or await names.has_task_job(queue):
+            defaults.setdefault(pairs.get(queue, (queue,))[0], queue)
+    queues = sorted({*defaults, *pairs})
     now = await store.now()
     start = now - now % MINUTE + MINUTE - period
     outcomes = await read_outcomes(records, queues, start, now)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 import re
 from typing import TYPE_CHECKING, Any, Final
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.fleet._values import WorkflowDetails
     from alkstore_core.fleet._workflows import JobRun
+    from alkstore_core.spi import FinishedJob
 
 CHILDREN: Final = 100
 """The most children in a timeline."""
@@ -57,6 +59,18 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     return [event for _, event in sorted(timed, key=lambda pair: pair[0])]
 
 
+def attempt_start(kept: FinishedJob) -> float | None:
+    """Return when a kept job's last attempt began. Its row has only when a workflow resumed."""
+    # A job that was cancelled while it waited has not counted that attempt.
+    number = kept.attempts + (kept.started_at is None)
+    part = f"{ATTEMPT}{kept.job_id}-{number % KEPT_ERRORS}-start"
+    if kept.details and part in kept.details:
+        saved = json.loads(kept.details).get("timeline", {}).get(part, {})
+        if saved.get("attempt") == number:
+            return float(saved["from"])
+    return kept.started_at
+
+
 def _saved_attempts(history: History) -> list[_Attempt]:
     found = [each for part, each in history.items() if part.startswith(ATTEMPT) and "state" in each]
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
@@ -72,6 +86,8 @@ def _saved_attempts(history: History) -> list[_Attempt]:
 def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iterator[_Attempt]:
     """Yield the attempt that the job's own row describes, and then the one that would follow."""
     job, kept = run.located and run.located.job, run.kept
+    if kept and kept.state == "failed":
+        return  # Its history has that attempt.
     if not job:
         number, state = (
             (kept.attempts, kept.state) if kept else (outcome["attempts"], outcome["state"])

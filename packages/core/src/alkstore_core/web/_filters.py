@@ -13,6 +13,7 @@ from urllib.parse import quote, urlencode
 from attrs import frozen
 
 from alkstore_core._display.formatting import BODY_LIMIT, laid_out
+from alkstore_core._state.frameworks import shown_payload
 from alkstore_core.errors import CodecError
 from alkstore_core.support.names import outbox_behind
 
@@ -70,7 +71,7 @@ def as_json(value: object) -> bytes:
 
 def excerpt(payload: bytes) -> str:
     """The beginning of a payload, on one line."""
-    return shortened(payload[: 4 * EXCERPT + 4].decode(errors="replace"))
+    return shortened(shown_payload(payload)[: 4 * EXCERPT + 4].decode(errors="replace"))
 
 
 def shortened(text: str) -> str:

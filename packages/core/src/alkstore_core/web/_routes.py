@@ -58,7 +58,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
 
     single_flight = SingleFlight()
     seen = StorePages(store, pages, single_flight)
-    jobs = JobPages(store, pages, single_flight)
+    jobs = JobPages(store, pages, access, single_flight)
     failures = FailurePages(store, pages, single_flight)
     schedules = SchedulePages(store, pages, access)
     found = SearchPages(store, pages, access)
@@ -94,6 +94,7 @@ def build_app(store: Store, access: Access, pages: Pages, *, actions: bool) -> S
             post("/redrive-group", doing.redrive_group),
             post("/act-on-jobs", found.act),
             post("/rerun", found.rerun),
+            post("/signal", jobs.signal),
             post("/purge", doing.purge),
             post("/pause", controls.pause),
             post("/resume", controls.resume),

@@ -17,6 +17,7 @@ from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import declare_tasks
 from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._attention import check_schedules
 from alkstore_core.overview import overview
 from alkstore_core.web import status_app
 from alkstore_core.worker import App, Fail
@@ -112,6 +113,42 @@ async def test_workers_measure_attempts(store, clock, options):
     (task,) = await fleet.tasks()
     assert (task.workers, task.backlog, task.stats.dead, task.paused_by) == (0, 1, 1, ("work",))
     assert (task.succeeded, task.failure_rate, task.run_mean_s, task.run_p95_s) == (1, 0.5, 2, 3)
+
+
+async def test_tasks_that_never_had_a_worker(store):
+    """A task is listed once for all its queues as soon as it has a job. A plain queue is not."""
+    app = App(store, queues=["urgent"])
+    own = app.task(nothing, name="own")
+    for task in (own, own.using(queue="urgent"), app.task(nothing, name="send", queue="mail")):
+        await task.enqueue()
+    await store.queue("plain@host").enqueue(1)
+    found = [(t.name, t.queue, t.workers, t.backlog) for t in await Fleet(store).tasks()]
+    assert found == [("own", None, 0, 2), ("send", "mail", 0, 1)]
+
+
+async def test_a_deleted_periodic_task_is_not_late(store, clock):
+    """Only a later version of its own worker ends the warning, not another App or queue."""
+    fleet = Fleet(store)
+
+    def app_with(names):
+        app = App(store, queues=["urgent"])
+        for name in names.split():
+            app.task(nothing, name=name, every=60 if name == "tick" else None)
+        return app
+
+    async with running(app_with("tick a shared")):
+        await until(fleet.periodic)
+    await clock.advance(3600)
+    for names, options, late in (
+        ("a shared new", {}, []),
+        ("other shared", {}, ["tick"]),
+        ("a shared", {"queues": ["urgent"]}, ["tick"]),
+        ("tick a shared", {"exclude_queues": ["tick"]}, ["tick"]),
+        ("tick a shared", {"schedules": False}, ["tick"]),
+    ):
+        async with running(app_with(names), **options):
+            await until(fleet.workers)
+            assert [e.name for e in await check_schedules(store, await overview(store))] == late
 
 
 async def test_worker_of_the_previous_release(store):

@@ -179,7 +179,7 @@ async def test_rerunning_kept_jobs(store, page):
     await task.enqueue(4712, "")
     assert "keep_finished=" in await page.get("/jobs")
     await drain(app)
-    await page.get("/jobs?task=invoice&arg=order=4711&header=tenant=<b>%26&since=1d&state=")
+    await page.get("/jobs?task=invoic&arg=order=4711&header=tenant=<b>%26&since=1d&state=")
     assert "keep_finished=" not in await page.get(*page.urls(r"task=shop\.invoice"))
     assert page.urls(r"^job\?") == [f"job?ref={ref.id}"]
     assert "Rerun 1 job?" in await page.get(*page.urls("action=rerun"))
@@ -233,7 +233,7 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
     await enqueue(1)
     with monkeypatch.context() as patch:
         patch.setattr(JobSource, "get_job", read_then_claim)
-        assert "may still finish" in await page.post("cancel?queue=q&id=1")
+        assert "may still run" in await page.post("cancel?queue=q&id=1")
     await held[0].ack()
 
     for number in range(3):
@@ -241,7 +241,7 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
     await queue.claim_one("w")
     await page.get("/jobs?queue=q&action=cancel")
     answer = await page.post(*page.urls("^act-on-jobs"))
-    assert "2 jobs were cancelled. 1 that a worker had claimed was asked to stop" in answer
+    assert "2 jobs were cancelled. 1 was asked to stop" in answer
 
 
 async def test_controls(store, page):
@@ -317,6 +317,52 @@ async def test_pausing_schedules(store, page):
         assert "The schedule was resumed" in await page.post(url)
         assert await paused() == expected
     assert "No periodic task is named" in await page.post("/pause-schedule?name=x&kind=periodic")
+    assert "no longer listed" in await page.post(periodic.replace("pause-schedule", "unschedule"))
+    assert (await fleet.periodic(), len(await fleet.task_schedules())) == ([], 1)
+
+
+async def test_run_all_now(store, page):
+    """A short name and a printed time select jobs, and only the delayed ones are counted."""
+    task = App(store).task(lambda: None, name="shop.send", queue="mail")
+    refs = [await task.using(delay=delay).enqueue() for delay in (None, 600, 600)]
+    shown = await page.get(f"/job?ref={refs[0].id}")
+    assert "of</span> shop.send</h1>" in page.html
+    await page.get(f"/jobs?task=send&since={re.search('Created (.+? UTC)', shown)[1]}")
+    assert "Run 2 jobs now?" in await page.get(*page.urls("run_now"))
+    assert "2 jobs were made ready." in await page.post(*page.urls("^act-on-jobs"))
+    assert (await Fleet(store).stats("shop.send")).ready == 3
+
+
+@pytest.mark.parametrize("keep", [600, None])
+async def test_signals(store, page, keep):
+    """A refused signal keeps its input, and the workflow has one run time that includes waits."""
+    app, fleet = App(store, keep_finished=keep), Fleet(store)
+
+    @app.task(name="order")
+    async def order() -> None:
+        assert await current_job().wait_for("<b>ok", str) == "yes"
+
+    ref, cancelled = await order.enqueue(), await order.enqueue()
+    await drain(app)
+    await cancelled.cancel()
+    viewer = httpx.ASGITransport(status_app(store, token=TOKEN))
+    async with httpx.AsyncClient(transport=viewer, headers=page.client.headers) as client:
+        assert "Send a signal" not in await Page(client).get(f"http://page.test/job?ref={ref.id}")
+    await page.get(f"/job?ref={ref.id}")
+    (url,) = page.urls("^signal")
+    assert re.search("not sent.*JSON.*<b>yes", await page.post(url, name="<b>ok", value="<b>yes"))
+    assert "was not waiting for it" in await page.post(url, name="other", value="1")
+    sent = await page.client.post(url, data={"name": "<b>ok", "value": '"yes"'})
+    assert re.search('already has.*"no"', await page.post(url, name="<b>ok", value='"no"'))
+    await drain(app)
+    outcome = await page.client.get(sent.headers["location"], follow_redirects=True)
+    assert "The signal was sent." in outcome.text
+    assert re.search('not sent.*"no"', await page.post(url, name="<b>ok", value='"no"'))
+    jobs = await fleet.search()
+    assert [job.state for job in jobs] == (["cancelled", "succeeded"] if keep else [])
+    for job in jobs:
+        (attempt,) = (each for each in await fleet.timeline(job.ref) if each.kind == "attempt")
+        assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):

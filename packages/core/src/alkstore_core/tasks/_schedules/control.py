@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from alkstore_core._job_records.schedule_runs import save_runs
 from alkstore_core._state import keys
 from alkstore_core._state.schedule_notices import change_notice
+from alkstore_core._state.serving import is_selected, read_servers
 from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, record, ref_of
 from alkstore_core.tasks._enqueuing.sending import RemoteTask
 from alkstore_core.tasks._schedules.stored import (
@@ -38,6 +39,26 @@ async def scan_schedules(
         if len(page) < size:
             return
         after = page[-1].record.key
+
+
+async def deleted_tasks(records: Records) -> set[str]:
+    """Return the listed periodic tasks that a deploy has removed from the code.
+
+    That no live worker has a task is not enough, because its workers may be down while those of
+    another App or queue run. One must also have taken their place: its options select the task,
+    and it has most of the other tasks that they had.
+    """
+    servers, deleted = await read_servers(records) or (), set()
+    async for schedule in scan_schedules(records, keys.PERIODIC):
+        name, peers = schedule.name, schedule.state.get("peers", ())
+        if not any(name in each.tasks or name in each.queues for each in servers) and any(
+            each.named is not None  # Older releases do not report their options.
+            and is_selected(name, _named_queue(schedule), each.chosen, each.excluded)
+            and 2 * len(each.tasks.keys() & peers) > len(peers)
+            for each in servers
+        ):
+            deleted.add(name)
+    return deleted
 
 
 async def enqueue_extra(records: Records, key: str) -> int | None:
@@ -131,5 +152,8 @@ async def _task_of(records: Records, schedule: Schedule) -> RemoteTask:
         "backoff": job["backoff_base_s"],
         "keep_dead": job["dead_letter_retention_s"],
     }
-    queue = state.get("queue", "")[len(schedule.task) + 1 :] or None
-    return RemoteTask(schedule.task, {"queue": queue, "options": options})
+    return RemoteTask(schedule.task, {"queue": _named_queue(schedule), "options": options})
+
+
+def _named_queue(periodic: Schedule) -> str | None:
+    return periodic.state.get("queue", "")[len(periodic.task) + 1 :] or None

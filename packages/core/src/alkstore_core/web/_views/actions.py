@@ -8,8 +8,9 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.messages import redrive_job
 from alkstore_core._store.records import Records
-from alkstore_core.errors import AlkstoreError
+from alkstore_core.errors import AlkstoreError, InvalidArgument, NotSupported
 from alkstore_core.web import _params as reading
 from alkstore_core.web._error_groups import members
 from alkstore_core.web._filters import url
@@ -37,7 +38,7 @@ _CONCURRENT_REDRIVES: Final = 8
 
 
 class PartlyDone(Exception):  # noqa: N818 - it describes an outcome for the user.
-    """The database failed after part of an action had been committed."""
+    """An action failed after part of it had been committed."""
 
 
 class Actions:
@@ -64,6 +65,11 @@ class Actions:
                     await read_dead_ends(Records(self._store), [await jobs.get_job(job_id)])
                 )
                 new = await jobs.redrive(job_id)
+            except (InvalidArgument, NotSupported) as error:
+                refusal = f"Job {job_id} was not redriven: {error}."
+                if not fresh:
+                    raise HTTPException(409, refusal) from error
+                raise PartlyDone(f"Only the first {len(fresh)} were redriven. {refusal}") from error
             except AlkstoreError as error:
                 raise PartlyDone(_so_far(fresh, gone, job_id, error)) from error
             if new is None:
@@ -94,14 +100,15 @@ class Actions:
         ids = [job_id for job_id in found if job_id <= through]
         count = 0
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
-            calls = map(source.jobs.redrive, ids[start : start + _CONCURRENT_REDRIVES])
+            batch = ids[start : start + _CONCURRENT_REDRIVES]
+            calls = (redrive_job(Records(self._store), source.jobs, each) for each in batch)
             results = await asyncio.gather(*calls, return_exceptions=True)
             count += sum(isinstance(result, int) for result in results)
             for result in results:
                 if isinstance(result, AlkstoreError):
                     raise PartlyDone(
-                        f"At least {count:,} of {len(ids):,} jobs were redriven before the "
-                        f"database failed: {result}. Reload the list to see what is left."
+                        f"At least {count:,} of {len(ids):,} jobs were redriven before one "
+                        f"failed: {result}. Reload the list to see what is left."
                     ) from result
                 if isinstance(result, BaseException):
                     raise result

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._cancelling import cancel_job
@@ -40,18 +41,22 @@ class Controls:
     async def resume(self, request: Request, visit: Visit) -> Response:
         """Resume a queue."""
         source = await self._source(request, visit)
-        await Fleet(self._store).resume(source.jobs)
-        return self._report(source, "resumed")
+        was_paused = await Fleet(self._store).resume(source.jobs)
+        return self._report(source, "resumed" if was_paused else "not-paused")
 
     async def cancel(self, request: Request, visit: Visit) -> Response:
         """Cancel a live job."""
         source = await self._source(request, visit)
         job_id = reading.required("id", request.query_params.get("id"))
-        jobs = await (await source.select(self._store)).locate(job_id)
+        selection = await source.select(self._store)
+        jobs, job = await selection.locate(job_id), await selection.get_job(job_id)
         if not (result := await cancel_job(Records(self._store), jobs, job_id)):
             raise HTTPException(409, f"Job {job_id} was not cancelled: it has already ended.")
-        running = result == "requested"
-        return self._report(source, f"{'cancelling' if running else 'cancelled'}:{job_id}")
+        if result == "requested":  # The job's own page shows whether and where it still runs.
+            outcome = "revoked" if job and call_in(job.payload) else "cancelling"
+            done = self._access.sign(f"{outcome}:{job_id}")
+            return see_other(source.url("job", id=job_id, done=done))
+        return self._report(source, f"cancelled:{job_id}")
 
     async def run_now(self, request: Request, visit: Visit) -> Response:
         """Make a delayed job ready."""

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
+from alkstore_core._state.messages import read_parameters
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._reasons import WaitReason, explain
 from alkstore_core.web import _params as reading
@@ -64,6 +65,7 @@ class FailurePages:
             now=await self._store.now(),
             found=found,
             limit=PAGE if len(found) == 1 else _PREVIEW,
+            has_celery=bool(await read_parameters(self._store)),
             max_jobs=MAX_JOBS,
             done=self._pages.outcome(request),
         )

@@ -82,8 +82,11 @@ class SchedulePages:
         return self._report(request, name, f"ready:{job_id}" if job_id is not None else None)
 
     async def delete(self, request: Request, visit: Visit) -> Response:
-        """Delete a schedule."""
+        """Delete a task schedule or, with `kind=periodic`, remove a periodic task from the list."""
         name = await self._name(request, visit)
+        if request.query_params.get("kind") == "periodic":
+            await Fleet(self._store).forget_periodic(name)
+            return see_other(url("./", done=self._access.sign("unlisted")))
         deleted = await Fleet(self._store).delete_task_schedule(name)
         return self._report(request, name, "unscheduled" if deleted else None)
 

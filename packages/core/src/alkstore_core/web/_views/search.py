@@ -11,9 +11,10 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import STATES, SYNONYMS
 from alkstore_core._state import keys
+from alkstore_core._state.messages import Activity, read_parameters
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, Records, record, segment
-from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName
+from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, NotSupported
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._reasons import explain
@@ -36,7 +37,12 @@ if TYPE_CHECKING:
     from alkstore_core.web._rendering import Pages
 
 FIELDS: Final = ("task", "queue", "state", "arg", "header", "text", "since", "until", "ref")
-ACTIONS: Final[dict[Action, str]] = {"cancel": "cancelled", "redrive": "redriven", "rerun": "rerun"}
+ACTIONS: Final[dict[Action, str]] = {
+    "cancel": "cancelled",
+    "run_now": "made ready",
+    "redrive": "redriven",
+    "rerun": "rerun",
+}
 
 COUNT_S: Final = 10.0
 """How long the count before an action may take, in seconds."""
@@ -47,7 +53,7 @@ _MAX_QUERY: Final = 500
 
 
 class SearchPages:
-    """The endpoints that list matching jobs, and cancel, redrive or rerun them."""
+    """The endpoints that list matching jobs, and act on them."""
 
     def __init__(self, store: Store, pages: Pages, access: Access) -> None:
         self._store = store
@@ -68,10 +74,12 @@ class SearchPages:
             raise HTTPException(400, f"A search can have up to {_MAX_QUERY} characters and no NUL.")
         sources, by_id, by_ref, kept = await asked_sources(store, query), [], None, None
         if re.fullmatch("[0-9]{1,18}", text):
+            activity = await Activity.read(store)
+            rows = [job for source in sources if (job := await source.jobs.get_job(int(text)))]
+            started = [job for job in activity.started.values() if job.id == int(text)]
             by_id = [
-                Matches(source, [job], await explain(store, (job,)))
-                for source in sources
-                if (job := await source.jobs.get_job(int(text)))
+                Matches(reading.stored_source(store, job.queue), [job], await explain(store, [job]))
+                for job in [*map(activity.actual, rows)] or started
             ]
             kept = None if by_id else await find_kept(Records(store), int(text), None)
         queues = {source.jobs.name for source in sources}
@@ -86,7 +94,7 @@ class SearchPages:
         )
 
     async def act(self, request: Request, visit: Visit) -> Response:
-        """Cancel, redrive or rerun the matching jobs, unless there are more than `count`."""
+        """Apply an action to the matching jobs, unless there are more than `count`."""
         form, query = await own_form(request, self._access, visit), request.query_params
         action, wanted = _action(query), _filter(_fields(query))
         confirmed = reading.required("count", query.get("count"))
@@ -124,14 +132,14 @@ class SearchPages:
     ) -> Response:
         now, query = await self._store.now(), request.query_params
         action = _action(query) if "action" in query and visit.may_act else None
-        jobs, following, problem, status, pinned, count = [], None, None, 200, fields, None
+        jobs, following, problem, status, pinned, plan = [], None, None, 200, fields, None
         seconds = BOX_S if "query" in more else TIMEOUT_S
         try:
             wanted = _filter(fields)
             jobs = await self._fleet.search(wanted, limit=PAGE + 1, after=after, timeout=seconds)
         except SearchTimeout as error:
             jobs, following, problem = list(error.found), error.cursor, str(error)
-        except (InvalidArgument, InvalidName) as error:
+        except (InvalidArgument, InvalidName, NotSupported) as error:
             problem, status = str(error), 400
         if action and status == 200:  # noqa: PLR2004
             wanted = wanted.pinned(now)
@@ -140,11 +148,11 @@ class SearchPages:
             pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
             try:
                 plan = await Plan.read(self._fleet, action, wanted, COUNT_S)
-                count = plan.count
                 pinned |= {name: [str(value)] for name, value in plan.bound._asdict().items()}
-            except SearchTimeout as error:
+            except (SearchTimeout, InvalidArgument, NotSupported) as error:
                 problem = str(error)
         kept = await Records(self._store).reader().finished_tasks()
+        celery = await read_parameters(self._store)
         names = await (await TaskNames.read(self._store)).all()
         return self._pages.page(
             "jobs.html",
@@ -154,13 +162,14 @@ class SearchPages:
             fields=fields,
             states=STATES,
             state=",".join(SYNONYMS.get(each, each) for each in fields.get("state", ())),
-            names=sorted({*names, *kept}),
+            names=sorted({*names, *kept, *celery}),
+            celery=celery,
             jobs=jobs[:PAGE],
             after=after,
             following=jobs[PAGE - 1].cursor if len(jobs) > PAGE else following,
             problem=problem,
             action=action,
-            count=count,
+            plan=plan,
             pinned=pinned,
             keeps=bool(kept) or await self._is_keeping(),
             done=self._pages.outcome(request),

@@ -6,13 +6,16 @@ from typing import TYPE_CHECKING, Final
 
 from starlette.exceptions import HTTPException
 
+from alkstore_core._state.frameworks import call_in, shown_payload
+from alkstore_core._state.messages import Activity
 from alkstore_core._state.selection import total
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import needs_attention
 from alkstore_core.fleet._fleet import OptionalFleet
 from alkstore_core.overview import overview, stream_overview
+from alkstore_core.tasks._schedules.control import deleted_tasks
 from alkstore_core.web import _filters as shown
 from alkstore_core.web import _params as reading
 from alkstore_core.web._charts import history
@@ -76,6 +79,7 @@ class StorePages:
             stored=await stored_refs(self._store, last),
             history=charts,
             periodic=periodic,
+            deleted=await deleted_tasks(OptionalRecords(self._store)),
             saved=saved,
             undeclared=await undeclared_tasks(self._store, saved),
             done=self._pages.outcome(request),
@@ -87,9 +91,10 @@ class StorePages:
             workers, unsupported = await Fleet(self._store).workers(), None
         except NotSupported as error:
             workers, unsupported = [], str(error)
-        now = await self._store.now()
+        now, started = await self._store.now(), (await Activity.read(self._store)).started
+        tasks = {job.id: call.task for job in started.values() if (call := call_in(job.payload))}
         return self._pages.page(
-            "workers.html", visit, now=now, workers=workers, unsupported=unsupported
+            "workers.html", visit, now=now, workers=workers, tasks=tasks, unsupported=unsupported
         )
 
     async def stream(self, request: Request, visit: Visit) -> Response:
@@ -121,13 +126,13 @@ class StorePages:
             visit,
             now=await self._store.now(),
             event=event,
-            body=shown.body(event.payload),
+            body=shown.body(shown_payload(event.payload)),
         )
 
     async def event_payload(self, request: Request, _: Visit) -> Response:
-        """Download an event's raw payload."""
+        """Download an event's payload."""
         event = await self._asked_event(request)
-        return download(event.payload, f"event-{event.offset}-payload")
+        return download(shown_payload(event.payload), f"event-{event.offset}-payload")
 
     def _asked_stream(self, request: Request) -> StreamHandle:
         name = request.query_params.get("stream")

@@ -62,7 +62,8 @@
     const fresh = new DOMParser().parseFromString(text, "text/html");
     for (const old of document.querySelectorAll("[data-live]")) {
       const next = fresh.getElementById(old.id);
-      if (!next) continue;
+      // Leave a form alone while the user fills it in.
+      if (!next || old.querySelector("details[open] textarea")) continue;
       // Rows with buttons must not move under the pointer, so only show a notice that they changed.
       if (old.dataset.live !== "notice") morph(old, next);
       else document.getElementById(`${old.id}-changed`).hidden = keys(old) === keys(next);

@@ -33,7 +33,7 @@ from alkstore_core.worker._tasks.scheduling.committing import (
     leased,
     set_aside,
 )
-from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read
+from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read, sample_peers
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
@@ -85,6 +85,7 @@ class ScheduleRunner:
     ) -> None:
         self._records = records
         self._tasks = {task.name: task for task in tasks}
+        self._peers = sample_peers(self._tasks)
         self._remote: dict[str, RemoteTask] = {}
         self._writing = writing
         self._pacer = records.runtime.pacer()
@@ -144,7 +145,7 @@ class ScheduleRunner:
         current, firings, has_news = [], [], False
         for old in await read_schedules(self._records, wanted):
             task = self._periodic[old.key]
-            new = declared(old, task, now)
+            new = declared(old, task, now, self._peers)
             firing = self._firing(new, None, task, now) if task.timetable else Firing(new, None)
             if firing.schedule.state == old.state:
                 current.append(old)
