@@ -19,6 +19,7 @@ from alkstore_core.sql.ops import (
     record_previews,
     record_pruning,
     records,
+    search,
     settling,
     signals,
     streams,
@@ -32,6 +33,7 @@ EXPIRY = "SEARCH __alkstore_jobs USING INDEX __alkstore_jobs_expiry"
 BY_ID = "SEARCH __alkstore_jobs USING INTEGER PRIMARY KEY (rowid=?)"
 STREAM = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream (stream=? AND offset>?)"
 STREAM_ONLY = "SEARCH __alkstore_events USING INDEX __alkstore_events_stream"
+DEAD = "SEARCH __alkstore_dead_jobs USING INDEX __alkstore_dead_jobs_queue"
 RECORD = "SEARCH __alkstore_records USING INDEX sqlite_autoindex___alkstore_records_1"
 BY_KEY = f"{RECORD} (key=?)"
 BY_REF = {
@@ -52,6 +54,8 @@ PLANS = {
     ),
     "locate waits": (waits.LOCATE_WAITS, {*BY_REF, BY_ID, BY_ID.replace("_jobs", "_dead_jobs")}),
     "locate delayed": (waits.LOCATE_DELAYED, {BY_ID, f"{DELAYED} (queue=? AND run_at>?)"}),
+    "samples": (search.SAMPLES, {READY, *(f"{i} (queue=?)" for i in (DELAYED, PROCESSING, DEAD))}),
+    "list dead": (dead_letters.LIST_DEAD, {f"{DEAD} (queue=? AND id>?)"}),
     "end waits": (waits.END_WAITS, {BY_ID}),
     "settle: KEEP": (settling.KEEP, {BY_ID}),
     "settle: KEEP_ALIKE": (settling.KEEP_ALIKE, {BY_ID}),

@@ -1,22 +1,22 @@
 -- STATS
 SELECT ready.jobs AS ready, due.jobs AS due, (SELECT count(*) AS count_1
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.run_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS delayed, (SELECT count(*) AS count_2
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.run_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS delayed, (SELECT count(*) AS count_2
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS live, (SELECT count(*) AS count_3
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.claim_expires_at >= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS live, (SELECT count(*) AS count_3
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS lapsed, (SELECT count(*) AS count_4
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS expired, (SELECT count(*) AS count_5
+WHERE (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS expired, (SELECT count(*) AS count_5
 FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.claim_expires_at < (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND alkstore.__alkstore_jobs.expires_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint))) AS lapsed_and_expired, (SELECT count(*) AS count_6
 FROM alkstore.__alkstore_dead_jobs
-WHERE alkstore.__alkstore_dead_jobs.queue = $1::VARCHAR) AS dead, ready.oldest AS oldest_ready, due.oldest AS oldest_due, (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS read_at
+WHERE (alkstore.__alkstore_dead_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_dead_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR)) AS dead, ready.oldest AS oldest_ready, due.oldest AS oldest_due, (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AS read_at
 FROM (SELECT count(*) AS jobs, min(alkstore.__alkstore_jobs.run_at) AS oldest
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS ready JOIN (SELECT count(*) AS jobs, min(alkstore.__alkstore_jobs.run_at) AS oldest
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS ready JOIN (SELECT count(*) AS jobs, min(alkstore.__alkstore_jobs.run_at) AS oldest
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS due ON true;
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.run_at <= (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)) AND (alkstore.__alkstore_jobs.expires_at IS NULL OR alkstore.__alkstore_jobs.expires_at > (SELECT coalesce($2::BIGINT, floor(date_part('epoch', clock_timestamp()))::bigint)))) AS due ON true;
 
 -- NEARBY_JOBS
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
@@ -40,63 +40,63 @@ WHERE alkstore.__alkstore_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_jobs
 SELECT found.id
 FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
  LIMIT $3::BIGINT OFFSET 0;
 
 -- LIST_JOBS
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id IN (SELECT found.id
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
 FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
- LIMIT $3::BIGINT OFFSET 0) ORDER BY alkstore.__alkstore_jobs.id + 0;
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
 
 -- LIST_PENDING
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id IN (SELECT found.id
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
 FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'ready' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'ready' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'delayed' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
+WHERE alkstore.__alkstore_jobs.state = 'delayed' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT UNION ALL SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
- LIMIT $3::BIGINT OFFSET 0) ORDER BY alkstore.__alkstore_jobs.id + 0;
+WHERE alkstore.__alkstore_jobs.state = 'expired' AND alkstore.__alkstore_jobs.expires_at IS NOT NULL AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
 
 -- LIST_PROCESSING
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id IN (SELECT found.id
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT found.id
 FROM (SELECT alkstore.__alkstore_jobs.id + 0 AS id
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.state = 'processing' AND alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
- LIMIT $3::BIGINT OFFSET 0) ORDER BY alkstore.__alkstore_jobs.id + 0;
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
+ LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
 
 -- SEARCH_RETRIES
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs
-WHERE alkstore.__alkstore_jobs.id IN (SELECT (ids.value #>> '{}')::bigint AS value_1
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ids) AND alkstore.__alkstore_jobs.last_error ILIKE $2::VARCHAR ESCAPE '/' ORDER BY alkstore.__alkstore_jobs.id + 0
+WHERE alkstore.__alkstore_jobs.id = ANY (ARRAY(SELECT (ids.value #>> '{}')::bigint AS value_1
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($1::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS ids)) AND alkstore.__alkstore_jobs.last_error ILIKE $2::VARCHAR ESCAPE '/' ORDER BY alkstore.__alkstore_jobs.id + 0
  LIMIT $3::BIGINT OFFSET 0;
 
 -- DEAD_ERRORS
 SELECT alkstore.__alkstore_dead_jobs.id, substr(alkstore.__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
 FROM alkstore.__alkstore_dead_jobs
-WHERE alkstore.__alkstore_dead_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_dead_jobs.id > $2::BIGINT ORDER BY alkstore.__alkstore_dead_jobs.id
+WHERE (alkstore.__alkstore_dead_jobs.queue = ANY (ARRAY[$1::VARCHAR])) AND alkstore.__alkstore_dead_jobs.id > $2::BIGINT ORDER BY (alkstore.__alkstore_dead_jobs.queue), alkstore.__alkstore_dead_jobs.id
  LIMIT $3::BIGINT OFFSET 0;
 
 -- NEXT_DUE

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import re
 from collections import defaultdict
@@ -110,6 +111,11 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
         total += len(rows)
         if total >= MAX_JOBS:
             break
+    # This takes seconds for `MAX_JOBS`, and the event loop may be an application's.
+    return await asyncio.to_thread(_groups, patterns, found)
+
+
+def _groups(patterns: _Patterns, found: dict[str, list[tuple[int, str]]]) -> list[ErrorGroup]:
     groups = []
     for pattern, rows in found.items():
         lines = {line for _, line in rows}

@@ -1,22 +1,22 @@
 -- STATS
 SELECT ready.jobs AS ready, due.jobs AS due, (SELECT count(*) AS count_1
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.run_at > :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS delayed, (SELECT count(*) AS count_2
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.run_at > :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS delayed, (SELECT count(*) AS count_2
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.claim_expires_at >= :now) AS live, (SELECT count(*) AS count_3
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.claim_expires_at >= :now) AS live, (SELECT count(*) AS count_3
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.claim_expires_at < :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS lapsed, (SELECT count(*) AS count_4
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.queue = :queue AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now) AS expired, (SELECT count(*) AS count_5
+WHERE (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.state IN ('delayed', 'expired', 'ready') AND __alkstore_jobs.expires_at <= :now) AS expired, (SELECT count(*) AS count_5
 FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.claim_expires_at < :now AND __alkstore_jobs.expires_at <= :now) AS lapsed_and_expired, (SELECT count(*) AS count_6
 FROM __alkstore_dead_jobs
-WHERE __alkstore_dead_jobs.queue = :queue) AS dead, ready.oldest AS oldest_ready, due.oldest AS oldest_due, :now AS read_at
+WHERE (__alkstore_dead_jobs.queue = :queue)) AS dead, ready.oldest AS oldest_ready, due.oldest AS oldest_due, :now AS read_at
 FROM (SELECT count(*) AS jobs, min(__alkstore_jobs.run_at) AS oldest
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS ready JOIN (SELECT count(*) AS jobs, min(__alkstore_jobs.run_at) AS oldest
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS ready JOIN (SELECT count(*) AS jobs, min(__alkstore_jobs.run_at) AS oldest
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.run_at <= :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS due ON 1 = 1;
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.run_at <= :now AND (__alkstore_jobs.expires_at IS NULL OR __alkstore_jobs.expires_at > :now)) AS due ON 1 = 1;
 
 -- NEARBY_JOBS
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
@@ -40,13 +40,13 @@ WHERE __alkstore_jobs.id > :after_id ORDER BY __alkstore_jobs.id
 SELECT found.id
 FROM (SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0;
 
 -- LIST_JOBS
@@ -55,13 +55,13 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.id IN (SELECT found.id
 FROM (SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
 
 -- LIST_PENDING
@@ -70,11 +70,11 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.id IN (SELECT found.id
 FROM (SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'ready' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'ready' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'delayed' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
+WHERE __alkstore_jobs.state = 'delayed' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id UNION ALL SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+WHERE __alkstore_jobs.state = 'expired' AND __alkstore_jobs.expires_at IS NOT NULL AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
 
 -- LIST_PROCESSING
@@ -83,7 +83,7 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.id IN (SELECT found.id
 FROM (SELECT __alkstore_jobs.id + 0 AS id
 FROM __alkstore_jobs
-WHERE __alkstore_jobs.state = 'processing' AND __alkstore_jobs.queue = :queue AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
 
 -- SEARCH_RETRIES
@@ -96,7 +96,7 @@ FROM json_each(:ids) AS ids) AND lower(__alkstore_jobs.last_error) LIKE lower(:p
 -- DEAD_ERRORS
 SELECT __alkstore_dead_jobs.id, substr(__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
 FROM __alkstore_dead_jobs
-WHERE __alkstore_dead_jobs.queue = :queue AND __alkstore_dead_jobs.id > :after_id ORDER BY __alkstore_dead_jobs.id
+WHERE (__alkstore_dead_jobs.queue = :queue) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- NEXT_DUE

@@ -12,6 +12,7 @@ from sqlalchemy import (
     BigInteger,
     Text,
     and_,
+    any_,
     bindparam,
     case,
     delete,
@@ -21,8 +22,9 @@ from sqlalchemy import (
     or_,
     select,
 )
+from sqlalchemy.dialects.postgresql import array
 
-from alkstore_core.sql.dialect import FOREVER, NOW, Elements
+from alkstore_core.sql.dialect import FOREVER, NOW, Elements, by_dialect
 from alkstore_core.sql.expressions import (
     ZERO,
     argument,
@@ -110,9 +112,20 @@ purged_ids: Select[int] = up_to(
 PURGE_DEAD = delete(dead_jobs).where(dead_jobs.c.id.in_(purged_ids))
 
 
+def in_id_order(dead: Select[Any], queue: ColumnElement[str]) -> Select[Any]:
+    """Limit a query to one queue's dead jobs, in the order of their ids.
+
+    With `=`, Postgres would drop the queue from the order, and might walk the primary key through
+    the jobs of all queues.
+    """
+    name = dead_jobs.c.queue
+    of_queue = by_dialect(name == any_(array([queue])), sqlite=name == queue)
+    return dead.where(of_queue).order_by(by_dialect(name, sqlite=dead_jobs.c.id), dead_jobs.c.id)
+
+
 def _page(dead: Select[Any]) -> Select[Any]:
     after = dead_jobs.c.id > bindparam("after_id", type_=BigInteger)
-    return up_to("limit", dead.where(_of_dead_queue, after).order_by(dead_jobs.c.id))
+    return up_to("limit", in_id_order(dead, bindparam("queue", type_=Text)).where(after))
 
 
 LIST_DEAD = _page(select(*(dead_jobs.c[column.name] for column in jobs.c), dead_jobs.c.died_at))

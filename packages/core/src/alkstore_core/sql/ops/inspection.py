@@ -17,7 +17,7 @@ from sqlalchemy import (
 )
 
 from alkstore_core.spi._search import ERROR_PREFIX
-from alkstore_core.sql.dialect import FOREVER, NOW, Elements, unindexed
+from alkstore_core.sql.dialect import FOREVER, NOW, Elements, by_dialect, in_rows, unindexed
 from alkstore_core.sql.expressions import (
     ONE,
     ZERO,
@@ -27,7 +27,6 @@ from alkstore_core.sql.expressions import (
     job_columns,
     lapsed,
     lowest,
-    of_queue,
     unexpired,
     up_to,
 )
@@ -55,6 +54,21 @@ if TYPE_CHECKING:
     from alkstore_core.sql.op import Op
     from alkstore_core.values import Job
 
+
+def selective(condition: ColumnElement[bool], bounds: ColumnElement[bool]) -> ColumnElement[bool]:
+    """Add redundant bounds to a condition on an indexed column, so that Postgres uses the index.
+
+    If one queue has most jobs, Postgres expects the same of any queue whose name it cannot see, and
+    scans the table. It expects few rows between two unknown bounds.
+    """
+    return by_dialect(condition & bounds, sqlite=condition)
+
+
+_queue = bindparam("queue", type_=Text)
+of_queue, _of_dead_queue = (
+    selective(name == _queue, name.between(_queue, _queue))
+    for name in (jobs.c.queue, dead_jobs.c.queue)
+)
 _ready = (jobs.c.state == READY, of_queue, unexpired)
 _due = (jobs.c.state == DELAYED, of_queue, jobs.c.run_at <= NOW, unexpired)
 
@@ -81,7 +95,7 @@ STATS = select(
     _count(lapsed, unexpired).label("lapsed"),
     _count(of_queue, jobs.c.state.in_([DELAYED, EXPIRED, READY]), expired).label("expired"),
     _count(lapsed, expired).label("lapsed_and_expired"),
-    _count(dead_jobs.c.queue == bindparam("queue", type_=Text)).label("dead"),
+    _count(_of_dead_queue).label("dead"),
     _ready_backlog.c.oldest.label("oldest_ready"),
     _due_backlog.c.oldest.label("oldest_due"),
     NOW.label("read_at"),
@@ -129,7 +143,7 @@ def _ids(*states: ColumnElement[bool]) -> Select[int]:
 
 
 def _jobs(ids: Select[int]) -> Select[Any]:
-    return select(*job_columns).where(jobs.c.id.in_(ids)).order_by(jobs.c.id + ZERO)
+    return select(*job_columns).where(in_rows(jobs.c.id, ids)).order_by(jobs.c.id + ZERO)
 
 
 LIVE_IDS = _ids(*_pending, _processing)

@@ -27,7 +27,8 @@ from alkstore_core.spi._search import Position
 from alkstore_core.sql.dialect import NOW, Elements, by_dialect, hashed, in_rows, unindexed
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json, expired, up_to
 from alkstore_core.sql.ops import finished
-from alkstore_core.sql.ops.inspection import distinct
+from alkstore_core.sql.ops.dead_letters import in_id_order
+from alkstore_core.sql.ops.inspection import distinct, selective
 from alkstore_core.sql.rows import job_from_row
 from alkstore_core.sql.tables import (
     DELAYED,
@@ -109,7 +110,9 @@ _since, _before_id = argument("since"), argument("before_id")
 
 
 def _ids(table: Table, *conditions: ColumnElement[bool]) -> Select[int]:
-    return select(table.c.id).where(in_rows(table.c.queue, _queues), *conditions).correlate(None)
+    bounds = (select(end(_each.text)).scalar_subquery() for end in (func.min, func.max))
+    of_queues = selective(in_rows(table.c.queue, _queues), table.c.queue.between(*bounds))
+    return select(table.c.id).where(of_queues, *conditions).correlate(None)
 
 
 _live_ids = (
@@ -161,11 +164,7 @@ def _edge(table: Table) -> Select[Any]:
     return select(table.c.created_at, table.c.id).where(table.c.id == edge)
 
 
-def _any_payload(
-    table: Table, order: ColumnElement[Any], *index: ColumnElement[bool]
-) -> ColumnElement[bytes]:
-    # Without the order of the index, Postgres may scan the table in the hope of an early match.
-    found = select(table.c.payload).where(*index, table.c.queue == _each.text).order_by(order)
+def _first(found: Select[Any]) -> ColumnElement[bytes]:
     return found.limit(ONE).offset(ZERO).correlate(_each.table).scalar_subquery()
 
 
@@ -180,11 +179,13 @@ IN_WINDOW: CompoundSelect[Any] = union_all(_in_window(jobs), _in_window(dead_job
 LOAD: CompoundSelect[Any] = union_all(
     _by_id(jobs, cast(null(), BigInteger).label("died_at")), _by_id(dead_jobs, dead_jobs.c.died_at)
 )
+# Without the order of an index, Postgres may scan the table in the hope of an early match.
+_payloads = select(jobs.c.payload).where(jobs.c.queue == _each.text)
 _samples = (
-    _any_payload(jobs, jobs.c.priority.desc(), jobs.c.state == READY),
-    _any_payload(jobs, jobs.c.run_at, jobs.c.state == DELAYED),
-    _any_payload(jobs, jobs.c.claim_expires_at, jobs.c.state == PROCESSING),
-    _any_payload(dead_jobs, dead_jobs.c.id),
+    _first(_payloads.where(jobs.c.state == READY).order_by(jobs.c.priority.desc())),
+    _first(_payloads.where(jobs.c.state == DELAYED).order_by(jobs.c.run_at)),
+    _first(_payloads.where(jobs.c.state == PROCESSING).order_by(jobs.c.claim_expires_at)),
+    _first(in_id_order(select(dead_jobs.c.payload), _each.text)),
 )
 SAMPLES = select(_each.text, func.coalesce(*_samples))
 

@@ -1,0 +1,58 @@
+"""Searches and lists read few rows beside another queue's backlog, also behind a pooler."""
+
+import json
+from collections import defaultdict
+
+import pytest
+from sqlalchemy import CompoundSelect, Select
+from test_plans import PLANNER_SETTINGS, literal
+from test_record_plans import ANALYZE, ROWS, TABLES, compiler, fill, most_rows
+
+from alkstore_core.sql.ops import dead_letters, inspection, search
+
+pytestmark = pytest.mark.slow
+
+STATEMENTS = {
+    f"{module.__name__}.{name}": value
+    for module in (search, inspection, dead_letters)
+    for name, value in vars(module).items()
+    if name.isupper() and isinstance(value, Select | CompoundSelect)
+}
+ARGUMENTS = {
+    **dict.fromkeys(("pending", "running", "succeeded", "failed", "cancelled"), 1),
+    **dict.fromkeys(("since", "after_id"), 0),
+    **dict.fromkeys(("until", "before_id", "before_time"), 2**40),
+    **dict.fromkeys(("queue", "task"), "rare"),
+    **dict.fromkeys(("limit", "span"), 10),
+    **dict.fromkeys(("floor_time", "floor_id"), ROWS - 10),
+    "few": search.FEW,
+    "queues": '["rare", "empty"]',
+    "ids": "[7, 9]",
+}
+
+
+@pytest.mark.parametrize("state", ["ready", "delayed"])
+async def test_other_queues_are_not_read(store, sql, state):
+    """This holds with and without the session settings of the store's pool."""
+    await fill(sql, 1, ROWS)
+    await sql.execute(
+        f"UPDATE {TABLES[0]} SET state = '{state}'; UPDATE {TABLES[1]} SET id = -id;"
+        f"UPDATE {TABLES[3]} SET enqueued_at = job_id;"
+        f"UPDATE {TABLES[1]} SET queue = 'rare' WHERE id = {ROWS}; {ANALYZE}"
+    )
+    wrong = []
+    runs = [(name, ARGUMENTS) for name in STATEMENTS]
+    # These must also stop early in the long queue itself.
+    long = ARGUMENTS | {"queue": "q", "queues": '["q"]'}
+    runs += [(name, long) for name in STATEMENTS if name.endswith(("SAMPLES", "LIST_DEAD"))]
+    for name, arguments in runs:
+        text, given, _ = compiler.request(STATEMENTS[name], defaultdict(lambda: None, arguments))
+        call = "EXECUTE planned" + (f" ({', '.join(map(literal, given))})" if given else "")
+        for settings in PLANNER_SETTINGS:
+            await sql.execute(f"BEGIN; {settings}; PREPARE planned AS {text}")
+            (run,) = json.loads(await sql.fetchval(f"EXPLAIN (ANALYZE, FORMAT JSON) {call}"))
+            if most_rows(run["Plan"]) > 100:
+                plan = await sql.fetch(f"EXPLAIN (COSTS OFF) {call}")
+                wrong += [f"{name} with {settings}", *(line for (line,) in plan)]
+            await sql.execute("ROLLBACK; DEALLOCATE planned")
+    assert not wrong, "\n".join(wrong)
