@@ -186,7 +186,8 @@ class PastMoment(CutoffParam):
         text = str(value)
         if re.fullmatch(r"\d{1,18}[smhd]", text, re.ASCII):
             return Cutoff(Seconds().convert(text, param, ctx), ago=True)
-        if isinstance(seconds := whole_seconds(text.removesuffix(" ago")), int):
+        seconds: object = whole_seconds(text.removesuffix(" ago"))
+        if isinstance(seconds, int) and seconds <= I64_MAX:
             return Cutoff(seconds, ago=True)
         try:
             return Cutoff(Moment().convert(text, param, ctx), ago=False)

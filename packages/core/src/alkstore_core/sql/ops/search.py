@@ -110,8 +110,8 @@ _since, _before_id = argument("since"), argument("before_id")
 
 
 def _ids(table: Table, *conditions: ColumnElement[bool]) -> Select[int]:
-    bounds = (select(end(_each.text)).scalar_subquery() for end in (func.min, func.max))
-    of_queues = selective(in_rows(table.c.queue, _queues), table.c.queue.between(*bounds))
+    low, high = (select(end(_each.text)).scalar_subquery() for end in (func.min, func.max))
+    of_queues = selective(in_rows(table.c.queue, _queues), table.c.queue.between(low, high))
     return select(table.c.id).where(of_queues, *conditions).correlate(None)
 
 
@@ -144,8 +144,8 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
         (size > _LARGE) | _has_needles(payload, c.headers, c.last_error),
     )
     # SQLite can walk a list of ids backwards, and so stop at the limit.
-    found = up_to("limit", found.order_by(by_dialect(key, sqlite=c.id).desc()))
-    return select(found.subquery(f"newest_{table.name.removeprefix(PREFIX)}"))
+    page = up_to("limit", found.order_by(by_dialect(key, sqlite=c.id).desc()))
+    return select(page.subquery(f"newest_{table.name.removeprefix(PREFIX)}"))
 
 
 def _by_id(table: Table, died_at: ColumnElement[int]) -> Select[Any]:
