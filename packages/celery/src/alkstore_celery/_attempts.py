@@ -151,5 +151,5 @@ class Attempt:
         """Report the first outcome. Without `task_id`, the task is still a pending or dead job."""
         if not self._has_ended:
             self._has_ended = True
-            ref = None if task_id is None else ref_of_task(str(task_id))
+            ref = ref_of_task(str(task_id)) if task_id and self._reports.retention else None
             self._reports.ended(self._job, state, ref=ref, error=error, traceback=trace or "")

@@ -179,10 +179,12 @@ class Channel(PublishingChannel):
             if not feeder.prefetch:
                 feeder.changed.set()
             if delivery.lease.outcome is None and (consumer := self._consumer_of(delivery.queue)):
-                is_revoked = "revoke" in delivery.lease.votes
-                revoked = task_id_of(delivery.lease.message) if is_revoked else None
-                with self.worker.revoking(revoked) if self.worker else contextlib.nullcontext():
-                    consumer.callback(self._message(delivery, no_ack=consumer.no_ack))
+                message = self._message(delivery, no_ack=consumer.no_ack)
+                if self.worker and "revoke" in delivery.lease.votes:
+                    with self.worker.revoking(task_id_of(delivery.lease.message)):
+                        consumer.callback(message)
+                else:
+                    consumer.callback(message)
                 return True
         return False
 

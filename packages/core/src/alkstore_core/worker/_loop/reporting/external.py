@@ -88,8 +88,9 @@ class ExternalWorker:
     ) -> None:
         self.worker_id: str = f"{name}:{os.getpid()}:{os.urandom(4).hex()}"
         self._store, self._records, self._describe = store, OptionalRecords(store), describe
-        self._retention = retention_of(keep_finished) or 0
-        if self._retention and not self._records.runtime.engine.keeps_finished:
+        self.retention: int = retention_of(keep_finished) or 0
+        """`keep_finished` in seconds, or 0 if no jobs are kept."""
+        if self.retention and not self._records.runtime.engine.keeps_finished:
             raise NotSupported(
                 "keep_finished is set, but this store has no table of finished jobs; upgrade its "
                 "schema, or turn keep_finished off"
@@ -181,7 +182,7 @@ class ExternalWorker:
                 totals.succeeded += end.state == "succeeded"
                 totals.failed += end.state == "failed"
                 self._activity.run_times[end.job.queue].count(end.at - end.began)
-            if end.ref and self._retention:
+            if end.ref and self.retention:
                 self._unsaved.append(end)
 
     def _row(self, end: _Ended) -> FinishedJob:
@@ -198,7 +199,7 @@ class ExternalWorker:
             attempt = {"attempt": job.attempts, "worker": job.worker_id, "from": began, "at": at}
             error = {"error": end.error, "traceback": end.traceback[-TRACEBACK_CHARS:]}
             timeline = {f"{ERROR}1": attempt | error}
-        return finished_job(job, end.state, "", None, self._retention, began, at, call, timeline)
+        return finished_job(job, end.state, "", None, self.retention, began, at, call, timeline)
 
 
 class _Activity(Activity):
