@@ -174,6 +174,9 @@ class Channel(PublishingChannel):
         if feeder.revoked and self.worker:
             self.worker.discard(task_id_of(feeder.revoked.popleft().message))
             return True
+        return self._deliver_claimed(feeder)
+
+    def _deliver_claimed(self, feeder: Feeder) -> bool:
         while feeder.ready:
             delivery = feeder.ready.popleft()
             if not feeder.prefetch:
