@@ -13,6 +13,7 @@ from celery import chord
 from celery.exceptions import ChordError
 from celery_rig import PATIENCE, until
 
+from alkstore_celery import _revokes
 from alkstore_core import InvalidArgument, NotSupported
 from alkstore_core._state import frameworks
 from alkstore_core.cli._root import root
@@ -101,6 +102,19 @@ def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
     with pytest.raises(NotSupported):
         fleet.cancel_matching(task="echo")
     assert ([job], {}) == (shop.queue.jobs(), fleet.paused())
+
+
+def test_a_redrive_outlives_a_cancel_and_an_expiry(rig, command):
+    """Otherwise a worker would discard the redriven task."""
+    fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
+    handle = rig.queue.claim_one("w")
+    assert "was revoked, but may still run" in command(rig, f"cancel celery {sent.id}")
+    handle.fail("rejected")
+    assert 1 == fleet.redrive_matching(ref=sent.id).done
+    (job,) = rig.queue.jobs()
+    message = json.loads(job.payload)
+    assert (sent.id, None) == (message["headers"]["id"], message["headers"]["expires"])
+    assert not rig.store.call(_revokes.find, rig.store.wrapped, "", [(job, message)])
 
 
 @pytest.mark.slow

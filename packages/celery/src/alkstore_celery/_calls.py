@@ -66,7 +66,6 @@ def call_of(message: Message) -> TaskCall | None:
     return TaskCall(task, id_, arguments, CANCELLED in message["properties"])
 
 
-@signals.before_task_publish.connect
 def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:
     """Give a retry the texts of the arguments that it repeats. Celery would reveal them."""
     request = current_task.request if headers and headers.get("retries") and current_task else None
@@ -76,6 +75,9 @@ def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:
             # Compare texts, because some values, such as arrays, have no plain equality.
             if (text := request.get(f"{name}repr")) is not None and repr(old) == repr(sent[name]):
                 headers[f"{name}repr"] = text
+
+
+signals.before_task_publish.connect(_keep_redaction)
 
 
 def _shown(value: Any, text: object) -> Any:

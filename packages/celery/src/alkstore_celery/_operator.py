@@ -51,9 +51,9 @@ def rewrite(job: Job, action: str) -> bytes:
     return encode_payload(to_payload(message))
 
 
-async def revoke(tx: Any, job: Job) -> None:
-    """Store a revoke for a job's task."""
-    await revoke_in_queue(tx, job.queue, _message(job.payload))
+async def revoke(tx: Any, job: Job, *, undo: bool = False) -> None:
+    """Store or delete a revoke for a job's task."""
+    await revoke_in_queue(tx, job.queue, _message(job.payload), undo=undo)
 
 
 async def declare_parameters(store: Store, tasks: Mapping[str, Any]) -> None:

@@ -67,9 +67,10 @@ def store_revokes(database: Database, keys: list[str]) -> None:
         database.backlog().add("revokes", lambda to, lists: _save(to, chain(*lists)), keys)
 
 
-async def revoke_in_queue(tx: Any, queue: str, message: Message) -> None:
+async def revoke_in_queue(tx: Any, queue: str, message: Message, *, undo: bool) -> None:
     """Store a revoke for a tool, which knows a task's queue but not its application's prefix."""
-    await _save(tx, _keys(f"queue/{queue}", {None: task_id_of(message)}))
+    for key in _keys(f"queue/{queue}", {None: task_id_of(message)}):
+        await (values(tx).delete(key) if undo else _save(tx, [key]))
 
 
 async def _save(target: Any, keys: Iterable[str]) -> None:

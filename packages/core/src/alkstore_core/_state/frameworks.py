@@ -46,8 +46,8 @@ class Framework(Protocol):
     def rewrite(self, job: Job, action: Literal["cancel", "redrive", "rerun"]) -> bytes:
         """Return the message to enqueue for an action, or raise `InvalidArgument` with a reason."""
 
-    async def revoke(self, tx: TxOps, job: Job) -> None:
-        """Tell workers not to start or retry a job's call, even if they have claimed it."""
+    async def revoke(self, tx: TxOps, job: Job, *, undo: bool = False) -> None:
+        """Tell workers not to start or retry a job's call, even a claimed one, or undo that."""
 
 
 def framework_of(payload: bytes) -> Framework | None:

@@ -175,13 +175,17 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     if (framework := framework_of(job.payload)) is None:
         return None
     payload = framework.rewrite(job, "redrive")
-    async with records.transaction() as session:
-        if ref := ref_of(job):
-            is_ours = bool(await session.forget_finished((ref,)))
-        else:
-            moved = await session.redrive(job.queue, job.id)
-            is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)
-        return await _insert(session, job, payload) if is_ours else None
+    async with records.store.transaction() as tx:
+        async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
+            if ref := ref_of(job):
+                is_ours = bool(await session.forget_finished((ref,)))
+            else:
+                moved = await session.redrive(job.queue, job.id)
+                is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)
+            new = await _insert(session, job, payload) if is_ours else None
+        if new:  # It may have been cancelled while it ran.
+            await framework.revoke(tx, job, undo=True)
+    return new
 
 
 async def rerun_message(records: Records, job: Job) -> str | None:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._state.messages import (
+    Activity,
     read_parameters,
 )
 from alkstore_core._state.selection import select
@@ -44,6 +45,7 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
     """Print a hint and return true if the store has no queue, outbox or stream called `name`."""
     if kind == "queue":
         known = await (await TaskNames.read(store)).all()
+        known += (await Activity.read(store)).queues.difference(known)
     else:
         known = await (store.outboxes() if kind == "outbox" else store.streams())
     if name in known or (kind == "queue" and (await select(store, name)).exists):

@@ -194,7 +194,7 @@ class Plan:
             return await queue.redrive(target.id) is not None
         if self._action == "run_now":  # With another due time, it may be in another kind of wait.
             job = await queue.get_job(target.id)
-            return job and job.run_at == target.run_at and await run_now(records, job)
+            return bool(job and job.run_at == target.run_at and await run_now(records, job))
         # A job's id changes if a worker applies its task's options, but its ref does not.
         job = await (
             records.locate_job(target.ref) if target.ref else actual_job(store, queue, target.id)

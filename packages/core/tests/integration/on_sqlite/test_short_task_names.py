@@ -76,4 +76,5 @@ def test_task_that_shares_a_queue(store):
     """A task of `django.tasks` cannot be paused alone, so the command names its queue."""
     call = {"task": "shop.receipt", "backend": "default", "args": [], "kwargs": {}}
     store.queue("default").enqueue({"call": call})
-    assert "shares the queue 'default'" in cli("pause shop.receipt")
+    assert "shares the queue 'default'" in cli("jobs shop.receipt")
+    assert "pause its queue 'default'" in cli("pause shop.receipt", 1)

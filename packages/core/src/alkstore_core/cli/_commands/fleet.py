@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from typing import TYPE_CHECKING, Any
 
 import attrs
@@ -9,6 +10,7 @@ import click
 from rich.text import Text
 
 from alkstore_core._display.states import state_label
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.selection import select
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -16,6 +18,7 @@ from alkstore_core.cli._job_ids import job_id, job_number
 from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import json_option, outbox_option, url_option
 from alkstore_core.cli._prompts import mention_absence, shared_queue
+from alkstore_core.cli._render.escaping import shown
 from alkstore_core.cli._render.numbers import age, until
 from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
@@ -170,14 +173,19 @@ async def _cancel(
         name = name if outbox else jobs.name
         number = await job_number(store, jobs, given)
         source = await jobs.locate(number)
-        before = await source.get_job(number)
+        before = await jobs.get_job(number)
         if not (result := await cancel_job(Records(store), source, number)):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             raise Refused(f"{name!r} has no pending or running job {number}")
         after = await source.get_job(number)
     text, running = "cancelled", result == "requested"
     worker = job.worker_id if running and (job := after or before) else None
-    if worker:
+    if worker and before and (call := call_in(before.payload)):
+        text = (
+            f"was revoked, but may still run on worker {worker!r}; if it has started, stop it "
+            f"with `celery control terminate SIGTERM {shown(shlex.quote(call.id))}`"
+        )
+    elif worker:
         text = (
             f"was asked to stop, but may still run and finish on worker {worker!r}; "
             "if it hangs, restart that worker"
