@@ -77,7 +77,7 @@ def test_run_now_and_cancel(store):
     assert cli("search --queue q --run-now --yes") == "2 jobs made ready\n"
     assert SyncFleet(store).run_now_matching(all=True).done == 0
     cli("pause q")
-    assert "paused" in cli("run-now s")
+    assert "the end of the pause" in cli("run-now s")
 
 
 def test_live_worker(store, monkeypatch):
