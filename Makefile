@@ -51,7 +51,7 @@ EXTENDED := integration-slow conformance-postgres postgres-slow postgres-lowest 
     conformance-sqlite docs-examples contract-suite-slow lowest sqlalchemy20 localstores-slow \
     sqlite-slow compat-slow django6 browser newest celery-lowest wheels mem-py313 mem-slow runner
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.
-ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc) | tr " " ,),types-public,docs,alone,alone-extended
+ALL = $(shell echo $(EXTENDED) $$($(BIN)/tox list -d --no-desc) | tr " " ,),types-public,docs,alone,alone-mutants
 QUICK := PYTHONDONTWRITEBYTECODE= $(BIN)/pytest -q -c pyproject.toml -m "not (alone or slow)"
 # Build the wheels first, or the environments that start together would each build them.
 tox = mkdir -p .tox/results && $(BIN)/python .ci/wheelhouse.py build >/dev/null && \

@@ -10,6 +10,8 @@ import gc
 from collections.abc import Callable
 from functools import partial
 
+import lazy_gc
+
 
 def _unfrozen(search: Callable[..., list[object]], *args: object, **kwargs: object) -> list[object]:
     if gc.get_freeze_count():
@@ -28,3 +30,4 @@ def pytest_collection_finish() -> None:
     """Freeze the objects that exist before the first test."""
     gc.collect()
     gc.freeze()
+    lazy_gc.undo()

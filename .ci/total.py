@@ -1,18 +1,19 @@
 """Summarize the JUnit files and tox results in `.tox/results/`.
 
-Prints the counts, the output of failed environments, what was left out and how to include it, and
-finally `N passed, N failed`. Exits with 1 if anything failed or nothing ran.
+Prints the slowest tests, the counts, the output of failed environments, what was left out and how
+to include it, and finally `N passed, N failed`. Exits with 1 if anything failed or nothing ran.
 """
 
 import json
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree as ET
 
 RESULTS = Path(__file__).resolve().parent.parent / ".tox/results"
 LINES = 15
+SLOWEST = 25
 
 
 def counts(path: Path) -> tuple[int, int, int]:
@@ -27,6 +28,18 @@ def counts(path: Path) -> tuple[int, int, int]:
     if path.with_suffix(".retry").exists():
         return passed + failed, 0, skipped
     return passed, failed, skipped
+
+
+def slowest() -> list[str]:
+    """Describe the test functions that took longest, with their cases and fixtures."""
+    times = defaultdict(list)
+    for path in RESULTS.glob("*.xml"):
+        for case in ET.parse(path).iter("testcase"):  # noqa: S314 - our own pytest wrote it
+            module = case.get("classname", "").rpartition(".tests.")[2]
+            function = case.get("name", "").partition("[")[0]
+            times[f"{path.stem}: {module}.{function}"].append(float(case.get("time", 0)))
+    ranked = sorted(times.items(), key=lambda item: -sum(item[1]))[:SLOWEST]
+    return [f"{sum(each):7.1f} s {len(each):4} cases  {name}" for name, each in ranked]
 
 
 def left_out(environments: dict[str, Any]) -> list[str]:
@@ -61,6 +74,8 @@ def failures(legs: dict[str, Any]) -> dict[str, list[str]]:
 
 def main() -> int:
     """Print one line per tox environment, then the total."""
+    if lines := slowest():
+        print("Slowest tests:", *lines, sep="\n")
     legs = {path.stem: counts(path) for path in sorted(RESULTS.glob("*.xml"))}
     for name, (passed, failed, skipped) in legs.items():
         if not (passed or failed or skipped):

@@ -159,7 +159,10 @@ def install(requirements: list[str], groups: list[str], *, at_lowest: bool) -> N
             *(f"--group={ROOT / 'pyproject.toml'}:{g}" for g in groups),
             *wanted,
         )
-    share_bytecode(Path(sysconfig.get_path("purelib")))
+    site_packages = Path(sysconfig.get_path("purelib"))
+    share_bytecode(site_packages)
+    shutil.copy(ROOT / ".ci/lazy_gc.py", site_packages)
+    (site_packages / "lazy_gc.pth").write_text("import lazy_gc\n")
 
 
 def main() -> None:

@@ -214,7 +214,7 @@ def test_parts_do_not_hide_each_other():
     ],
     ids=lambda kind: kind.__name__,
 )
-def test_each_step_is_taken(kind):
+def test_each_step_is_taken(kind, monkeypatch):
     """A step that no history takes would be a promise that nobody looks at."""
     taken = set()
 
@@ -224,6 +224,13 @@ def test_each_step_is_taken(kind):
             super().take(step)
 
     Watched.__name__ = kind.__name__
-    run_histories(Watched, load_harness("mem"), histories=12, steps=STEPS)
     steps = {name for name in dir(kind) if hasattr(getattr(kind, name), "step")}
+    play = histories._play
+
+    def play_until_all_are_taken(*args):
+        if taken != steps - kind.omits:
+            play(*args)
+
+    monkeypatch.setattr(histories, "_play", play_until_all_are_taken)
+    run_histories(Watched, load_harness("mem"), histories=12, steps=STEPS)
     assert taken == steps - kind.omits

@@ -37,7 +37,7 @@ def test_install(source, tmp_path):
     ]
     # Without the prebuilt wheels, which would hide a missing URL.
     environment = installing(tmp_path) | {"PIP_FIND_LINKS": "", "REPO": checkout.as_uri()}
-    environment |= {"GIT_CONFIG_GLOBAL": "/dev/null", "PIP_COMPILE": "0"}
+    environment |= {"GIT_CONFIG_GLOBAL": "/dev/null"}
     command = ["bash", "-ec", "\n".join(steps)]
     printed = subprocess.check_output(command, cwd=tmp_path, env=environment, text=True)
     assert "mail about tea" in printed.splitlines()

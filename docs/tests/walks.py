@@ -95,6 +95,7 @@ def installing(home):
     if "UV_DEFAULT_INDEX" in given:
         given.setdefault("PIP_INDEX_URL", given["UV_DEFAULT_INDEX"])
     return given | {
+        "PIP_COMPILE": "0",  # Most of the installed modules are never imported.
         "PIP_CONSTRAINT": str(constraints),
         "PIP_DISABLE_PIP_VERSION_CHECK": "1",
         "PIP_FIND_LINKS": f"{build()} {given.get('PIP_FIND_LINKS', '')}",

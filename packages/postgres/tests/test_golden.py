@@ -96,11 +96,13 @@ def test_statements(module):
 @pytest.mark.slow
 @pytest.mark.parametrize("schema", ["alkstore", "Mixed Case", 'quo"te', "100%", "ünïcode"])
 @pytest.mark.parametrize(
-    "dialect", [asyncpg.dialect(), psycopg.dialect()], ids=["asyncpg", "psycopg"]
+    ("dialect", "shared"),
+    [(each, Compiler(each)) for each in (asyncpg.dialect(), psycopg.dialect())],
+    ids=["asyncpg", "psycopg"],
 )
-def test_every_table_is_named_with_its_schema(schema, dialect):
+def test_every_table_is_named_with_its_schema(schema, dialect, shared):
     """No statement finds its tables by the search path, whatever the schema is called."""
-    compiler = Compiler(dialect).for_schema(schema)
+    compiler = shared.for_schema(schema)
     quoted = dialect.identifier_preparer.quote_schema(schema)
     for module in MODULES:
         for name, statement in statements(module).items():

@@ -31,6 +31,14 @@ SLOW_GROUPS = re.compile(
     r"|test_django\w*\.py::(?!test_app_under_the_test_runner)"
     r"|joined_(transactions|connections)\[.*(asyncpg|psycopg|postgres)"
 )
+REPEATS = re.compile(
+    # These run on Postgres here, and on SQLite in the tox environment `django6`.
+    r"test_django\.py::test_(keep_finished|eager|settings|deaths_in_a_worker|backend_ends_\w+"
+    r"|no_job_reaches_the_next_test|connections_of_jobs|worker)\[sqlite"
+    r"|test_django_(admin|shards)\.py::\w+\[sqlite"
+    # A second seed, which also runs on Postgres without the pooler.
+    r"|test_claims_match_a_model\[.*pgbouncer-1"
+)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -41,6 +49,8 @@ def pytest_collection_modifyitems(items):
     for item in items:
         if SLOW_GROUPS.search(item.nodeid):
             item.add_marker(pytest.mark.slow)
+        if REPEATS.search(item.nodeid):
+            item.add_marker(pytest.mark.repeat)
 
 
 def _mark_further_engines(items):
