@@ -626,6 +626,9 @@ def test_a_workflow(visit, served):
         await drain(app)
         return ref
 
+    async def resume():
+        await drain(app)
+
     ref = served.do(start())
     browser = visit(f"job?ref={ref.id}")
     assert re.search(r"signal 'approval'.*\(times out in", text(browser, "#reason"))
@@ -644,7 +647,7 @@ def test_a_workflow(visit, served):
     value.send_keys("true")
     press(browser, "#signal button")
     assert text(browser, "#done") == "The signal was sent."
-    served.do(drain(app))
+    served.do(resume())
     wait(browser, lambda _: "51 pending" in text(browser, "#workflow"))
     assert browser.execute_script("return window.hacked") is None
     press(browser, "#next")

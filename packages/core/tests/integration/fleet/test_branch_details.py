@@ -110,7 +110,7 @@ async def test_race_while_it_waits_and_after_it(app, store, clock):
         others = {"r": "done", "r/yes/approval": "received", "rest": rest}
         assert await states(store, ref) == losers | others
         assert [e.winner for e in await fleet.timeline(ref.id) if e.kind == "race"] == ["yes"]
-    assert (await page(store, f"/job?ref={ref.id}")).count("done, won by yes") == 2
+    assert (await page(store, f"/job?ref={ref.id}")).count("done won by yes") == 2
 
 
 @in_memory

@@ -57,9 +57,12 @@ class Shards(TransactionTestCase):
         page = operator.get(f"/admin/jobs/job?ref={self.eu.id}", follow=True)
         self.assertContains(page, f">{self.eu.id}</dd>")
         cancel = f"{EU}cancel?queue=send&id={command('jobs', 'send', shard='eu')['jobs'][0]['id']}"
-        assert 403 == operator.post(cancel).status_code
-        assert 403 == viewer.post(cancel, form_of(page)).status_code
-        assert 303 == operator.post(cancel, form_of(page)).status_code
+        viewer.cookies["csrftoken"] = operator.cookies["csrftoken"].value
+        form = form_of(page) | {"name": "go", "value": "true"}
+        for url in (f"{EU}signal?ref={self.eu.id}", cancel):
+            assert 403 == operator.post(url).status_code
+            assert 403 == viewer.post(url, form).status_code
+            assert 303 == operator.post(url, form).status_code
         assert [False, True] == [ref.status_sync().finished for ref in (self.main, self.eu)]
         assert 404 == viewer.get("/admin/jobs/shards/asia/").status_code
         with mock.patch.object(
