@@ -135,7 +135,7 @@ class Search:
         at = Cursor(at.id, min(at.position, Position(self._scan.until, 0)))
         while at.id or at.position > _END:
             waiting, end = await self._unfinished(at)
-            refs = {found.summary.ref or found.summary.id for found in waiting}
+            refs = {job.ref or (job.task_id, job.id) for _, job, _ in waiting}
             while True:
                 batch_, floor = await self._finished(at, end.position, refs)
                 while waiting and waiting[-1].cursor.position >= floor:
@@ -258,7 +258,7 @@ class Search:
         return found[::-1], Cursor(floor.id, min(position, floor)) if floor else Cursor(0, _END)
 
     async def _finished(
-        self, at: Cursor, floor: Position, seen: set[str | int]
+        self, at: Cursor, floor: Position, seen: set[str | tuple[str | None, int]]
     ) -> tuple[list[Found], Position]:
         """Return the next finished matches down to `floor`, and the lowest position examined."""
         if at.position <= floor or {*self._scan.states} <= {"pending", "running"}:
@@ -268,8 +268,10 @@ class Search:
         return [
             Found(Cursor(at.id, Position(job.enqueued_at, job.job_id)), summary, job)
             for job in jobs
-            if seen.isdisjoint((job.ref, job.job_id))
+            if job.ref not in seen
             and self._matches(summary := summarize_finished(job))
+            # A live message has no ref. Its id alone is not enough, because a copy reuses ids.
+            and not (summary.task_id and (summary.task_id, job.job_id) in seen)
         ], floor
 
     def _end_step(self, at: Cursor) -> None:
