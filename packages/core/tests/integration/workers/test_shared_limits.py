@@ -9,6 +9,8 @@ from alkstore_core import StopToken
 from alkstore_core._state.limits import Limiter, Limits
 from alkstore_core._store.records import Records, ref_of
 from alkstore_core.worker import App
+from alkstore_core.worker._loop.jobs.completer import Committed
+from alkstore_core.worker._tasks.admission.checks import TaskAdmission
 from alkstore_core.worker._tasks.execution import executor
 
 
@@ -95,3 +97,30 @@ async def test_retry_counts_against_a_rate_from_its_real_start(store, monkeypatc
     monkeypatch.setattr(Limiter, "started", count)
     await asyncio.wait_for(app.run(stop=stop, signals=False), 30)
     assert events == ["read", True]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_sent_job_keeps_its_share_when_it_is_replaced(store, monkeypatch):
+    """Its copy has the same ref, and can start before the replacement's answer arrives."""
+    app, stop, runs, admissions = App(store), StopToken(), [], []
+    committed = TaskAdmission.committed
+
+    def keep_answer(self, batch):
+        admissions.append(self)
+        runs.extend(batch.deleted)
+
+    async def check(sent: bool) -> None:
+        if sent:
+            while len(runs) < 2:  # noqa: ASYNC110
+                await asyncio.sleep(0.001)
+            committed(admissions[0], Committed(runs, runs))
+            (limiter,) = admissions[0].limiters.values()
+            admitted.append(await limiter.admit(await claimed(store, 2)))
+            stop.stop()
+
+    admitted = []
+    await app.task(check, name="check", global_concurrency=2).enqueue(sent=False)
+    await App(store).send("check", {"sent": True})
+    monkeypatch.setattr(TaskAdmission, "committed", keep_answer)
+    await asyncio.wait_for(app.run(stop=stop, signals=False), 30)
+    assert admitted == [1]

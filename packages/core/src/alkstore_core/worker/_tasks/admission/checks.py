@@ -222,7 +222,8 @@ class TaskAdmission(Admission):
                 r.route.executor for r in batch.runs if r.finished
             }:
                 own = [run for run in batch.deleted if run.route.executor is executor]
-                self.limiters[executor].ended(run.ref for run in own)
+                # A sent job is replaced before it starts, and its copy may be running by now.
+                self.limiters[executor].ended(run.ref for run in own if run.finished)
 
     async def open_gates(self) -> None:
         """Make waiting jobs ready as their locks and unique keys become free, until cancelled.
