@@ -14,7 +14,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Share
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
-from alkstore_core.worker._loop.jobs import held, pool, prefetch, slots
+from alkstore_core.worker._loop.jobs import held, intake, pool, prefetch, slots
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 from alkstore_core.worker._tasks.admission import checks
 from alkstore_mem import MemStore
@@ -461,3 +461,41 @@ async def test_slow_shard_leaves_slots_to_a_prefetching_one(store, monkeypatch):
         await quick.enqueue(0)
         await asyncio.wait_for(app.run(stop=stop, signals=False), 20)
         assert (await other.queue(slow.name).stats()).ready >= 3
+
+
+@in_memory
+@pytest.mark.parametrize("task", [{"concurrency": 1}, {"global_concurrency": 1}], ids=str)
+async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypatch, task):
+    """The room may come from another shard's job, or only from the commit of an outcome."""
+    fetch, release, refills = intake.Intake._fetch, slots.Slots.release, []
+
+    async def spy(self, *arguments):
+        due = self._slots.refills
+        runs = await fetch(self, *arguments)
+        refills.extend([due] * len(runs))
+        return runs
+
+    def release_without_refill(self, run):
+        before = self.refills
+        release(self, run)
+        self.refills = before
+
+    monkeypatch.setattr(intake.Intake, "_fetch", spy)
+    monkeypatch.setattr(slots.Slots, "release", release_without_refill)
+    async with MemStore() as other, Shop(store, task, shards={"other": other}).blocked():
+        assert sum(map(bool, refills)) > FIRST / 2
+
+
+@in_memory
+async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
+    """An ordinary claim does, so that it is larger."""
+    ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
+    own, others = (held.HeldJobs(ten, None, None) for _ in range(2))
+    planner = prefetch.Prefetch(ten, own, enabled=True)
+    planner.shards.append(others)
+    monkeypatch.setattr(planner, "_measure_rate", lambda: 10 / prefetch.BATCH_S)
+    for jobs in planner.shards:
+        jobs.add([await claimed_run(bulk) for _ in range(9)], [])
+    assert not planner.wanted()
+    ten.refills = 1
+    assert planner.wanted()

@@ -72,7 +72,7 @@ class Drain:
         self._has_tasks = bool(self._unchecked)
         self._completer = ImmediateCompleter(self._records, WORKER, self._committed)
         self._admission = TaskAdmission(
-            self._records, self._completer, Events(), lambda: None, bool, group_rates=False
+            self._records, self._completer, Events(), lambda _: None, bool, group_rates=False
         )
 
     async def claim(self) -> Run | None:

@@ -351,6 +351,10 @@ class Loop(Runner):
         except Closed as error:
             self._break(error)
 
+    def _refill(self, count: int) -> None:
+        self._slots.refills += count
+        self._alarm.ring()
+
     def _returned(self) -> None:
         self._prefetch.suspend()
         self._alarm.ring()

@@ -20,7 +20,7 @@ from alkstore_core.support.logs import LOOP_LOGGER, event
 from alkstore_core.support.shards import MAIN, active_shard
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Iterable, Sequence
+    from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 
     from alkstore_core.store import Store
     from alkstore_core.worker._loop.jobs.intake import Intake
@@ -286,13 +286,15 @@ class Pool:
             seat.slots.holder.grant(seat.slots.size)
         if self._tasks or self._queues:
             able = [seat.member for seat in seats if seat.member.slots.free > seat.member.refused()]
+            # A loop that has paused prefetching claims nothing until its held jobs have started.
+            able = [each for each in able if each.intake.prefetch.is_on or not each.intake.held]
             routes = [route for member in able for route in member.intake.wanted_routes()]
             tasks = {r.executor for r in routes if r.executor.allowed and not r.executor.resting}
             for parts in self._tasks:
-                _divide(parts, [part for part in parts if part.holder in tasks])
+                _divide_limit(parts, tasks)
             queues = {route.group for route in routes if route.room() > 0}
             for parts in self._queues:
-                _divide(parts, [part for part in parts if part.holder in queues])
+                _divide_limit(parts, queues)
         _divide_slots(self._slots, [seat.slots for seat in _wanting_slots(seats)])
         for seat in seats:
             if count := seat.slots.granted:
@@ -316,6 +318,14 @@ def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
         return bool(held or expects or (will_claim and prefetch.slots_to_keep))
 
     return [seat for seat in seats if seat in claiming or prefetches(seat.member)]
+
+
+def _divide_limit(parts: Sequence[_Part], wanting: Collection[Limited]) -> None:
+    before = {part: part.granted for part in parts if part.holder in wanting}
+    _divide(parts, [*before])
+    # The job that made room may have been another shard's, so tell the loop to claim the next.
+    for part, granted in before.items():
+        part.seat.member.slots.refills += max(part.granted - granted, 0)
 
 
 def _divide_slots(parts: Sequence[_Part], wanting: list[_Part]) -> None:

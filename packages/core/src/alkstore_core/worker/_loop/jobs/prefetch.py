@@ -114,9 +114,10 @@ class Prefetch:
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
         lead = 2 * self._claim_seconds if held.had_checks else 0
         enough = max(depth * (0.75 if self.slots_to_keep else 0.5), rate * lead)
-        if self._slots.refills and self.most_slots:
-            enough = depth  # Claim now: a limited task cannot make up for the time that it waits.
         has_enough = held and sum(map(len, self.shards)) > min(enough, depth)
+        if self._slots.refills and self.most_slots:
+            # Claim now: a limited task cannot make up for the time that it waits.
+            has_enough = len(held) > depth
         if not depth or has_enough or held.bytes >= self._slots.claim_bytes / 2:
             return 0
         left = max(len(held) - int(rate * self._claim_seconds), 0)

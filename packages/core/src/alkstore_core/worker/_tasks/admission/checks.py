@@ -77,7 +77,7 @@ class TaskAdmission(Admission):
         records: Records,
         completer: Completer,
         events: Events,
-        wake: Callable[[], None],
+        wake: Callable[[int], None],
         has_backlog: Callable[[], bool],
         *,
         group_rates: bool = True,
@@ -86,6 +86,7 @@ class TaskAdmission(Admission):
         self._completer = completer
         self._event = events
         self._wake = wake
+        """Wakes the loop, and adds its argument to `Slots.refills`."""
         self.limiters: dict[Executor, Limiter] = {}
         self.blocked_keys = BlockedKeys(records)
         self.watcher = Watcher(records, rates=group_rates, has_backlog=has_backlog)
@@ -105,7 +106,7 @@ class TaskAdmission(Admission):
 
         def allow(count: int, ahead: int) -> None:
             if count > executor.allowed:
-                self._wake()
+                self._wake(0 if executor.allowed else 1)
             executor.allowed, executor.allowed_ahead = count, ahead
 
         task, executor.on_retry_start = executor.task, self._retry_started
@@ -281,7 +282,7 @@ class TaskAdmission(Admission):
 
     def _resume(self, executor: Executor) -> None:
         executor.resting = False
-        self._wake()
+        self._wake(0)
 
     async def _confirm_keys(self, runs: list[Run]) -> Rejected:
         check = await confirm_keys(self._records, _with_names(runs))
