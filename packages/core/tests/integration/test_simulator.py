@@ -140,6 +140,13 @@ def test_outages_and_held_jobs(tmp_path):
 
 
 @pytest.mark.slow
+def test_workers_admit_each_others_jobs():
+    """The generated bursts reach that path, and keep the limit on it."""
+    log = simulate("--bursts", "--seed", 7, "--no-shrink", "--verbose")
+    assert "another worker has admitted" in log
+
+
+@pytest.mark.slow
 @pytest.mark.timeout(600)
 def test_a_seed_repeats():
     """Two processes give the same log for the same seeds."""

@@ -20,6 +20,8 @@ def check_admission(history):
     yield from _absorbed(history)
     for task, writes in history.limits.items():
         yield from _hoarding(history, task, writes)
+        if history.task_options(task).get("global_concurrency"):
+            yield from _listed(history, task, writes)
         if rate := history.task_options(task).get("rate_limit"):
             yield from _counted_starts(history, task, writes, RATES[rate][1])
 
@@ -33,6 +35,22 @@ def _absorbed(history):
         applies = all("unique_until" in each for each in (job.options, event["options"]))
         if applies and (late := request.ended - job.runs[-1].began) > 0.001:
             yield "absorbed change", f"{job} absorbed an enqueue {late:.3f} s after its last start"
+
+
+def _listed(history, task, writes):
+    """Every version of a limit's record lists the running jobs, even far below the limit."""
+    shared = 0
+    for claim in history.all_claims:
+        if claim.task != task or not (run := claim.run) or run.is_disturbed:
+            continue
+        before = [each for each in writes if each[0] <= run.began]
+        for at, worker, value in writes[max(len(before) - 1, 0) :]:
+            if at < run.ended and claim.ref not in value["running"]:
+                yield "exclusion", f"{worker} left {run.job} out of its limit at {at - 1000:.3f} s"
+        if not any(at >= claim.began and worker is claim.worker for at, worker, _ in before):
+            shared += 1
+    if shared:
+        history.log.insert(0, f"another worker has admitted {shared} runs of {task}")
 
 
 def _hoarding(history, task, writes):

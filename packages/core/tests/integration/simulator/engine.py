@@ -15,7 +15,7 @@ from alkstore_core.spi import Engine
 from .loop import PROCESS, outside
 
 _READS = re.compile(
-    r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds|ended)"
+    r"(get|scan|list|find|locate|has|search|read|next|stats|names|dump|holds|ended|claimed)"
 )
 
 OUTAGES = {"refused": "call", "lost": "call", "read_only": "write", "full": "outcome"}

@@ -65,6 +65,10 @@ def generate_burst(seed, without=(), always=()):
     features = {"outage", *rng.sample(optional, 2), *always} - set(without)
     generator = Generator(rng, features, set(always))
     slots, workers = rng.choice([1, 2, 4, 4, 8]), rng.choice([1, 1, 2])
+    if seed % 5 == 2:
+        workers, events = 4, generator.crowd()
+    else:
+        events = generator.burst(["other"], slots, workers)
     return {
         "seed": seed,
         "brief": seed % 20 > 0,
@@ -72,7 +76,7 @@ def generate_burst(seed, without=(), always=()):
         "concurrency": slots,
         "workers": [{}] * workers,
         "tasks": generator.tasks,
-        "events": [*generator.burst(["other"], slots, workers), {"do": "wait", "after": 1}],
+        "events": [*events, {"do": "wait", "after": 1}],
     }
 
 
@@ -153,6 +157,20 @@ class Generator(Bursts):
             if name in repr(backlog) and self.coin():
                 events.insert(0, {"do": "repeat", "held": name})
         return [*backlog, *(each | {"after": rng.choice([0, 0.03])} for each in events)]
+
+    def crowd(self):
+        """Return a backlog of one limited task, for whose record all workers compete."""
+        rng = self.rng
+        self._add_tasks()
+        limit = rng.choice([4, 8, 16, 100])
+        options = self.tasks["other"]["options"]
+        options |= {"global_concurrency": limit} | rng.choice([{}, {}, {"rate_limit": "1000/s"}])
+        unusual = [{"lock": "l1"}, {"group": "shared"}, {"queue": "mail"}]
+        parts = [{"count": 15}, {"options": rng.choice(unusual), "count": 3}] * 2
+        parts.append({"takes": 0.3, "count": 10})
+        fault = getattr(self, f"_{rng.choice(['kill', 'stop', 'freeze', 'traps'])}_event")()
+        backlog = {"do": "burst", "parts": [{"task": "other"} | each for each in parts]}
+        return [backlog, fault | {"after": rng.uniform(0, 0.5)}]
 
     def _pause(self):
         return {"after": self.rng.choice([0, 0, 0.01, 0.1, 0.3, 0.5, 1, 1, 2, 3])}
