@@ -99,7 +99,9 @@ class Causes:
         if found := self.stops(queue, is_task=is_task):
             return found
         if not (takers := self.takers[queue]):
-            text = "a claim: no worker reports its queue, though an older one or a claim loop may serve it"
+            text = (
+                "a claim: no worker reports its queue, but an old one or a claim loop may serve it"
+            )
             return [
                 Cause("unreported", text, "start a worker, or check the program that serves it")
             ]
