@@ -6,7 +6,6 @@ import pytest
 from celery_rig import PATIENCE, until
 
 from alkstore_celery._calls import ref_of_task
-from alkstore_celery._revokes import revoke_in_queue
 from alkstore_core._state.started import read_started
 from alkstore_core._store.records import Records
 from alkstore_core.sync import SyncFleet
@@ -46,7 +45,7 @@ def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - worker
     waiting = rig.queue.jobs()[-1]
     assert (worker.pid, waiting.worker_id) == (info.pid, info.queues[0].worker_id)
     if pool in {"prefork", "threads"}:  # The others give no sign of a revoke while they are full.
-        rig.store.call(revoke_in_queue, rig.store.wrapped, "celery", waiting.payload_as(dict))
+        fleet.cancel_matching(task="note")
         until(lambda: kept(rig))
     else:
         expected["prefetched"] = ("succeeded", "")

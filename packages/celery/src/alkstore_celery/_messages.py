@@ -52,7 +52,8 @@ def to_payload(message: Message) -> Any:
 def from_payload(payload: bytes) -> Message | None:
     """Return the message in a payload, or `None` if the payload is not a kombu message."""
     with contextlib.suppress(ValueError, TypeError, KeyError):
-        message = kombu_json.loads(payload)
+        # kombu's decoder is much slower, and differs only for values that have this marker.
+        message = (kombu_json.loads if b"__type__" in payload else json.loads)(payload)
         if isinstance(message, str):
             message = kombu_json.loads(message)
         if isinstance(message["properties"]["delivery_info"], dict):

@@ -84,15 +84,12 @@ async def _save(target: Any, keys: Iterable[str]) -> None:
 
 async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) -> set[int]:
     """Return the job ids of the messages that are revoked."""
-    wanted = [
-        (job, key)
-        for job, message in claimed
-        for key in (
-            *_keys(prefix, {None: task_id_of(message)}),
-            *_keys(f"queue/{job.queue}", {None: task_id_of(message)}),
-            *_keys(prefix, _stamps(message)),
-        )
-    ]
+    wanted = []
+    for job, message in claimed:
+        if (id_ := task_id_of(message)) is not None:
+            wanted += [(job, _key(prefix, None, id_)), (job, _key(f"queue/{job.queue}", None, id_))]
+        if stamps := _stamps(message):
+            wanted += [(job, key) for key in _keys(prefix, stamps)]
     found = await values(store).get_many({key for _, key in wanted})
     ids = {job.id for job, key in wanted if key in found and job.created_at <= found[key].value}
     return ids | {job.id for job, message in claimed if CANCELLED in message["properties"]}
@@ -118,10 +115,16 @@ def _stamps(message: Message) -> object:
 
 def _keys(prefix: str, marks: object) -> list[str]:
     """Return a key for each value of each stamp. The name `None` stands for the task's id."""
-    texts = [
-        json.dumps([prefix, name, str(value)])
+    return [
+        _key(prefix, name, str(value))
         for name, given in (marks.items() if isinstance(marks, dict) else ())
         for value in (given if isinstance(given, (list, tuple, set)) else [given])
         if value is not None
     ]
-    return [_PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32] for text in texts]
+
+
+def _key(prefix: str, name: object, value: str) -> str:
+    # The JSON of a list of the three. This runs for every message, and strings encode faster.
+    middle = "null" if name is None else json.dumps(name)
+    text = f"[{json.dumps(prefix)}, {middle}, {json.dumps(value)}]"
+    return _PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32]
