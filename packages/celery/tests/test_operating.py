@@ -5,21 +5,29 @@ import enum
 import json
 import subprocess
 import sys
+import tracemalloc
 import uuid
 from datetime import date
 
 import pytest
+from attrs import evolve
 from celery import chord
 from celery.exceptions import ChordError
 from celery_rig import PATIENCE, until
+from kombu.utils import json as kombu_json
 
-from alkstore_celery import _revokes
+from alkstore_celery import _operator, _revokes
 from alkstore_core import InvalidArgument, NotSupported
-from alkstore_core._state import frameworks
+from alkstore_core._job_records.finished import finished_job
+from alkstore_core._state import frameworks, messages
+from alkstore_core._state.started import started_record
+from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
+from alkstore_core.spi import SearchSession
 from alkstore_core.sync import SyncFleet
 
 Size = enum.IntEnum("Size", ["SMALL"])
+WORKER = "celery@host:1:12345678"
 LONG = "x" * 2000 + "end"
 
 
@@ -49,6 +57,18 @@ def command(capsys):
         return "".join(capsys.readouterr())
 
     return run
+
+
+def is_revoked(rig, job):
+    """Return whether a worker would discard a job."""
+    claimed = [(job, json.loads(job.payload))]
+    return bool(rig.store.call(_revokes.find, rig.store.wrapped, "celery.pidbox", claimed))
+
+
+def as_worker(rig, method, rows):
+    """Declare the tasks, and write rows as a worker does."""
+    rig.store.call(_operator.declare_parameters, rig.store.wrapped, rig.app.tasks)
+    rig.store.call(lambda: getattr(Records(rig.store.wrapped).reader(), method)(rows))
 
 
 def test_arguments_are_real_unless_redacted_or_pickled(shop):
@@ -109,12 +129,105 @@ def test_a_redrive_outlives_a_cancel_and_an_expiry(rig, command):
     fleet, sent = SyncFleet(rig.store), rig.send("echo", 1, expires=60)
     handle = rig.queue.claim_one("w")
     assert "was revoked, but may still run" in command(rig, f"cancel celery {sent.id}")
+    rig.app.control.revoke(sent.id)
     handle.fail("rejected")
     assert 1 == fleet.redrive_matching(ref=sent.id).done
     (job,) = rig.queue.jobs()
     message = json.loads(job.payload)
     assert (sent.id, None) == (message["headers"]["id"], message["headers"]["expires"])
-    assert not rig.store.call(_revokes.find, rig.store.wrapped, "", [(job, message)])
+    assert not is_revoked(rig, job)
+    rig.app.control.revoke(sent.id)
+    assert is_revoked(rig, job)
+
+
+@pytest.mark.parametrize("state", ["pending", None])
+def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
+    """A task that looks prefetched may have started."""
+    as_worker(rig, "put_records", [])
+    sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
+    assert 1 == SyncFleet(rig.store).cancel_matching(task="echo", state=state).running
+    rig.send("echo", 1, task_id=sent.id, retries=1)
+    rig.store.call(_revokes.prune, rig.store.wrapped)
+    assert (True, not state) == (is_revoked(rig, held), is_revoked(rig, rig.queue.jobs()[-1]))
+
+
+def test_actions_allow_for_older_workers(rig):
+    """They obey only the message itself, so a cancel refuses and run now rewrites it."""
+    fleet, records = SyncFleet(rig.store), Records(rig.store.wrapped)
+    rig.send("echo", 1, countdown=3600)
+    assert 1 == fleet.run_now_matching(task="echo").done
+    (listed,) = rig.queue.jobs()
+    assert json.loads(rig.queue.claim_one("celery@host:1").job.payload)["headers"]["eta"] is None
+    assert rig.store.call(lambda: messages.cancel_message(records, listed, stop=False)) is None
+    with pytest.raises(InvalidArgument, match="celery control revoke"):
+        rig.store.call(lambda: messages.cancel_message(records, listed, stop=True))
+    with pytest.raises(InvalidArgument, match="celery control revoke"):
+        fleet.cancel_matching(task="echo")
+    assert not is_revoked(rig, listed)
+
+
+def test_a_redrive_finds_an_old_failure(shop, command, monkeypatch):
+    """It reads past one step of the search. No kept row has a message's body as its arguments."""
+    monkeypatch.setattr(messages, "_SPAN", 1)
+    shop.send("echo", 1)
+    (handle := shop.queue.claim_one(WORKER)).ack()
+    jobs = [evolve(handle.job, id=n, headers={"alkstore-ref": f"{n:032}"}) for n in range(5, 10)]
+    call, now = ("echo", {"n": float("inf")}), shop.store.now()
+    rows = [finished_job(job, "failed", "", None, 3600, now, now, call) for job in jobs]
+    assert "body" not in rows[0].arguments
+    as_worker(shop, "keep_finished", rows)
+    assert "→" in command(shop, "dead redrive celery 5")
+
+
+def test_counts_do_not_load_held_messages(rig):
+    """Only started tasks, and the messages of older workers, count as running."""
+    for _ in range(30):
+        rig.send("echo", "x" * 100_000)
+    fleet, held = SyncFleet(rig.store), [rig.queue.claim_one(WORKER) for _ in range(29)]
+    rig.queue.claim_one("celery@host:1")
+    as_worker(rig, "put_records", [started_record(e.job)._replace(ttl=3600) for e in held[14:]])
+    held[-1].ack()
+    fleet.stats("celery")
+    tracemalloc.start()
+    stats, peak = fleet.stats("celery"), tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+    assert (14, 16, True) == (stats.ready, stats.processing, peak < 1_500_000)
+
+    async def check():
+        store = rig.store.wrapped
+        activity, session = await messages.Activity.read(store), Records(store).reader()
+        default = await SearchSession.list_claims(session, "celery")
+        assert default == sorted(await session.list_claims("celery"))
+        for state, first in (("pending", 0), ("processing", 14), (None, 0)):
+            jobs = await activity.jobs(store.queue("celery"), state, 2, 0)
+            assert [e.job.payload for e in held[first : first + 2]] == [j.payload for j in jobs]
+
+    rig.store.call(check)
+
+
+def test_retries_stay_redacted(shop):
+    """Even a retry with other arguments reveals none. Its own redaction wins."""
+    task, hidden = shop.app.tasks["echo"], "(changed by a retry)"
+    for text, options, expected in (
+        ("(***)", {}, "(***)"),
+        ("(***)", {"args": ["pin2"]}, hidden),
+        ("(***)", {"argsrepr": "other"}, "other"),
+        ("('pin',)", {"args": ["pin2"]}, ["pin2"]),
+    ):
+        task.push_request(id="x", args=["pin"], kwargs={}, argsrepr=text, called_directly=False)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr("alkstore_celery._calls.current_task", task)
+            task.retry(throw=False, **options)
+        call = frameworks.call_in(shop.queue.jobs()[-1].payload)
+        assert (expected, text == "(***)") == (call.arguments["args"], call.may_hide)
+
+
+def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):
+    """A decoder may query a database, and workers read calls on the loop that renews claims."""
+    monkeypatch.setitem(kombu_json._encoders, Card, ("card", lambda _: 1))
+    monkeypatch.setitem(kombu_json._decoders, "card", lambda _: pytest.fail("decoded"))
+    shop.send("echo", Card())
+    assert {"args": ["<Card 1>"]} == frameworks.call_in(shop.queue.jobs()[0].payload).arguments
 
 
 @pytest.mark.slow
@@ -173,6 +286,7 @@ def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
     assert 1 == fleet.redrive_matching(task="note").done
     assert failed.id < found("dead", task="note").id
     (rig.home / "folder").mkdir()
+    rig.app.control.revoke(failed.task_id, reply=True, limit=1, timeout=PATIENCE)
     assert "→" in command(rig, f"dead redrive celery {failed.task_id}")
     assert "SUCCESS" == rig.app.AsyncResult(found("succeeded", ref=last.id).task_id).state
     assert not fleet.search(state="dead")

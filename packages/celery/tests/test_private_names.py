@@ -28,6 +28,7 @@ NAMES = {
         "requests",
         "reserved_requests",
         "revoked",
+        "revoked_stamps",
         "should_stop",
         "should_terminate",
     ],

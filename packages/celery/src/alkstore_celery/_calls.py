@@ -50,58 +50,75 @@ def call_of(message: Message) -> TaskCall | None:
     headers = message.get("headers")
     fields = dict(headers) if isinstance(headers, dict) else {}
     fields["args"] = fields["kwargs"] = None
+    data = b""
     if message.get("content-type") == "application/json":
         with contextlib.suppress(ValueError, RecursionError):
-            match json.loads(body_of(message), parse_constant=str):
+            match json.loads(data := body_of(message), parse_constant=str):
                 case [args, kwargs, _]:
                     fields.update(args=args, kwargs=kwargs)
                 case dict(body):  # Message protocol 1.
                     fields |= body
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
         return None
-    args, kwargs = (_shown(fields[name], fields.get(f"{name}repr")) for name in ("args", "kwargs"))
+    shown = [_shown(fields[name], fields.get(f"{name}repr")) for name in ("args", "kwargs")]
+    (args, kwargs), are_real = zip(*shown, strict=True)
     if kwargs and (not isinstance(kwargs, dict) or "args" in kwargs):
         kwargs = {"kwargs": kwargs}
     arguments = ({"args": args} if args else {}) | (kwargs or {})
-    return TaskCall(task, id_, arguments, CANCELLED in message["properties"])
+    may_hide = not (data and all(are_real)) or b'argsrepr"' in data  # As in a linked task.
+    return TaskCall(task, id_, arguments, CANCELLED in message["properties"], may_hide)
 
 
 def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:
-    """Give a retry the texts of the arguments that it repeats. Celery would reveal them."""
+    """Keep the arguments of a retry redacted. Celery would reveal them."""
     request = current_task.request if headers and headers.get("retries") and current_task else None
     if request and request.id == headers.get("id"):
-        sent = {"args": list(body[0]), "kwargs": body[1]}
+        sent = {"args": body[0], "kwargs": body[1]}
         for name, old in (("args", list(request.args or ())), ("kwargs", request.kwargs)):
+            text = request.get(key := f"{name}repr")
+            size = getattr(current_task.app.amqp, f"{key}_maxsize")
+            if text is None or not _is_same(saferepr(sent[name], size), headers.get(key)):
+                continue  # The retry has a redaction of its own.
             # Compare texts, because some values, such as arrays, have no plain equality.
-            if (text := request.get(f"{name}repr")) is not None and repr(old) == repr(sent[name]):
-                headers[f"{name}repr"] = text
+            if not _is_same(saferepr(old, size), text):
+                is_kept = _is_same(repr(old), repr(sent[name]))
+                headers[key] = text if is_kept else "(changed by a retry)"
 
 
 signals.before_task_publish.connect(_keep_redaction)
 
 
-def _shown(value: Any, text: object) -> Any:
-    """Return decoded arguments if `text` is Celery's own text for them, or else what it shows.
+def _is_same(text: str, other: object) -> bool:
+    return text.translate(_AS_JSON) == str(other).translate(_AS_JSON)
+
+
+def _shown(value: Any, text: object) -> tuple[Any, bool]:
+    """Return the arguments and true if `text` is Celery's own, or else what `text` shows.
 
     A message does not say whether its sender has replaced the text, so any difference counts.
     """
     if text is None or text == "()" or text == "{}":  # noqa: PLR1714 - it may not be hashable.
-        return value if text is None else None
+        return (value, True) if text is None else (None, not value)
     text = str(text)
-    with contextlib.suppress(Exception):  # Raised by the decoder of a registered type.
-        wanted = text.translate(_AS_JSON)
-        if repr(value).translate(_AS_JSON) == wanted:
-            return value
+    with contextlib.suppress(Exception):  # Raised for a malformed tagged value.
+        if _is_same(repr(value), text):
+            return value, True
         encoded = json.dumps(value)
-        if saferepr(kombu_json.loads(encoded), _REPR_SIZE).translate(_AS_JSON) == wanted:
-            return json.loads(encoded, object_hook=_untagged)
+        if _is_same(saferepr(json.loads(encoded, object_hook=_decoded), _REPR_SIZE), text):
+            return json.loads(encoded, object_hook=_untagged), True
     with contextlib.suppress(SyntaxError, ValueError, RecursionError, MemoryError):
         source = _OBJECT.sub(lambda found: found[1] or repr(found[0]), text)
         # Celery escapes only the quotes in a string.
         source = re.sub(r"\\(?!')", r"\\\\", source).replace("\n", r"\n").replace("\r", r"\r")
         if isinstance(parsed := _parsed(ast.parse(source, mode="eval").body), (list, dict)):
-            return parsed
-    return text
+            return parsed, False
+    return text, False
+
+
+def _decoded(value: dict[str, Any]) -> Any:
+    """Decode only kombu's own types. An application's decoder could block the store's loop."""
+    own = ("datetime", "date", "time", "decimal", "uuid", "bytes", "base64")
+    return kombu_json.object_hook(value) if value.get("__type__") in own else value
 
 
 def _untagged(value: dict[str, Any]) -> Any:

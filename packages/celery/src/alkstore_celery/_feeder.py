@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol
 from alkstore_celery import _revokes as revokes
 from alkstore_celery._background import Signal, retry_until_done
 from alkstore_celery._broadcasts import trim_all
+from alkstore_celery._database import values
 from alkstore_celery._leases import REJECTED, Lease, Leases, Outcome, follows_a_crash
 from alkstore_celery._messages import apply_actions, from_payload
 from alkstore_core.extensions import Deaths, prune_expired
@@ -31,7 +32,7 @@ PAUSE_CHECK_S: Final = 1.0
 CLEANUP_S: Final = 60.0
 REVOKES_CLEANUP_S: Final = 3600.0
 REVOKES_CHECK_S: Final = 0.5
-"""Seconds between checks for revokes of prefetched messages, for each `BATCH` of them."""
+"""Seconds between checks for revokes of prefetched messages."""
 DEATHS_CHECK_S: Final = 3.0
 REJECTION_GRACE_S: Final = 2
 """Seconds before a rejected message is reported. Celery may still be storing its own failure."""
@@ -248,13 +249,20 @@ class Feeder:
 
     async def _follow_revokes(self) -> None:
         """Find revokes of prefetched messages. The operator tools store them but send nothing."""
-        while True:
-            waiting = [each for each in list(self.leases.unsettled) if not each.votes]
-            check = functools.partial(self._mark_revoked, waiting)
-            if revoked := await retry_until_done("check for revokes", check):
-                self.revoked += revoked
+
+        async def once(seen: object) -> object:
+            if all(each.votes for each in list(self.leases.unsettled)):
+                return seen
+            if (last := await values(self._store).get(revokes.CHANGED)) != seen:
+                waiting = [each for each in list(self.leases.unsettled) if not each.votes]
+                self.revoked += await self._mark_revoked(waiting)
                 self._background.wake()
-            await asyncio.sleep(REVOKES_CHECK_S * max(len(waiting) / BATCH, 1))
+            return last
+
+        seen: object = None
+        while True:
+            seen = await retry_until_done("check for revokes", functools.partial(once, seen))
+            await asyncio.sleep(REVOKES_CHECK_S)
 
     async def _find_deaths(self) -> None:
         finder = functools.cache(lambda queue: Deaths(self._store, self._stored(queue)))

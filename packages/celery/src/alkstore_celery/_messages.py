@@ -24,6 +24,8 @@ PROPERTIES: Final = frozenset(
 )
 CANCELLED: Final = "alkstore_cancelled"
 """A property of the message that replaces a cancelled job: its id, enqueue time and priority."""
+REDRIVEN: Final = "alkstore_redriven"
+"""A header, which retries inherit: the Unix time of a redrive. Earlier revokes do not apply."""
 
 
 def to_payload(message: Message) -> Any:
@@ -75,7 +77,7 @@ def apply_actions(job: Job, message: Message) -> None:
     if CANCELLED in message["properties"]:
         message["headers"]["expires"] = None  # Celery should report it as revoked, not expired.
     elif (due := run_at(message)) and due > max(job.run_at, job.claimed_at or 0):
-        message["headers"]["eta"] = None  # Only "run now" lets a job be claimed before its ETA.
+        message["headers"]["eta"] = None  # An older tool's "run now" has changed only the job.
 
 
 def run_at(message: Message) -> int | None:

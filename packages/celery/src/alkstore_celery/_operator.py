@@ -6,11 +6,12 @@ import base64
 import inspect
 import json
 import re
+import time
 import uuid
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_celery._calls import body_of, call_of
-from alkstore_celery._messages import CANCELLED, to_payload
+from alkstore_celery._messages import CANCELLED, REDRIVEN, to_payload
 from alkstore_celery._revokes import revoke_in_queue
 from alkstore_core import InvalidArgument, encode_payload
 from alkstore_core.extensions import KeyValues
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 
 _NO_CANVAS: Final = re.compile(rb"(?s)callbacks.{1,6}errbacks.{1,6}chain.{1,6}chord.{1,6}\Z")
 """The end of a pickle or msgpack body that leaves no room for the signature of another task."""
+_OLDER_WORKER: Final = re.compile(r"celery@[^:]*:\d+")
 
 
 def read(payload: bytes) -> TaskCall | None:
@@ -32,11 +34,21 @@ def read(payload: bytes) -> TaskCall | None:
 
 
 def rewrite(job: Job, action: str) -> bytes:
-    """Return the message that cancels, redrives or reruns a job's task."""
+    """Return the message that cancels, hurries, redrives or reruns a job's task."""
     message = _message(job.payload)
     headers = message["headers"] = message.get("headers") or {}
     properties = message["properties"]
-    if action == "cancel":
+    if action == "run_now":
+        if job.attempts or not headers.get("eta"):  # It only waits after a requeue.
+            return job.payload
+        headers["eta"] = None
+    elif action == "cancel":
+        is_held = job.standing(int(time.time())) == "processing"
+        if is_held and _OLDER_WORKER.fullmatch(job.worker_id or ""):
+            raise InvalidArgument(
+                f"cannot cancel job {job.id}: its worker {job.worker_id!r} is of release 0.4 or "
+                "older; use `celery control revoke`, or cancel only the pending jobs"
+            )
         # Every worker revokes an expired task, including those of releases 0.3 and 0.4.
         headers.update(eta=None, expires="2000-01-01T00:00:00+00:00")
         properties.setdefault(CANCELLED, [job.id, job.created_at, job.priority])
@@ -48,12 +60,14 @@ def rewrite(job: Job, action: str) -> bytes:
             headers.update(group=None, group_index=None)
         if action == "rerun":
             _detach(message, job)
+        else:
+            headers[REDRIVEN] = time.time()
     return encode_payload(to_payload(message))
 
 
-async def revoke(tx: Any, job: Job, *, undo: bool = False) -> None:
-    """Store or delete a revoke for a job's task."""
-    await revoke_in_queue(tx, job.queue, _message(job.payload), undo=undo)
+async def revoke(tx: Any, job: Job, *, retries: bool) -> None:
+    """Store a revoke for a job's task."""
+    await revoke_in_queue(tx, job, _message(job.payload), retries=retries)
 
 
 async def declare_parameters(store: Store, tasks: Mapping[str, Any]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 import time
+import zlib
 from itertools import chain
 from typing import TYPE_CHECKING, Any, Final
 
@@ -13,7 +14,7 @@ from kombu.serialization import loads
 
 from alkstore_celery._background import log
 from alkstore_celery._database import values
-from alkstore_celery._messages import CANCELLED, task_id_of
+from alkstore_celery._messages import CANCELLED, REDRIVEN, task_id_of
 from alkstore_core import Store
 from alkstore_core.extensions import paced
 
@@ -23,6 +24,7 @@ if TYPE_CHECKING:
     from alkstore_celery._database import Database
     from alkstore_celery._messages import Message
     from alkstore_core import Job
+    from alkstore_core.extensions import Entry
 
 LATER_MESSAGES_S: Final = 3 * 3600
 """A revoke also covers messages sent this many seconds after it, as in Celery's workers.
@@ -30,7 +32,10 @@ LATER_MESSAGES_S: Final = 3 * 3600
 The message of a retry, or of a chain's next task, does not exist yet when the task is revoked.
 """
 
-_PREFIX: Final = "revoked/"
+CHANGED: Final = "last-revoke"
+"""Every revoke replaces this entry, so that workers need to poll only one."""
+
+_PREFIX: Final = "revoked"
 
 
 def revoked_by(command: Message, prefix: str) -> list[str]:
@@ -67,50 +72,65 @@ def store_revokes(database: Database, keys: list[str]) -> None:
         database.backlog().add("revokes", lambda to, lists: _save(to, chain(*lists)), keys)
 
 
-async def revoke_in_queue(tx: Any, queue: str, message: Message, *, undo: bool) -> None:
+async def revoke_in_queue(tx: Any, job: Job, message: Message, *, retries: bool) -> None:
     """Store a revoke for a tool, which knows a task's queue but not its application's prefix."""
-    for key in _keys(f"queue/{queue}", {None: task_id_of(message)}):
-        await (values(tx).delete(key) if undo else _save(tx, [key]))
+    key = _key(job.queue, None, str(task_id_of(message)), "-in/")
+    await _save(tx, [key], None if retries else zlib.crc32(job.payload))
 
 
-async def _save(target: Any, keys: Iterable[str]) -> None:
+async def _save(target: Any, keys: Iterable[str], only: int | None = None) -> None:
+    """Store revokes. `only` limits them to the message with that checksum."""
     if isinstance(target, Store):
         async with target.transaction() as tx:
             await _save(tx, keys)
         return
+    until = time.time() + LATER_MESSAGES_S
+    await values(target).put(CHANGED, 0)
     for key in sorted(set(keys)):
-        await values(target).put(key, int(time.time()) + LATER_MESSAGES_S)
+        await values(target).put(key, until if only is None else [until, only])
 
 
 async def find(store: Store, prefix: str, claimed: list[tuple[Job, Message]]) -> set[int]:
     """Return the job ids of the messages that are revoked."""
     wanted = []
     for job, message in claimed:
+        keys = _keys(prefix, stamps) if (stamps := _header(message, "stamps")) else []
         if (id_ := task_id_of(message)) is not None:
-            wanted += [(job, _key(prefix, None, id_)), (job, _key(f"queue/{job.queue}", None, id_))]
-        if stamps := _stamps(message):
-            wanted += [(job, key) for key in _keys(prefix, stamps)]
-    found = await values(store).get_many({key for _, key in wanted})
-    ids = {job.id for job, key in wanted if key in found and job.created_at <= found[key].value}
+            keys += _key(prefix, None, id_), _key(job.queue, None, id_, "-in/")
+        wanted += [(key, job, message) for key in keys]
+    found = await values(store).get_many({each[0] for each in wanted})
+    ids = {job.id for key, job, sent in wanted if key in found and _covers(found[key], job, sent)}
     return ids | {job.id for job, message in claimed if CANCELLED in message["properties"]}
 
 
 async def prune(store: Store) -> None:
     """Delete the revokes that cover no waiting message, and cannot cover a new one."""
     keys, oldest = values(store), await store.now()
-    if old := [entry for entry in await keys.scan(_PREFIX) if entry.value < oldest]:
+    if old := [entry for entry in await keys.scan(_PREFIX) if _until(entry) < oldest]:
         for name in await store.queues():
             for job in await store.queue(name).jobs(limit=1):
                 oldest = min(oldest, job.created_at)
     async for entry in paced(store, old):
-        if entry.value < oldest:
+        if _until(entry) < oldest:
             # Let it expire instead of deleting it, in case the task has just been revoked again.
             await keys.swap(entry.key, entry, entry.value, ttl=1)
 
 
-def _stamps(message: Message) -> object:
+def _covers(revoke: Entry, job: Job, message: Message) -> bool:
+    if isinstance(revoke.value, list):
+        return bool(revoke.value[1] == zlib.crc32(job.payload))
+    redriven, until = _header(message, REDRIVEN), _until(revoke)
+    is_undone = isinstance(redriven, float) and until - LATER_MESSAGES_S < redriven
+    return job.created_at <= until and not is_undone
+
+
+def _until(revoke: Entry) -> float:
+    return float(revoke.value[0] if isinstance(revoke.value, list) else revoke.value)
+
+
+def _header(message: Message, name: str) -> object:
     headers = message.get("headers")
-    return headers.get("stamps") if isinstance(headers, dict) else None
+    return headers.get(name) if isinstance(headers, dict) else None
 
 
 def _keys(prefix: str, marks: object) -> list[str]:
@@ -123,8 +143,9 @@ def _keys(prefix: str, marks: object) -> list[str]:
     ]
 
 
-def _key(prefix: str, name: object, value: str) -> str:
+def _key(prefix: str, name: object, value: str, kind: str = "/") -> str:
+    """Return a revoke's key. Releases up to 0.4 read those of the default kind, as numbers."""
     # The JSON of a list of the three. This runs for every message, and strings encode faster.
     middle = "null" if name is None else json.dumps(name)
     text = f"[{json.dumps(prefix)}, {middle}, {json.dumps(value)}]"
-    return _PREFIX + hashlib.sha256(text.encode()).hexdigest()[:32]
+    return _PREFIX + kind + hashlib.sha256(text.encode()).hexdigest()[:32]

@@ -112,7 +112,7 @@ async def _queues(
     store: Store, paused: Collection[str], *, idle_tasks: bool
 ) -> tuple[list[QueueOverview], list[QueueOverview]]:
     """Return two lists of overviews: one of tasks and plain queues, and one of named queues."""
-    names, activity = await TaskNames.read(store), await Activity.read(store)
+    names, activity = await TaskNames.read(store), await Activity.read(store, brief=True)
     listed = names.stored | {name for name in paused if outbox_behind(name) is None}
     listed |= activity.queues
     live = await names.live_tasks() if idle_tasks else ()

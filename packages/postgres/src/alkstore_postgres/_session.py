@@ -100,6 +100,7 @@ STEPWISE: frozenset[Callable[..., Op[Any]]] = frozenset(
         inspection.next_due,
         inspection.stats,
         inspection.dead_errors,
+        inspection.list_claims,
         inspection.search_retries,
         search.search_finished,
         search.search_jobs,

@@ -86,6 +86,11 @@ FROM alkstore.__alkstore_jobs
 WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR) AND alkstore.__alkstore_jobs.id + 0 > $2::BIGINT) AS found ORDER BY found.id + 0
  LIMIT $3::BIGINT OFFSET 0)) ORDER BY alkstore.__alkstore_jobs.id + 0;
 
+-- CLAIMS
+SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.claim_expires_at
+FROM alkstore.__alkstore_jobs
+WHERE alkstore.__alkstore_jobs.state = 'processing' AND (alkstore.__alkstore_jobs.queue = $1::VARCHAR AND alkstore.__alkstore_jobs.queue BETWEEN $1::VARCHAR AND $1::VARCHAR);
+
 -- SEARCH_RETRIES
 SELECT alkstore.__alkstore_jobs.id, alkstore.__alkstore_jobs.queue, alkstore.__alkstore_jobs.payload, alkstore.__alkstore_jobs.headers, alkstore.__alkstore_jobs.state, alkstore.__alkstore_jobs.priority, alkstore.__alkstore_jobs.run_at, alkstore.__alkstore_jobs.created_at, alkstore.__alkstore_jobs.expires_at, alkstore.__alkstore_jobs.attempts, alkstore.__alkstore_jobs.max_attempts, alkstore.__alkstore_jobs.visibility_timeout_s, alkstore.__alkstore_jobs.backoff_base_s, alkstore.__alkstore_jobs.dead_letter_retention_s, alkstore.__alkstore_jobs.worker_id, alkstore.__alkstore_jobs.claimed_at, alkstore.__alkstore_jobs.claim_expires_at, alkstore.__alkstore_jobs.last_error, NULL AS died_at
 FROM alkstore.__alkstore_jobs

@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import functools
 import json
+import reprlib
 from math import ceil
 from typing import TYPE_CHECKING, Any, Final, Literal
 
@@ -217,6 +218,8 @@ def _arguments(payload: bytes, call: tuple[str, dict[str, Any]] | None) -> bytes
         except CodecError:
             return encode_payload(_clean(value))
     except (CodecError, RecursionError):
+        if call:  # The payload may have values that the call hides.
+            payload = reprlib.repr(call[1]).encode(errors="replace")
         return encode_payload(_text(payload[:MAX_BYTES].decode(errors="replace")))
 
 

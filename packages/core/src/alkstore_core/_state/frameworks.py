@@ -35,6 +35,8 @@ class TaskCall(NamedTuple):
     """JSON values by name. The positional arguments are under `args`."""
     is_cancelled: bool = False
     """Whether the message only waits for a worker to discard it."""
+    may_hide: bool = True
+    """Whether the message's body may have values that its sender has redacted."""
 
 
 class Framework(Protocol):
@@ -43,11 +45,11 @@ class Framework(Protocol):
     def read(self, payload: bytes) -> TaskCall | None:
         """Return a message's call, or `None` if it has none. Never raise or run code from it."""
 
-    def rewrite(self, job: Job, action: Literal["cancel", "redrive", "rerun"]) -> bytes:
+    def rewrite(self, job: Job, action: Literal["cancel", "run_now", "redrive", "rerun"]) -> bytes:
         """Return the message to enqueue for an action, or raise `InvalidArgument` with a reason."""
 
-    async def revoke(self, tx: TxOps, job: Job, *, undo: bool = False) -> None:
-        """Tell workers not to start or retry a job's call, even a claimed one, or undo that."""
+    async def revoke(self, tx: TxOps, job: Job, *, retries: bool) -> None:
+        """Tell workers not to start a job, even a claimed one, and optionally its retries."""
 
 
 def framework_of(payload: bytes) -> Framework | None:

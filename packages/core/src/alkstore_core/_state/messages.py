@@ -15,7 +15,8 @@ from attrs import Factory, evolve, frozen
 from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.frameworks import call_in, envelope, framework_of
 from alkstore_core._state.started import read_started
-from alkstore_core._store.records import PAGE, OptionalRecords, ref_of
+from alkstore_core._state.task_names import TaskNames
+from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.integers import I64_MAX
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
@@ -34,6 +35,7 @@ PREFETCHED_HEADER: Final = "alkstore-prefetched"
 """Marks a claimed job that `Activity` presents as pending. It is never stored."""
 
 _PARAMETERS: Final = "extension/parameters/"
+_SPAN: Final = 20_000
 _FIRST: Final = 256
 """A priority above that of any message."""
 
@@ -51,14 +53,15 @@ class Activity:
     started: dict[int, Job] = Factory(dict)
     now: int | None = None
     """`None` if no such worker has ever used the store."""
+    _records: Records | None = None
 
     @classmethod
-    async def read(cls, store: Store) -> Activity:
-        """Read what is running now."""
+    async def read(cls, store: Store, *, brief: bool = False) -> Activity:
+        """Read what is running now. `brief` leaves out the payloads, which counts do not need."""
         records = OptionalRecords(store)
         if not await records.reader().scan_previews(_PARAMETERS, "", 1, 1):
             return cls()
-        return cls(await read_started(records), await store.now())
+        return cls(await read_started(records, brief=brief), await store.now(), records)
 
     @property
     def queues(self) -> set[str]:
@@ -77,38 +80,47 @@ class Activity:
 
     async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:
         """Like `JobSource.jobs`."""
-        held = {} if state == "dead" else self._started_in(source) | await self._claimed(source)
-        found = {job.id: job for job in await source.jobs(state, limit + len(held), after)} | held
-        ids = sorted(id_ for id_, job in found.items() if state in {None, job.state})
-        return [found[id_] for id_ in ids if id_ > after][:limit]
+        if state == "dead" or self.now is None:
+            return await source.jobs(state, limit, after)
+        running, waiting = await self._held(source)
+        found = {job.id: self.actual(job) for job in await source.jobs(state, limit, after)}
+        found = {id_: job for id_, job in found.items() if state in {None, job.state}}
+        ids = found.keys() | (waiting if state == "pending" else running)
+        return [
+            self.actual(job)
+            for id_ in sorted(id_ for id_ in ids if id_ > after)[:limit]
+            if (job := found.get(id_) or self.started.get(id_) or await source.get_job(id_))
+        ]
 
     async def stats(self, source: JobSource) -> QueueStats:
         """Like `JobSource.stats`."""
         stats = await source.stats()
-        claimed = await self._claimed(source) if stats.processing else {}
-        if not (held := self._started_in(source) | claimed):
+        if not (stats.processing or source.name in self.queues):
             return stats
-        waiting = [job for job in held.values() if job.state is JobState.PENDING]
-        ages = [max((self.now or 0) - max(job.run_at, job.created_at), 0) for job in waiting]
+        running, waiting = await self._held(source)
+        ages = [max((self.now or 0) - since, 0) for since in waiting.values()]
         oldest = stats.oldest_ready_age_s
         return evolve(
             stats,
             ready=stats.ready + len(waiting),
-            processing=len(held) - len(waiting),
+            processing=sum(running.values()) if running or waiting else stats.processing,
             oldest_ready_age_s=max(*ages, oldest or 0) if ages else oldest,
         )
 
-    def _started_in(self, source: JobSource) -> dict[int, Job]:
-        return {id_: job for id_, job in self.started.items() if job.queue == source.name}
-
-    async def _claimed(self, source: JobSource) -> dict[int, Job]:
-        if self.now is None:
-            return {}
-        found, page = [], await source.jobs("processing", 1)
-        while page and envelope(page[0].payload):
-            found += [job for job in page if job.standing(self.now) == "processing"]
-            page = await source.jobs("processing", PAGE, page[-1].id)
-        return {job.id: self.actual(job) for job in found}
+    async def _held(self, source: JobSource) -> tuple[dict[int, bool], dict[int, int]]:
+        """Return two maps by id: whether a job still runs, and when a prefetched one was due."""
+        running = {id_: True for id_, job in self.started.items() if job.queue == source.name}
+        waiting = {}
+        if self._records and (
+            running or any(envelope(job.payload) for job in await source.jobs("processing", 1))
+        ):
+            for id_, worker, due, until in await self._records.reader().list_claims(source.name):
+                is_valid = until >= (self.now or 0)
+                if is_valid and id_ not in running and is_own_worker_id(worker):
+                    waiting[id_] = due
+                else:
+                    running.setdefault(id_, is_valid)
+        return running, waiting
 
 
 async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None:
@@ -130,7 +142,10 @@ async def find_message(records: Records, ref: str) -> Job | None:
     names = await records.store.queues()
     samples, before = await records.reader().sample_payloads(names), I64_MAX
     queues = [queue for queue, payload in samples.items() if envelope(payload)]
-    scan = Scan(("pending", "running", "failed"), None, None, 0, I64_MAX, [ref[-12:]], 20_000, 100)
+    if await read_parameters(records.store):  # A sample may be a stray job among messages.
+        tasks = await TaskNames.read(records.store)
+        queues = [*{*queues, *set(names).difference(tasks.declared, tasks.defaults)}]
+    scan = Scan(("pending", "running", "failed"), None, None, 0, I64_MAX, [ref[-12:]], _SPAN, 100)
     while queues and before:
         jobs, floor = await records.reader().search_jobs(scan, queues, before)
         for job in filter(is_wanted, jobs):
@@ -139,22 +154,44 @@ async def find_message(records: Records, ref: str) -> Job | None:
     return next(filter(is_wanted, (await read_started(records)).values()), None)
 
 
-async def cancel_message(records: Records, job: Job) -> Literal["removed", "requested"] | None:
-    """Revoke a message's call. Return `None` if it has ended.
+async def cancel_message(
+    records: Records, job: Job, *, stop: bool
+) -> Literal["removed", "requested"] | None:
+    """Revoke a message's call. Return `None` if it has ended, or has started and `stop` is false.
 
     Only a worker can give the call its final result. A waiting message is therefore replaced with
     one that is delivered first, and that the worker discards.
     """
     if (framework := framework_of(job.payload)) is None or job.state is JobState.DEAD:
         return None
+    now = await records.store.now()
+    if not stop and job.standing(now) == "processing":
+        return None
     payload = framework.rewrite(job, "cancel")
     async with records.store.transaction() as tx:
-        await framework.revoke(tx, job)
         async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
-            if not await session.delete_unclaimed(job.queue, job.id):
-                return "requested"
-            await _insert(session, evolve(job, priority=_FIRST), payload)
-    return "requested" if job.state is JobState.PROCESSING else "removed"
+            if is_removed := await session.delete_unclaimed(job.queue, job.id):
+                await _insert(session, evolve(job, priority=_FIRST), payload)
+            else:
+                row = await session.get_job(job.queue, job.id)
+                if not stop and not (row and is_own_worker_id(row.worker_id or "")):
+                    return None
+                framework.rewrite(row or job, "cancel")  # It may refuse the message's new worker.
+        # The task may be starting at this moment. Unless `stop` is true, it keeps its retries.
+        await framework.revoke(tx, job, retries=stop)
+    return "removed" if is_removed and job.state is not JobState.PROCESSING else "requested"
+
+
+async def promote_message(records: Records, job: Job) -> bool | None:
+    """Replace a delayed message that has its own due time. Return `None` for any other job."""
+    framework = framework_of(job.payload)
+    if not framework or (payload := framework.rewrite(job, "run_now")) == job.payload:
+        return None
+    async with records.transaction() as session:
+        if is_promoted := await session.promote(job.queue, job.id):
+            await session.delete_unclaimed(job.queue, job.id)
+            await _insert(session, job, payload)
+    return is_promoted
 
 
 async def redrive_job(records: Records, source: JobSource, job_id: int) -> int | None:
@@ -162,11 +199,13 @@ async def redrive_job(records: Records, source: JobSource, job_id: int) -> int |
     if (job := await source.get_job(job_id)) and call_in(job.payload):
         return await redrive_message(records, job)
     if job is None and await read_parameters(records.store):  # It may be a kept failure.
-        scan = Scan(("failed",), None, source.name, 0, I64_MAX, (), 100_000, 1, job_id)
-        rows, _ = await records.reader().search_finished(scan, Position(I64_MAX, 0), Position(0, 0))
-        for row in rows:
-            if (row.job_id, row.queue, row.state) == (job_id, source.name, "failed"):
-                return await redrive_message(records, as_job(row))
+        scan = Scan(("failed",), None, source.name, 0, I64_MAX, (), _SPAN, 1, job_id)
+        at, end = Position(I64_MAX, 0), Position(0, 0)
+        while at > end:
+            rows, at = await records.reader().search_finished(scan, at, end)
+            for row in rows:
+                if (row.job_id, row.queue, row.state) == (job_id, source.name, "failed"):
+                    return await redrive_message(records, as_job(row))
     return await source.redrive(job_id)
 
 
@@ -175,17 +214,13 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     if (framework := framework_of(job.payload)) is None:
         return None
     payload = framework.rewrite(job, "redrive")
-    async with records.store.transaction() as tx:
-        async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
-            if ref := ref_of(job):
-                is_ours = bool(await session.forget_finished((ref,)))
-            else:
-                moved = await session.redrive(job.queue, job.id)
-                is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)
-            new = await _insert(session, job, payload) if is_ours else None
-        if new:  # It may have been cancelled while it ran.
-            await framework.revoke(tx, job, undo=True)
-    return new
+    async with records.transaction() as session:
+        if ref := ref_of(job):
+            is_ours = bool(await session.forget_finished((ref,)))
+        else:
+            moved = await session.redrive(job.queue, job.id)
+            is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)
+        return await _insert(session, job, payload) if is_ours else None
 
 
 async def rerun_message(records: Records, job: Job) -> str | None:

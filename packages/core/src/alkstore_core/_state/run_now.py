@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.messages import promote_message
 from alkstore_core._store.records import record, ref_of
 from alkstore_core.spi import Topic
 
@@ -23,6 +24,8 @@ async def run_now(records: Records, job: Job) -> bool:
     """Make a delayed job ready. Return false for any other job."""
     if job.expires_at is not None and layout.has_ended(job, await records.store.now()):
         return False
+    if (is_replaced := await promote_message(records, job)) is not None:
+        return is_replaced
     ref, wake = ref_of(job), (Topic("queue", job.queue),)
     if not (ref and await records.reader().scan_previews(layout.steps(ref), "", 1, 1)):
         return await (await records.writer()).promote(job.queue, job.id, wake=wake)

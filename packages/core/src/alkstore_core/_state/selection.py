@@ -121,7 +121,7 @@ class Selection:
 
     async def stats(self) -> QueueStats:
         """Count the jobs by state."""
-        activity = await Activity.read(self.store)
+        activity = await Activity.read(self.store, brief=True)
         return total([await activity.stats(source) for source in self.sources])
 
     async def purge_dead(self, before: int | None) -> int:

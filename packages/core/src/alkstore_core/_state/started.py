@@ -12,7 +12,13 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from alkstore_core._state.serving import SILENT_S
-from alkstore_core._store.records import OptionalRecords, record
+from alkstore_core._store.records import (
+    PAGE,
+    PREVIEW_LENGTH,
+    OptionalRecords,
+    load_previews,
+    record,
+)
 from alkstore_core.values import Job, JobState
 
 if TYPE_CHECKING:
@@ -21,12 +27,15 @@ if TYPE_CHECKING:
 
 _PREFIX: Final = "chore/started/"
 """Every release leaves `chore/` out when it copies a store."""
+_LARGE: Final = {"payload": "", "headers": None, "last_error": None}
+"""These fields come last in a record, so that its preview has all the others."""
 
 
 def started_record(job: Job) -> RecordWrite:
     """Build the record of a running job. It expires unless its worker writes it again."""
     fields = attrs.asdict(job, recurse=False) | {"payload": job.payload.decode("latin-1")}
-    return record(_key(job), fields | {"state": None}, SILENT_S)
+    large = {name: fields[name] for name in _LARGE}
+    return record(_key(job), [fields | _LARGE | {"state": None}, large], SILENT_S)
 
 
 def ended_record(job: Job) -> RecordWrite:
@@ -34,14 +43,18 @@ def ended_record(job: Job) -> RecordWrite:
     return record(_key(job), None, 1)
 
 
-async def read_started(records: Records) -> dict[int, Job]:
-    """Return the running jobs by id. `claimed_at` is when each started."""
-    jobs = {}
-    async for stored in OptionalRecords(records.store).scan(_PREFIX):
-        if fields := json.loads(stored.value):
-            fields["payload"] = fields["payload"].encode("latin-1")
-            fields |= {"state": JobState.PROCESSING, "claim_expires_at": stored.expires_at}
-            jobs[fields["id"]] = Job(**{name: fields[name] for name in attrs.fields_dict(Job)})
+async def read_started(records: Records, *, brief: bool = False) -> dict[int, Job]:
+    """Return the running jobs by id, without payloads if `brief`. `claimed_at` is the start."""
+    jobs, after, reader = {}, "", OptionalRecords(records.store).reader
+    while page := await reader().scan_previews(_PREFIX, after, PAGE, PREVIEW_LENGTH):
+        after, found = page[-1].record.key, [each.record for each in page]
+        for stored in found if brief else [each async for each in load_previews(reader, page)]:
+            if stored.value.startswith("["):
+                fields = json.JSONDecoder().raw_decode(stored.value, 1)[0]
+                fields |= {} if brief else json.loads(stored.value)[1]
+                fields["payload"] = fields["payload"].encode("latin-1")
+                fields |= {"state": JobState.PROCESSING, "claim_expires_at": stored.expires_at}
+                jobs[fields["id"]] = Job(**{name: fields[name] for name in attrs.fields_dict(Job)})
     return jobs
 
 

@@ -31,8 +31,7 @@ async def cancel_job(
     if (job := await actual_job(records.store, source, job_id)) is None:
         return None
     if call_in(job.payload):
-        is_spared = not stop and job.standing(await records.store.now()) == "processing"
-        return None if is_spared else await cancel_message(records, job)
+        return await cancel_message(records, job, stop=stop)
     is_claimed = job.state is JobState.PROCESSING
     with contextlib.suppress(NotSupported):
         if ref_of(job):

@@ -34,6 +34,7 @@ OPTIONAL_GROUPS: Final[Mapping[str, tuple[str, ...]]] = {
         *("list_unreported", "mark_reported", "queues_to_sweep", "sweep_unclaimed", "count_ready"),
         *("read_page", "get_previews", "scan_previews", "locate_jobs", "list_deaths"),
         *("locate_delayed", "search_jobs", "search_retries", "dead_errors", "sample_payloads"),
+        "list_claims",
     ),
 }
 """Implement each group whole, except for batches. A missing method keeps its default."""

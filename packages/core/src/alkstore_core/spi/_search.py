@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core.values import JobState
+
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
     from alkstore_core.spi._finished import FinishedJob
-    from alkstore_core.values import Job, JobState
+    from alkstore_core.values import Job
 
 ERROR_PREFIX: Final = 160
 """The number of characters of an error that `dead_errors` returns."""
@@ -92,6 +94,14 @@ class SearchSession:
     async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:  # noqa: ARG002
         """Return the payload of any one job of each queue. Omit a queue if that would be slow."""
         return {}
+
+    async def list_claims(self, queue: str) -> list[tuple[int, str, int, int]]:
+        """Return the `id`, `worker_id`, `run_at` and `claim_expires_at` of each claimed job."""
+        found, after = list[tuple[int, str, int, int]](), 0
+        while page := await self.list_jobs(queue, JobState.PROCESSING, _BATCH, after):
+            found += [(j.id, j.worker_id or "", j.run_at, j.claim_expires_at or 0) for j in page]
+            after = page[-1].id
+        return found
 
     async def search_finished(
         self,

@@ -332,6 +332,9 @@ class SqlSession(SqlFinishedSession, Session):
     async def sample_payloads(self, queues: Sequence[str]) -> dict[str, bytes]:
         return await self._reads.run(Mode.READ, search.sample_payloads, queues)
 
+    async def list_claims(self, queue: str) -> list[tuple[int, str, int, int]]:
+        return await self._reads.run(Mode.READ, inspection.list_claims, queue)
+
     async def dead_errors(self, queue: str, limit: int, after_id: int) -> list[tuple[int, str]]:
         return await self._reads.run(Mode.READ, inspection.dead_errors, queue, limit, after_id)
 

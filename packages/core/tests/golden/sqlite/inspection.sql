@@ -86,6 +86,11 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue) AND __alkstore_jobs.id + 0 > :after_id) AS found ORDER BY found.id + 0
  LIMIT :limit OFFSET 0) ORDER BY __alkstore_jobs.id + 0;
 
+-- CLAIMS
+SELECT __alkstore_jobs.id, __alkstore_jobs.worker_id, __alkstore_jobs.run_at, __alkstore_jobs.claim_expires_at
+FROM __alkstore_jobs
+WHERE __alkstore_jobs.state = 'processing' AND (__alkstore_jobs.queue = :queue);
+
 -- SEARCH_RETRIES
 SELECT __alkstore_jobs.id, __alkstore_jobs.queue, __alkstore_jobs.payload, __alkstore_jobs.headers, __alkstore_jobs.state, __alkstore_jobs.priority, __alkstore_jobs.run_at, __alkstore_jobs.created_at, __alkstore_jobs.expires_at, __alkstore_jobs.attempts, __alkstore_jobs.max_attempts, __alkstore_jobs.visibility_timeout_s, __alkstore_jobs.backoff_base_s, __alkstore_jobs.dead_letter_retention_s, __alkstore_jobs.worker_id, __alkstore_jobs.claimed_at, __alkstore_jobs.claim_expires_at, __alkstore_jobs.last_error, NULL AS died_at
 FROM __alkstore_jobs

@@ -150,6 +150,9 @@ LIVE_IDS = _ids(*_pending, _processing)
 LIST_JOBS = _jobs(LIVE_IDS)
 LIST_PENDING = _jobs(_ids(*_pending))
 LIST_PROCESSING = _jobs(_ids(_processing))
+CLAIMS = select(jobs.c["id", "worker_id", "run_at", "claim_expires_at"]).where(
+    _processing, of_queue
+)
 
 _pattern = bindparam("pattern", type_=Text)
 
@@ -246,6 +249,11 @@ def list_jobs(queue: str, state: JobState | None, limit: int, after_id: int) -> 
         if len(rows) < limit:
             rows = (yield LIST_JOBS if state is None else LIST_PENDING, page).rows
     return [job_from_row(row) for row in rows]
+
+
+def list_claims(queue: str) -> Op[list[tuple[int, str, int, int]]]:
+    """Return the id, worker, due time and claim deadline of each claimed job."""
+    return [tuple(row) for row in (yield CLAIMS, {"queue": queue}).rows]
 
 
 def dead_errors(queue: str, limit: int, after_id: int) -> Op[list[tuple[int, str]]]:
