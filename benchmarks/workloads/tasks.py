@@ -81,7 +81,7 @@ async def keep_finished(bench: Bench) -> AsyncIterator[Sample]:
             async with open_store(url) as store:
                 shape, jobs = Shape(100, {"keep_finished": keep}), bench.count(6000, minimum=20)
                 usual.append(await shapes.drain(store, shape, jobs, 3 * bench.scale, plain=True))
-    yield Sample("on / off: 100 def tasks, 10 slots", "jobs/s", *usual, at_least=0.75)
+    yield Sample("on / off: 100 def tasks, 10 slots", "jobs/s", *usual, at_least=0.8)
     rates = {}
     for kind in ("plain", "kept"):
         with bench.database() as url:
@@ -89,7 +89,7 @@ async def keep_finished(bench: Bench) -> AsyncIterator[Sample]:
                 await _drain(store, bench.count(SLOTS), kind)
                 rates[kind] = await _drain(store, bench.count(10_000), kind)
     on, off = rates["kept"], rates["plain"]
-    yield Sample("on / off: one async task, 100 slots", "jobs/s", on[0], off[0], at_least=0.75)
+    yield Sample("on / off: one async task, 100 slots", "jobs/s", on[0], off[0], at_least=0.8)
 
 
 async def _shapes(bench: Bench, *, plain: bool) -> AsyncIterator[Sample]:
