@@ -105,6 +105,15 @@ def test_a_redacted_argument_is_neither_printed_nor_matched(shop, command):
     assert [0, 0, 1] == [fleet.count_matching(text=t) for t in ("secret", body[:12], sent.id)]
 
 
+def test_json_output_has_the_stored_message(shop, command):
+    """Scripts read it, so the decoded call is a separate field."""
+    sent = shop.app.send_task("pay", [1], countdown=3600)
+    (job,) = json.loads(command(shop, "jobs celery --json"))["jobs"]
+    assert json.loads(shop.queue.jobs()[0].payload) == job["payload"]
+    assert {"task": "pay", "arguments": {"args": [1]}, "id": sent.id} == job["call"]
+    assert sent.id in command(shop, f"run-now celery {job['id']}")
+
+
 def test_actions_that_cannot_work_say_why(shop, command, monkeypatch):
     """A refusal changes nothing."""
     fleet = SyncFleet(shop.store)

@@ -8,7 +8,7 @@ from alkstore_core._state.task_names import TaskNames
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._fleet import OptionalFleet
-from alkstore_core.fleet._short_names import candidates, ending_in, full_names, only
+from alkstore_core.fleet._short_names import candidates, ending_in, full_names, is_served, only
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -16,14 +16,14 @@ if TYPE_CHECKING:
     from alkstore_core import Store
 
 
-async def full_name(store: Store, name: str, more_tasks: Collection[str] = ()) -> str:
+async def full_name(store: Store, name: str) -> str:
     """Return the task that `name` abbreviates, or `name` itself if it is in use or unknown.
 
     Raises:
         Refused: It abbreviates several tasks.
 
     """
-    if not (found := await full_names(store, name, more_tasks)):
+    if not (found := await full_names(store, name)):
         await mention_full_name(store, name)
     return _only(name, found)
 
@@ -33,7 +33,8 @@ async def mention_full_name(store: Store, name: str) -> None:
 
     An empty queue leaves no trace in a store, so a script may well mean a queue of this name.
     """
-    if found := await candidates(await TaskNames.read(store), name):
+    found = await candidates(await TaskNames.read(store), name)
+    if found and not await is_served(store, name):
         tasks = " or ".join(map(repr, found))
         say(f"using queue {name!r}; this command needs a task's full name, such as {tasks}")
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import sys
-from itertools import chain
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, Self, TypeVar
 
 from attrs import evolve, field, frozen
@@ -15,11 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import call_in, framework_of
-from alkstore_core._state.messages import (
-    actual_job,
-    redrive_message,
-    rerun_message,
-)
+from alkstore_core._state.messages import actual_job, redrive_message, rerun_message
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import PAGE, ref_of
@@ -42,7 +37,7 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._access import FleetAccess
     from alkstore_core.fleet._filter import JobFilter
     from alkstore_core.fleet._search import Found
-    from alkstore_core.spi import FinishedJob
+    from alkstore_core.spi import FinishedJob, Session
 
 Action = Literal["cancel", "run_now", "redrive", "rerun", "delete"]
 T = TypeVar("T")
@@ -100,6 +95,8 @@ class Plan:
     _states: Collection[str] = ()
     dead_ends: int = 0
     """How many of the jobs to redrive are workflows that would only raise their failure again."""
+    parents: int = 0
+    """In a cancel of pending jobs, how many are workflows whose children it would stop too."""
 
     @classmethod
     async def read(
@@ -116,7 +113,9 @@ class Plan:
         if not (states := wanted.states_among(_STATES[action])):
             return cls(fleet, action, ())
         records, targets = fleet._records, dict[str | int, _Target]()  # noqa: SLF001
-        search, dead_ends = Search(records, evolve(wanted, state=states), timeout), 0
+        task = wanted.task and str(wanted.task)  # As a `ShortName`, it could match several tasks.
+        search = Search(records, evolve(wanted, task=task, state=states), timeout)
+        dead_ends = parents = 0
         async for page in _pages(search, action, bound):
             chosen, jobs = list(page), [job for job in page.values() if job]
             if action == "run_now":
@@ -124,6 +123,10 @@ class Plan:
                 chosen = [target for target, why in reasons if why and why.can_run_now]
             elif action == "redrive":
                 dead_ends += len(await read_dead_ends(records, jobs))
+            elif action == "cancel" and "running" not in states:
+                prefixes = [layout.fan_outs(target.ref) for target in page if target.ref]
+                found = await records.reader().scan_prefixes(prefixes, 1) if prefixes else ()
+                parents += sum(map(bool, found))
             targets |= {target.ref or target.id: target for target in chosen}
         if action in {"cancel", "rerun"}:
             below = await _descendants(records, {t.ref: t.parent for t in targets.values()})
@@ -133,7 +136,7 @@ class Plan:
                 target = targets.pop(ref)
                 if action == "cancel":
                     targets[ref] = target
-        return cls(fleet, action, list(targets.values()), states, dead_ends)
+        return cls(fleet, action, list(targets.values()), states, dead_ends, parents)
 
     @property
     def count(self) -> int:
@@ -267,21 +270,28 @@ async def _descendants(records: Records, parents: dict[str, str | None]) -> list
 
 async def _erase(records: Records, targets: Sequence[_Target]) -> int:
     """Delete kept jobs, and first their errors, results and saved values."""
-    # The redrive of a workflow starts its cancelled children again, with new ids.
-    kept = await records.reader().get_finished([each.ref for each in targets], brief=True)
-    ids = {job.ref: job.job_id for job in kept}
-    if not (targets := [each for each in targets if ids.get(each.ref) == each.id]):
-        return 0
-    session, prefixes = await records.writer(), list(chain(*map(_prefixes, targets)))
-    pacer = records.runtime.pacer()
-    for prefix, first in zip(prefixes, await session.scan_prefixes(prefixes, 1), strict=True):
+    session, pacer = await records.writer(), records.runtime.pacer()
+    owners = {prefix: target for target in targets for prefix in _prefixes(target)}
+    for prefix, first in zip(owners, await session.scan_prefixes([*owners], 1), strict=True):
         after = ""
         while first and (page := await session.scan_previews(prefix, after, PAGE, 1)):
+            # Check after the read: a later run's records have other versions, so they survive.
+            if not await _still_kept(session, (owners[prefix],)):
+                break
             sized = [((stored.key, stored.version), size or 0) for stored, size in page]
             async for batch in pacer.each(in_batches(sized, RECORD_BATCH_BYTES)):
                 await session.discard_records(batch)
             after = page[-1].record.key
-    return await session.forget_finished([each.ref for each in targets])
+    async with records.transaction() as session:
+        refs = await _still_kept(session, targets)
+        return await session.forget_finished(refs) if refs else 0
+
+
+async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[str]:
+    """Return the refs of the jobs that no redrive has started again, which changes their ids."""
+    ids = {each.ref: each.id for each in targets}
+    kept = await session.get_finished([*ids], brief=True)
+    return [job.ref for job in kept if job.job_id == ids[job.ref]]
 
 
 def _prefixes(job: _Target) -> tuple[str, str]:

@@ -53,8 +53,8 @@ class Filters(TypedDict, total=False):
     ref: str | None
 
 
-class FullName(str):
-    """A task's name that is known not to be short for another."""
+class ShortName(str):
+    """A name that also matches every task whose name ends with it, after a dot."""
 
     __slots__ = ()
 
@@ -79,7 +79,7 @@ def readings(value: object) -> list[Any]:
 
 
 def _name(value: str | Task[..., Any, Any] | None) -> str | None:
-    name: object = FullName(value.name) if isinstance(value, Task) else value
+    name: object = value.name if isinstance(value, Task) else value
     if name is not None and not (isinstance(name, str) and name):
         raise InvalidArgument(f"task and queue must be names, not {quoted(value)}")
     if name is not None:
@@ -168,7 +168,7 @@ class JobFilter:
     """
 
     task: str | None = field(default=None, converter=_name)
-    """A task, its name, or the end of its name after a dot if only one task has that."""
+    """A task, or its full name."""
     queue: str | None = field(default=None, converter=_name)
     """A named queue, `TASK@QUEUE`, a plain queue or an outbox."""
     state: tuple[str, ...] = field(default=None, converter=_states)

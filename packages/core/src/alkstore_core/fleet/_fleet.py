@@ -9,10 +9,7 @@ from alkstore_core._job_records.schedule_runs import queue_schedule, save_runs
 from alkstore_core._policy.options import PLAIN
 from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
-from alkstore_core._state.messages import (
-    find_message,
-    read_parameters,
-)
+from alkstore_core._state.messages import find_message, read_parameters
 from alkstore_core._state.pauses import read_paused, set_paused
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes

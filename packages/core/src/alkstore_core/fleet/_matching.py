@@ -9,7 +9,7 @@ import re
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._codec import accelerated
-from alkstore_core.fleet._filter import FullName, readings
+from alkstore_core.fleet._filter import ShortName, readings
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -86,7 +86,7 @@ class Matcher:
 
 
 def _is_of_task(job: JobSummary, name: str) -> bool:
-    is_short = not isinstance(name, FullName) and (job.task or "").endswith(f".{name}")
+    is_short = isinstance(name, ShortName) and (job.task or "").endswith(f".{name}")
     return is_short or name == (job.task or job.engine_queue)
 
 
@@ -135,7 +135,7 @@ def _equal(one: Any, other: Any) -> bool:
 
 def _has_text(job: JobSummary, text: str) -> bool:
     # Text that was copied from a list may span a name and its value, or lines of an error.
-    printed = json.dumps(job.arguments, ensure_ascii=False) if {*text} & {*'",'} else ""
+    printed = json.dumps(job.arguments, ensure_ascii=False) if {*text} & {*'",[]{}'} else ""
     found = _texts([printed, job.error or "", job.arguments])
     # A part of a random id would match by chance.
     return text == (job.task_id or "").lower() or any(text in _folded(each) for each in found)

@@ -19,17 +19,13 @@ from attrs import evolve
 
 from alkstore_core._state import keys
 from alkstore_core._state.frameworks import TASK_ID_HEADER, envelope, framework_of
-from alkstore_core._state.messages import (
-    Activity,
-    find_message,
-    read_parameters,
-)
+from alkstore_core._state.messages import Activity, find_message, read_parameters
 from alkstore_core._state.statistics.failures import attempt_key
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, ref_of
 from alkstore_core.errors import AlkstoreError, InvalidArgument
 from alkstore_core.fleet._access import stored_ref
-from alkstore_core.fleet._filter import STATES, FullName, JobFilter
+from alkstore_core.fleet._filter import STATES, JobFilter, ShortName
 from alkstore_core.fleet._matching import Matcher, words_of
 from alkstore_core.fleet._short_names import candidates, full_names, is_in_use, only
 from alkstore_core.fleet._summaries import JobSummary, names_its_task, summarize, summarize_finished
@@ -53,6 +49,8 @@ STEP_S: Final = 0.05
 """A step examines more rows than the one before if that took less than this, or else fewer."""
 BY_ID_SPAN: Final = 100_000
 
+_CELERY: Final = "delivery_info"
+_DJANGO: Final = '{"call":{"task":'
 _FAR: Final = 2**63 - 1
 _END: Final = Position(-_FAR, 0)
 
@@ -120,13 +118,6 @@ class Search:
             SearchTimeout: The time is up, and there is more to examine.
 
         """
-        self._wanted = await resolved(self._records, self._wanted, self._timeout)
-        async with contextlib.aclosing(self.walk(at, batch)) as matches:
-            async for found in matches:
-                yield found
-
-    async def walk(self, at: Cursor, batch: int) -> AsyncGenerator[Found]:
-        """Work like `run`, but let a short name match the live jobs of several tasks."""
         await self._prepare(min(batch, MAX_LIMIT))
         if self._wanted.ref is not None:
             for found in await self._by_ref(stored_ref(self._wanted.ref)) if at.id else ():
@@ -150,11 +141,11 @@ class Search:
 
     async def _prepare(self, limit: int) -> None:
         store, wanted = self._records.store, self._wanted
-        self._now, var_keywords = await store.now(), {}
-        if wanted.arguments:
+        self._now, options = await store.now(), {}
+        if wanted.arguments or wanted.task:
             async for stored in OptionalRecords(store).scan(keys.OPTIONS):
-                task = unquote(stored.key.removeprefix(keys.OPTIONS))
-                var_keywords[task] = json.loads(stored.value).get("var_keyword", "kwargs")
+                options[unquote(stored.key.removeprefix(keys.OPTIONS))] = json.loads(stored.value)
+        var_keywords = {task: each.get("var_keyword", "kwargs") for task, each in options.items()}
         self._parameters = await read_parameters(store)
         self._matches = matcher = Matcher(wanted, self._now, var_keywords, self._parameters)
         self._scan = Scan(
@@ -174,29 +165,34 @@ class Search:
         }
         queues = [*names.stored, *map(backing_queue, await store.outboxes())]
         queues = [q for q in queues if wanted.queue in {None, q, self._home(q)[1]}]
-        self._groups = [group for group in await self._grouped(queues) if group[0]]
+        django = {task for task, each in options.items() if each.get("parameters") == ["call"]}
+        self._groups = [group for group in await self._grouped(queues, django) if group[0]]
         if self._parameters and wanted.task not in self._homes.keys() - self._parameters:
             self._scan = self._scan._replace(needles=_values(self._scan.needles))  # For kept jobs.
 
-    async def _grouped(self, queues: list[str]) -> list[tuple[list[str], Sequence[str]]]:
-        """Choose the queues to read, in groups with the needles of their live and dead jobs."""
+    async def _grouped(
+        self, queues: list[str], django: set[str]
+    ) -> list[tuple[list[str], Sequence[str], Sequence[str]]]:
+        """Choose the queues to read, in groups with their `Scan.needles` and `Scan.unless`.
+
+        Only its payload names the task of a Celery or `django.tasks` job. A queue can mix all
+        kinds of jobs, so its sample suggests the best needles, but does not rule out other kinds.
+        """
         task, needles = self._wanted.task, self._scan.needles
-        own = [q for q in queues if task in {None, q, self._home(q)[0]}]
+        own = {q for q in queues if task in {None, q, self._home(q)[0]}}
         if not (task or needles):
-            return [(own, ())]
-        # In the queues of `django.tasks` and Celery, only a job's payload names its task.
+            return [(queues, (), ())]
         samples = await self._records.reader().sample_payloads(queues)
-        shared = [
-            q
-            for q in queues
-            if (names_its_task(samples[q]) if q in samples else not (task and own))
-        ]
-        encoded = [q for q in shared if q not in samples or envelope(samples[q])]
-        name = [] if task in shared else words_of(task)
+        shared = {q for q, payload in samples.items() if names_its_task(payload)}
+        encoded = {q for q in shared if envelope(samples[q])}
+        others = set[str]()
+        if task in self._parameters or not (own or task in self._homes):
+            others = {q for q in queues if q in django or q not in samples or q not in self._homes}
+        name = [] if own & shared else words_of(task)
         return [
-            ([q for q in own if q not in shared], needles),
-            ([q for q in shared if q not in encoded], name + _values(needles)),
-            (encoded, name),
+            (sorted(own - shared), needles, (_CELERY, _DJANGO) if needles else ()),
+            (sorted(shared - encoded), name + _values(needles), (_CELERY,) if needles else ()),
+            (sorted(encoded | (others - own - shared)), name, ()),
         ]
 
     def _home(self, queue: str) -> tuple[str | None, str | None]:
@@ -239,7 +235,9 @@ class Search:
         if not (at.id and {"pending", "running", "failed"} & {*scan.states}):
             return [], Cursor(0, _END)
         read = self._records.reader().search_jobs
-        steps = [await read(scan._replace(needles=n), queues, at.id) for queues, n in self._groups]
+        steps = [
+            await read(scan._replace(needles=n, unless=u), q, at.id) for q, n, u in self._groups
+        ]
         floor = max((end for _, end in steps if end), key=lambda end: end.id, default=None)
         activity = await Activity.read(self._records.store) if self._parameters else Activity()
         by_id = {id_: job for id_, job in activity.started.items() if id_ < at.id}
@@ -296,8 +294,10 @@ def _values(needles: Sequence[str]) -> list[str]:
     return [each.rpartition(":")[2].rstrip(",") for each in needles]
 
 
-async def resolved(records: Records, wanted: JobFilter, seconds: float | None = None) -> JobFilter:
-    """Replace a filter's short task names with full ones, in at most half of `seconds`.
+async def resolved(records: Records, wanted: JobFilter, seconds: float = TIMEOUT_S) -> JobFilter:
+    """Replace the short task names that a person has typed, in at most half of `seconds`.
+
+    If the time is up before any task is found, the result has a `ShortName`.
 
     Raises:
         InvalidArgument: A name is short for several tasks.
@@ -313,26 +313,21 @@ async def resolved(records: Records, wanted: JobFilter, seconds: float | None = 
         wanted, name = evolve(wanted, task=None, queue=name), None
     if (queue := wanted.queue) and "@" in queue:
         wanted = evolve(wanted, queue=only(queue, await full_names(store, queue, tasks)))
-    if name is None or isinstance(name, FullName):
+    if name is None or name in tasks:
         return wanted
-    if name not in tasks:
-        tasks |= await _tasks_in_payloads(records, name, seconds and seconds / 2)
-    if name not in tasks:
-        if not (longer := await candidates(names, name, tasks)):
-            return wanted  # Its first job may lie beyond those that there was time for.
-        if name in names.named_queues or not await is_in_use(store, name):
-            name = only(name, longer)
-    return evolve(wanted, task=FullName(name))
-
-
-async def _tasks_in_payloads(records: Records, name: str, seconds: float | None) -> set[str]:
-    """Find the tasks that `name` may mean. Only its jobs may name one of Celery or Django."""
-    jobs, tasks = Search(records, JobFilter(task=name), seconds).walk(Cursor(), 1), set[str]()
-    with contextlib.suppress(SearchTimeout):
+    # Only its jobs may name a task of Celery or Django.
+    jobs = Search(records, JobFilter(task=ShortName(name)), seconds / 2).run(Cursor(), 1)
+    try:
         async with contextlib.aclosing(jobs):
-            while name not in tasks and (found := await anext(jobs, None)):
-                tasks.add(found.summary.task or name)
-    return tasks
+            async for found in jobs:
+                if not found.summary.task or found.summary.task == name:
+                    return wanted
+                tasks.add(found.summary.task)
+    except SearchTimeout:
+        name = ShortName(name)
+    if name in names.named_queues or not await is_in_use(store, str(name)):
+        return evolve(wanted, task=only(name, await candidates(names, str(name), tasks)))
+    return wanted
 
 
 async def find_kept(records: Records, job_id: int, task: str | None) -> str | None:

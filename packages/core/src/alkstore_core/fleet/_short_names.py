@@ -51,6 +51,11 @@ async def is_in_use(store: Store, name: str) -> bool:
     """Return whether a queue has this name, even one that is empty now."""
     if (await select(store, name)).exists or any(s.queue == name for s in await store.schedules()):
         return True
-    is_served = any(name in each.queues for each in await read_servers(Records(store)) or ())
+    return await is_served(store, name)
+
+
+async def is_served(store: Store, name: str) -> bool:
+    """Return whether a worker takes the jobs of the queue with this name, or did recently."""
+    is_live = any(name in each.queues for each in await read_servers(Records(store)) or ())
     # Workers, also Celery's, leave this record for a month in each queue that they serve.
-    return is_served or await OptionalRecords(store).get(horizon_key(name)) is not None
+    return is_live or await OptionalRecords(store).get(horizon_key(name)) is not None

@@ -53,6 +53,8 @@ class Scan(NamedTuple):
     """About how many jobs to return. Return fewer if they would exceed about 4 MiB."""
     job_id: int | None = None
     """The id that a finished job must have."""
+    unless: Sequence[str] = ()
+    """Up to two texts. A live or dead job whose payload has either need not have the `needles`."""
 
 
 class SearchSession:

@@ -5,6 +5,7 @@ import contextlib
 import pytest
 
 from alkstore_core import EnqueueOpts
+from alkstore_core._state import keys
 from alkstore_core._state.status import cancelled_refs
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import BulkResult, Fleet, JobFilter
@@ -98,7 +99,22 @@ async def test_a_workflow_with_a_running_child_may_still_run(app, store, fleet, 
     await drain(app)
     await clock.advance(9)
     assert await store.queue("pay").claim_one("w")
-    assert (await fleet.cancel_matching(task=flow)).running == 1
+    plan = await Plan.read(fleet, "cancel", JobFilter(state="pending"))
+    assert (plan.parents, (await plan.apply()).running) == (1, 1)
+
+
+async def test_a_delete_skips_a_job_that_has_run_again(store, fleet, pay, before_write):
+    """A redriven job keeps its ref, so only its id shows that it is not the counted one."""
+    await (ref := await pay.enqueue()).cancel()
+    session = await Records(store).writer()
+    (row,) = await session.get_finished([ref.id])
+    plan = await Plan.read(fleet, "delete", JobFilter())
+    await session.keep_finished([row._replace(job_id=98)])
+    assert await plan.apply() == BulkResult(0, 1)
+    assert await session.get_records([keys.job(ref.id, "outcome")])
+    before_write(lambda: session.keep_finished([row._replace(job_id=99)]))
+    assert await fleet.delete_finished(all=True) == BulkResult(0, 1)
+    assert await fleet.delete_finished(all=True) == BulkResult(1, 0)
 
 
 async def test_a_rerun_skips_a_job_that_was_redriven(store, fleet, pay, before_write):

@@ -3,6 +3,7 @@
 import enum
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
+from types import SimpleNamespace
 from uuid import UUID
 
 import pytest
@@ -11,6 +12,7 @@ from waiting import until
 
 from alkstore_core import EnqueueOpts, InvalidArgument, open_store
 from alkstore_core._job_records.finished import finished_job
+from alkstore_core._state import frameworks
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import BulkResult, Fleet, JobFilter, SearchTimeout, _search
 from alkstore_core.spi import SearchSession
@@ -259,6 +261,7 @@ async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet,
         *({"since": each} for each in times),
         {"state": ["Delayed", "dead (expired)", "claim expired"], "since": "1,200 d 4 h ago"},
         {"text": '"express":  true'},
+        {"text": "[4"},
     ]:
         found = await fleet.search(JobFilter.parse(**filters), timeout=None)
         assert [job.id for job in found] == [wanted], filters
@@ -268,8 +271,11 @@ async def test_filters_accept_what_people_type_and_the_tools_print(store, fleet,
 
 @in_memory
 @pytest.mark.usefixtures("short_steps")
-async def test_short_task_names(app, store, fleet, invoice):
-    """A short name selects one task or fails, and a full name covers every queue."""
+async def test_short_task_names(store, fleet, invoice):
+    """The tools resolve a short name to one task or fail. `Fleet` takes every name literally."""
+
+    def typed(name):
+        return _search.resolved(Records(store), JobFilter(task=name), 1000)
 
     async def send(task):
         call = {"task": task, "args": [], "kwargs": {}, "backend": "default"}
@@ -279,16 +285,31 @@ async def test_short_task_names(app, store, fleet, invoice):
         await invoice.using(queue="mail").enqueue(order)
         await send("shop.invoice")
     await send("shop.remind")
-    found = await fleet.search(task="invoice", timeout=None)
+    found = await fleet.search(await typed("invoice"), timeout=None)
     assert [job.queue for job in found] == ["default", "mail"] * 3
     for name, count in {"invoice@mail": 3, "shop.invoice@mail": 3, "remind": 1, "voice": 0}.items():
-        assert await fleet.count_matching(task=name) == count, name
-    assert await fleet.count_matching(task=app.task(lambda: None, name="remind")) == 0
+        assert await fleet.count_matching(await typed(name)) == count, name
+    for name in ("invoice", "remind", _search.ShortName("invoice")):
+        assert await fleet.cancel_matching(task=name) == BulkResult(0, 0)
     await send("blog.invoice")
     with pytest.raises(InvalidArgument, match=r"'blog\.invoice', 'shop\.invoice'"):
-        await fleet.cancel_matching(task="invoice")
+        await typed("invoice")
     await send("invoice")
-    assert await fleet.count_matching(task="invoice") == 1
+    assert await fleet.count_matching(await typed("invoice")) == 1
+
+
+@pytest.mark.parametrize("first", range(3))
+async def test_a_queue_with_several_kinds_of_jobs(store, fleet, monkeypatch, first):
+    """Each job is found, whichever of them is the queue's sample."""
+    celery = SimpleNamespace(read=lambda _: frameworks.TaskCall("shop.add", "1", {"to": "ada"}))
+    monkeypatch.setattr(frameworks, "_load", lambda _: celery)
+    call = {"task": "shop.mail", "args": ["ada"], "kwargs": {}, "backend": "", "names": ["to"]}
+    message = {"headers": {"task": "shop.add"}, "properties": {"delivery_info": {}}, "body": ""}
+    for index, payload in enumerate(({"to": "ada"}, {"call": call}, message)):
+        await store.queue("q").enqueue(payload, EnqueueOpts(priority=int(index == first)))
+    for task, count in {None: 3, "q": 1, "shop.mail": 1, "shop.add": 1}.items():
+        for filters in ({}, {"arguments": {"to": "ada"}}, {"text": "ada"}):
+            assert await fleet.count_matching(task=task, **filters) == count, (task, filters)
 
 
 async def test_large_jobs_are_loaded_a_few_at_a_time(store, fleet, invoice, monkeypatch):

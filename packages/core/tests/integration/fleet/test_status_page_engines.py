@@ -244,6 +244,15 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
     assert "2 jobs were cancelled. 1 was asked to stop" in answer
 
 
+async def test_a_confirmation_fixes_what_a_short_name_means(store, page):
+    """A task with the same ending that appears later does not change the action."""
+    await App(store).task(lambda: None, name="shop.bill").enqueue()
+    await page.get("/jobs?task=bill&action=cancel")
+    await App(store).task(lambda: None, name="blog.bill").enqueue()
+    await page.post(*page.urls("^act-on-jobs"))
+    assert await store.queues() == ["blog.bill"]
+
+
 async def test_controls(store, page):
     """Each button changes the store, and a stale one says that it changed nothing."""
     outbox = store.outbox("hooks")

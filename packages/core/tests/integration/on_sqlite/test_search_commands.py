@@ -66,6 +66,18 @@ def test_actions(refs):
     ]
 
 
+@pytest.mark.usefixtures("refs")
+def test_rerun_of_a_job_whose_unique_key_is_held():
+    """The command names the holder, and says that it has enqueued nothing."""
+    with SyncStore(open_store(os.environ["ALKSTORE_URL"])) as store:
+        task = App(store, keep_finished=60).task(name="once")(lambda: None)
+        ref = task.using(unique_key="k").enqueue_sync().id
+        SyncFleet(store).cancel_matching(task=task)
+    (first,) = printed(f"rerun {ref}")
+    assert first["enqueued"]
+    assert printed(f"rerun {ref}") == [first | {"enqueued": False}]
+
+
 def test_only_the_confirmed_jobs_are_changed(refs, monkeypatch):
     """A job that finishes while the question is open does not run again."""
     cli(f"rerun {refs[0]}")

@@ -3,12 +3,13 @@
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core import open_store
+from alkstore_core import App, open_store
 from alkstore_core._state.task_names import declare_tasks
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import Records, record
 from alkstore_core.cli._root import root
 from alkstore_core.extensions import Deaths
 from alkstore_core.sync import SyncFleet, SyncStore
+from alkstore_core.tasks._enqueuing.sending import _options_of
 
 
 @pytest.fixture
@@ -59,17 +60,29 @@ def test_scripts_for_an_empty_queue(store):
     task.claim_one("worker").fail()
     for line in ("dead purge invoice --yes", "dead redrive invoice --all"):
         assert "full name, such as 'shop.invoice'" in cli(line)
-    for line in ("enqueue invoice 1", "schedules add nightly '@every 1h' send 1"):
+    for line in ("enqueue invoice {}", "schedules add nightly '@every 1h' send {}"):
         assert "add --exact" in cli(line, 2)
         cli(f"{line} --exact")
     assert "using queue 'invoice'" in cli("pause invoice")
     assert (task.stats().dead, task.stats().ready, store.schedules()[0].queue) == (1, 0, "send")
 
 
+@pytest.mark.parametrize("payload", ["1", '{"order": 1, "pdf": true}'])
+def test_payload_that_is_no_call_of_the_task(store, payload):
+    """It goes to the plain queue, as scripts expect."""
+    options = _options_of(App(store).task(name="shop.invoice")(lambda order: order)._task)
+    writes = [record("options/shop.invoice", options)]
+    store.call(lambda: Records(store._store).reader().put_records(writes))
+    cli("""enqueue invoice '{"order": 1}'""", 2)
+    assert "using queue 'invoice'" in cli(f"enqueue invoice '{payload}'")
+    assert store.queue("invoice").stats().ready == 1
+
+
 def test_queue_with_the_exact_name(store):
     """It takes precedence, also while it is empty and its workers are down."""
     store.call(Deaths(store._store, "emails").unreported)
     assert "queue 'emails' paused" in cli("pause emails")
+    assert "full name" not in cli("enqueue emails {}") + cli("sweep emails")
 
 
 def test_task_that_shares_a_queue(store):

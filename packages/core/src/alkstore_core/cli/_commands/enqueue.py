@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import shlex
 from typing import TYPE_CHECKING, Any, Final
 
@@ -13,8 +14,9 @@ from alkstore_core import (
     InvalidArgument,
     QueueOpts,
 )
+from alkstore_core._state import keys
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import Records
+from alkstore_core._store.records import OptionalRecords, Records, segment
 from alkstore_core.cli._errors import INPUT_ERRORS, say
 from alkstore_core.cli._input import stdin_payload, stdin_payloads
 from alkstore_core.cli._open_store import opened, run
@@ -34,6 +36,7 @@ from alkstore_core.cli._render.escaping import safe, shown
 from alkstore_core.cli._render.output import emit
 from alkstore_core.cli._shutdown import interrupted_at_once
 from alkstore_core.cli._target import suggested
+from alkstore_core.cli._task_names import mention_full_name
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._short_names import full_names
 from alkstore_core.support.names import split_task_queue
@@ -190,14 +193,17 @@ async def _enqueue(
     tally = _Tally(suggested(shlex.join(["jobs", *["--outbox"][:outbox], "--", name])))
     try:
         async with opened(url, create=create) as store:
-            if outbox:
-                put = _into_outbox(store, name, opts)
-            else:
-                stored = await destination(store, name, exact=exact)
-                put = _into_queue(store, stored, opts, queue_options)
+            put = (
+                _into_outbox(store, name, opts)
+                if outbox
+                else _into_queue(store, await destination(store, name), opts, queue_options)
+            )
             rest = iter(payloads)
             chunks = iter(lambda: [*itertools.islice(rest, batch)], [])
             async for chunk in Records(store).paced(chunks):
+                if not (exact or outbox):
+                    await reject_short_name(store, name, chunk[0][1])
+                    exact = True
                 tally.begin([line for line, _ in chunk])
                 try:
                     ids = await put([payload for _, payload in chunk])
@@ -217,12 +223,11 @@ async def _enqueue(
         raise
 
 
-async def destination(store: Store, name: str, *, exact: bool) -> str:
+async def destination(store: Store, name: str) -> str:
     """Return the stored queue name for the QUEUE argument.
 
     Reject a named queue (a queue that several tasks share) if it is given without `TASK@`. The job
-    would belong to no task, so no worker would run it. Unless `exact` is true, also reject a
-    task's short name: it may mean an empty queue, but a job in that queue would hide the task.
+    would belong to no task, so no worker would run it.
     """
     names = await TaskNames.read(store)
     if name in names.named_queues and name not in {*names.defaults, *names.stored}:
@@ -231,17 +236,32 @@ async def destination(store: Store, name: str, *, exact: bool) -> str:
             raise click.UsageError(
                 f"{name!r} is a named queue; pass the name of a task, or TASK@{shown(name)}"
             )
-    if not exact and (found := await full_names(store, name)):
-        raise click.UsageError(
-            f"pass the task's full name, such as {' or '.join(map(repr, found))}, or add --exact "
-            f"to use a queue called {name!r}"
-        )
     task, named = split_task_queue(name)
     if named and task in names.defaults and name not in {*names.declared, *names.defaults}:
         known = ", ".join(map(repr, sorted(names.named_queues))) or "none"
         hint = f"task {task!r} has no named queue {named!r}, so no worker may run this"
         click.echo(safe(f"{hint}; declared: {known}"), err=True)
     return names.defaults.get(name, name)
+
+
+async def reject_short_name(store: Store, name: str, payload: object) -> None:
+    """Reject a call of a task under its short name. The job's new queue would hide the task.
+
+    A payload that the task cannot take is meant for a plain queue, which is unknown while empty.
+    """
+    found = await full_names(store, name)
+    wanted = [keys.OPTIONS + segment(split_task_queue(each)[0]) for each in found]
+    options = [json.loads(each.value) async for each in OptionalRecords(store).get_many(wanted)]
+    options += [{}] * (len(found) - len(options))
+    if isinstance(payload, dict) and any(
+        {*payload} <= {*each.get("parameters", payload)} for each in options
+    ):
+        raise click.UsageError(
+            f"pass the task's full name, such as {' or '.join(map(repr, found))}, or add --exact "
+            f"to use a queue called {name!r}"
+        )
+    if found:
+        await mention_full_name(store, name)
 
 
 def _into_queue(

@@ -12,6 +12,7 @@ from rich.text import Text
 from alkstore_core._display.states import state_label
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.selection import select
+from alkstore_core._state.started import read_started
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, job_number
@@ -100,7 +101,7 @@ def run_now(
     ID is the job's number or a task's ref.id.
     """
     if number is not None:
-        number, state = run(_promote(url, name, number, outbox=outbox)), "ready"
+        number, state = run(_promote(url, name, number, outbox=outbox))
     elif outbox:
         raise click.UsageError("--outbox needs the ID of a message")
     else:
@@ -119,11 +120,11 @@ def workers(url: str | None, *, as_json: bool) -> None:
     A killed worker stays listed for up to 45 seconds. Stream consumers and
     your own claim loops are not listed.
     """
-    found, now = run(_workers(url))
+    found, tasks, now = run(_workers(url))
     if as_json:
         emit({"at": now, "workers": [attrs.asdict(worker) for worker in found]})
     elif found:
-        _show_workers(found, now)
+        _show_workers(found, tasks, now)
     else:
         say("no live workers")
 
@@ -195,7 +196,9 @@ async def _cancel(
     return f"job {number} {text}", {"id": number, "running": running, "worker": worker}
 
 
-async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool) -> int:
+async def _promote(
+    url: str | None, name: str, given: int | str, *, outbox: bool
+) -> tuple[int, str]:
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox)
         name = name if outbox else jobs.name
@@ -218,7 +221,8 @@ async def _promote(url: str | None, name: str, given: int | str, *, outbox: bool
             say(
                 f"{name if outbox else other!r} is paused, so the job will wait until it is resumed"
             )
-    return number
+    call = call_in(job.payload) if job else None
+    return number, f"ready; follow it by its task id, {shown(call.id)}" if call else "ready"
 
 
 async def _extra_run(url: str | None, name: str) -> tuple[int, str]:
@@ -247,12 +251,14 @@ async def _state_of(store: Store, job: Job) -> str:
     return f"{label}, waiting for {reason}" if reason else label
 
 
-async def _workers(url: str | None) -> tuple[list[WorkerInfo], int]:
+async def _workers(url: str | None) -> tuple[list[WorkerInfo], dict[int, str], int]:
     async with opened(url) as store:
-        return await Fleet(store).workers(), await store.now()
+        started = (await read_started(Records(store))).values()
+        tasks = {job.id: call.task for job in started if (call := call_in(job.payload))}
+        return await Fleet(store).workers(), tasks, await store.now()
 
 
-def _show_workers(found: Sequence[WorkerInfo], now: int) -> None:
+def _show_workers(found: Sequence[WorkerInfo], tasks: dict[int, str], now: int) -> None:
     process = Column("process", long=True, wrap=True)
     columns = [process, Column("uptime", right=True), Column("seen", right=True)]
     columns.append(Column("queues (running/limit)", long=True, wrap=True))
@@ -269,7 +275,7 @@ def _show_workers(found: Sequence[WorkerInfo], now: int) -> None:
     jobs = [
         (
             f"{w.host}:{w.pid}",
-            _label(job.queue),
+            _label(job.queue) + (f" ({tasks[job.id]})" if job.id in tasks else ""),
             str(job.id),
             str(job.attempt),
             age(now - job.started_at),

@@ -12,7 +12,7 @@ from alkstore_core import ScheduleOpts
 from alkstore_core._display.states import state_label
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
-from alkstore_core.cli._commands.enqueue import destination
+from alkstore_core.cli._commands.enqueue import destination, reject_short_name
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import (
@@ -267,7 +267,9 @@ async def _add(
     as_json: bool,
 ) -> None:
     async with opened(url, create=create) as store:
-        await destination(store, queue, exact=exact)
+        await destination(store, queue)
+        if not exact:
+            await reject_short_name(store, queue, value)
         stored = await store.schedule(name, spec, queue, value, opts)
         names = await TaskNames.read(store)
         if names.defaults and queue not in names.declared and await names.undeclared([queue]):

@@ -124,7 +124,7 @@ def search(
 
     async def work(where: JobFilter) -> None:
         async with opened(url) as store:
-            where = await _with_full_names(store, where)
+            where = await _with_full_names(store, where, 20 if actions else TIMEOUT_S)
             mention_shards()
             fleet = Fleet(store)
             if actions:
@@ -174,9 +174,9 @@ def rerun(ref: str, url: str | None, *, as_json: bool) -> None:
         click.echo(new)
 
 
-async def _with_full_names(store: Store, given: JobFilter) -> JobFilter:
+async def _with_full_names(store: Store, given: JobFilter, seconds: float) -> JobFilter:
     try:
-        where = await resolved(Records(store), given, TIMEOUT_S)
+        where = await resolved(Records(store), given, seconds)
     except InvalidArgument as error:
         raise Refused(str(error)) from None
     if where.task != given.task:
@@ -260,6 +260,11 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
         say(
             f"expect {some(plan.dead_ends, 'workflow')} to die again, because a redrive does not "
             "retry a failure that a workflow has acted on; --rerun starts over"
+        )
+    if plan.parents:
+        say(
+            f"this includes {some(plan.parents, 'waiting workflow')}, whose children are stopped "
+            "even if they are running"
         )
     if plan.count:
         ask(question.format(some(plan.count, "job")), yes=yes)

@@ -63,7 +63,7 @@ def payload_fields(data: bytes) -> dict[str, Any]:
     Base64 is used for invalid JSON and for numbers that overflow a float, such as 1e999.
     """
     try:
-        payload = decode_payload(data := shown_payload(data))
+        payload = decode_payload(data)
         # The JSON output nests the payload in other objects, where a very deep payload could exceed
         # the recursion limit. Try encoding it with extra nesting here, and use base64 if that
         # fails.

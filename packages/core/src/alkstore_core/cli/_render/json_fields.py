@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
+from alkstore_core._state.frameworks import call_in, envelope, shown_payload
 from alkstore_core._store.records import ref_of
 from alkstore_core.cli._render.escaping import payload_fields
 from alkstore_core.cli._target import ref_id
@@ -103,5 +105,8 @@ def _rounded(value: float | None) -> float | None:
 
 
 def _with_payload(fields: dict[str, Any]) -> dict[str, Any]:
-    fields.update(payload_fields(fields.pop("payload")))
-    return fields
+    if call := call_in(data := fields.pop("payload")):
+        fields["call"] = payload_fields(shown_payload(data)).get("payload")
+        if call.may_hide:
+            data = json.dumps((envelope(data) or {}) | {"body": None}).encode()
+    return fields | payload_fields(data)

@@ -64,6 +64,7 @@ _LARGE: Final = literal_column("65536", BigInteger)
 
 _ENDED: Final = ("succeeded", "failed", "cancelled")
 _NEEDLES: Final = ("needle_1", "needle_2", "needle_3")
+_UNLESS: Final = ("unless_1", "unless_2")
 
 
 def _literal(text: str) -> ColumnElement[str]:
@@ -87,10 +88,11 @@ def _has_needles(first: ColumnElement[Any], *others: ColumnElement[Any]) -> Colu
     return and_(*(_text(name).is_(None) | on.like(_text(name)) for name, on in tests.items()))
 
 
-def _patterns(needles: Sequence[str]) -> dict[str, str | None]:
+def _patterns(needles: Sequence[str], unless: Sequence[str]) -> dict[str, str | None]:
     # "_" needs no escape, because a pattern may match too much.
     word = max(",".join(each.rpartition(":")[2] for each in needles).split(","), key=len)
-    texts = zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)
+    texts = [*zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)]
+    texts += zip(_UNLESS, (*unless, "", ""), strict=False)
     return {name: f"%{text}%" if text else None for name, text in texts}
 
 
@@ -99,8 +101,8 @@ def _wants(state: str) -> ColumnElement[bool]:
 
 
 def _parameters(scan: Scan) -> dict[str, Any]:
-    states = ("pending", "running", *_ENDED)
-    return scan._asdict() | _patterns(scan.needles) | {s: int(s in scan.states) for s in states}
+    states = {state: int(state in scan.states) for state in ("pending", "running", *_ENDED)}
+    return scan._asdict() | _patterns(scan.needles, scan.unless) | states
 
 
 _each = Elements("queues")
@@ -141,7 +143,11 @@ def _newest(table: Table, *conditions: ColumnElement[bool], by_id: bool) -> Sele
     # SQLite tests in this order, and the times are the cheapest way to reject a row.
     found = select(c.created_at, c.id, size.label("size")).where(
         *(key < _before_id, c.created_at < argument("until"), latest, *conditions, wanted),
-        (size > _LARGE) | _has_needles(payload, c.headers, c.last_error),
+        or_(
+            size > _LARGE,
+            _has_needles(payload, c.headers, c.last_error),
+            *(_text(name).is_not(None) & payload.like(_text(name)) for name in _UNLESS),
+        ),
     )
     # SQLite can walk a list of ids backwards, and so stop at the limit.
     page = up_to("limit", found.order_by(by_dialect(key, sqlite=c.id).desc()))

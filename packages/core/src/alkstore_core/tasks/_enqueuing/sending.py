@@ -72,6 +72,7 @@ def _options_of(task: Definition) -> dict[str, Any]:
         "queue": task.queue,
         "queues": sorted(task.named_queues),
         "options": options,
+        "parameters": sorted(task.signature.names),
         "var_keyword": task.signature.var_keyword,
         **keep,
     }

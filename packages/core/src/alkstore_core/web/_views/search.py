@@ -18,7 +18,7 @@ from alkstore_core.errors import AlkstoreError, InvalidArgument, InvalidName, No
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._bulk import Action, Bound, Plan
 from alkstore_core.fleet._reasons import explain
-from alkstore_core.fleet._search import TIMEOUT_S, find_kept
+from alkstore_core.fleet._search import TIMEOUT_S, find_kept, resolved
 from alkstore_core.web import _params as reading
 from alkstore_core.web._filters import url
 from alkstore_core.web._login import own_form
@@ -135,7 +135,8 @@ class SearchPages:
         jobs, following, problem, status, pinned, plan = [], None, None, 200, fields, None
         seconds = BOX_S if "query" in more else TIMEOUT_S
         try:
-            wanted = _filter(fields)
+            records = Records(self._store)
+            wanted = await resolved(records, _filter(fields), COUNT_S if action else seconds)
             jobs = await self._fleet.search(wanted, limit=PAGE + 1, after=after, timeout=seconds)
         except SearchTimeout as error:
             jobs, following, problem = list(error.found), error.cursor, str(error)
@@ -146,6 +147,7 @@ class SearchPages:
             # The filter accepts Unix seconds only with nine digits or more.
             since, until = (f"{max(at, 0):016.6f}" for at in wanted.period(now))
             pinned = fields | {"since": [since] if "since" in fields else [], "until": [until]}
+            pinned |= {n: [str(v)] if (v := getattr(wanted, n)) else [] for n in ("task", "queue")}
             try:
                 plan = await Plan.read(self._fleet, action, wanted, COUNT_S)
                 pinned |= {name: [str(value)] for name, value in plan.bound._asdict().items()}
