@@ -155,6 +155,7 @@ def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
     as_worker(rig, "put_records", [])
     sent, held = rig.send("echo", 1), rig.queue.claim_one(WORKER).job
     assert 1 == SyncFleet(rig.store).cancel_matching(task="echo", state=state).running
+    assert "control terminate" in SyncFleet(rig.store).search(task="echo")[0].waiting_for.text
     rig.send("echo", 1, task_id=sent.id, retries=1)
     rig.store.call(_revokes.prune, rig.store.wrapped)
     assert (True, not state) == (is_revoked(rig, held), is_revoked(rig, rig.queue.jobs()[-1]))
@@ -229,6 +230,16 @@ def test_retries_stay_redacted(shop):
             task.retry(throw=False, **options)
         call = frameworks.call_in(shop.queue.jobs()[-1].payload)
         assert (expected, text == "(***)") == (call.arguments["args"], call.may_hide)
+
+
+def test_a_retry_shows_its_attempts_and_error(shop, command):
+    """A retry is a new job, whose row has neither."""
+    task = shop.app.tasks["echo"]
+    task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
+    task.retry(exc=OSError("HTTP 503\0"), countdown=3600, throw=False)
+    (job,) = SyncFleet(shop.store).search(text="HTTP 503")
+    assert (2, "OSError: HTTP 503?", "retry") == (job.attempts, job.error, job.waiting_for.kind)
+    assert "HTTP 503" in command(shop, f"jobs celery --id {job.id}")
 
 
 def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):

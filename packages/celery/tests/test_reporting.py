@@ -82,6 +82,7 @@ def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - worker
     assert expected == {id_: (r.state, (r.error or "").split(":")[0]) for id_, r in rows.items()}
     assert [{"args": ["replace"]}] == [json.loads(row.arguments) for row in others.values()]
     assert {waiting.worker_id} == {row.worker for row in rows.values()}
+    assert 3 == rows["retried"].attempts
     assert "Traceback" in rows["failed"].details
     assert (rows["prefetched"].state == "succeeded") == bool(rig.runs("prefetched"))
     assert (set(), 1) == (running(rig), len(rig.queue.dead_jobs()))

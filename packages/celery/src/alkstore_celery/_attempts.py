@@ -44,7 +44,7 @@ def describe(job: Job) -> tuple[Job, str, Any]:
     match message["properties"].get(CANCELLED):
         case [int(id_), int(created_at), int(priority)]:
             job = evolve(job, id=id_, created_at=created_at, priority=priority)
-    return evolve(job, headers={"task-id": call.id}), call.task, call.arguments
+    return evolve(call.with_retries(job), headers={"task-id": call.id}), call.task, call.arguments
 
 
 class Attempt:

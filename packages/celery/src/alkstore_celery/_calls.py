@@ -8,15 +8,17 @@ import contextlib
 import hashlib
 import json
 import re
+import sys
+import traceback
 import uuid
 from typing import TYPE_CHECKING, Any, Final
 
-from celery import current_task, signals
+from celery import Task, current_task, signals
 from celery.utils.saferepr import saferepr
 from kombu.compression import decompress
 from kombu.utils import json as kombu_json
 
-from alkstore_celery._messages import CANCELLED, task_id_of
+from alkstore_celery._messages import CANCELLED, ERROR, task_id_of
 from alkstore_core.extensions import TaskCall
 
 if TYPE_CHECKING:
@@ -66,7 +68,23 @@ def call_of(message: Message) -> TaskCall | None:
         kwargs = {"kwargs": kwargs}
     arguments = ({"args": args} if args else {}) | (kwargs or {})
     may_hide = not (data and all(are_real)) or b'argsrepr"' in data  # As in a linked task.
-    return TaskCall(task, id_, arguments, CANCELLED in message["properties"], may_hide)
+    properties, retries = message["properties"], fields.get("retries")
+    retries = retries if isinstance(retries, int) and 0 < retries < 2**30 else 0
+    # This text is stored in a column, which rejects NUL and lone surrogates.
+    error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
+    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error)
+
+
+def note_retry_error(message: Message) -> None:
+    """Add its cause to a message that `Task.retry` is sending. Celery's signal comes too late."""
+    if (message.get("headers") or {}).get("retries"):
+        for frame, _ in traceback.walk_stack(sys._getframe()):  # noqa: SLF001 - documented.
+            if frame.f_code is Task.retry.__code__:
+                given = frame.f_locals.get("exc")
+                if isinstance(error := sys.exception() if given is None else given, BaseException):
+                    text = "".join(traceback.format_exception_only(error)).strip()
+                    message["properties"][ERROR] = text[:_REPR_SIZE]
+                return
 
 
 def _keep_redaction(headers: Any = None, body: Any = None, **_: object) -> None:

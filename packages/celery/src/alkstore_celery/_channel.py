@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_celery import _revokes as revokes
 from alkstore_celery._background import Background, log
+from alkstore_celery._calls import note_retry_error
 from alkstore_celery._database import UnavailableError
 from alkstore_celery._feeder import Feeder
 from alkstore_celery._leases import Outcome
@@ -60,6 +61,7 @@ class Channel(PublishingChannel):
         prefix = f"{self.options.global_keyprefix}{exchange}"
         if is_command and (keys := revokes.revoked_by(message, prefix)):
             revokes.store_revokes(self.database, keys)
+        note_retry_error(message)
         super().basic_publish(message, exchange, routing_key, **kw)
 
     def basic_consume(

@@ -24,6 +24,8 @@ PROPERTIES: Final = frozenset(
 )
 CANCELLED: Final = "alkstore_cancelled"
 """A property of the message that replaces a cancelled job: its id, enqueue time and priority."""
+ERROR: Final = "alkstore_error"
+"""A property of a retry's message: the text of the error that caused it."""
 REDRIVEN: Final = "alkstore_redriven"
 """A header, which retries inherit: the Unix time of a redrive. Earlier revokes do not apply."""
 

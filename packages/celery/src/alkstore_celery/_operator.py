@@ -11,7 +11,7 @@ import uuid
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_celery._calls import body_of, call_of
-from alkstore_celery._messages import CANCELLED, REDRIVEN, to_payload
+from alkstore_celery._messages import CANCELLED, ERROR, REDRIVEN, to_payload
 from alkstore_celery._revokes import revoke_in_queue
 from alkstore_core import InvalidArgument, encode_payload
 from alkstore_core.extensions import KeyValues
@@ -55,6 +55,7 @@ def rewrite(job: Job, action: str) -> bytes:
     else:
         headers.update(eta=None, expires=None, retries=0)
         properties.pop(CANCELLED, None)
+        properties.pop(ERROR, None)
         if action == "rerun" or job.died_at is None:
             # A chord has counted the task already. A dead message may have yet to be counted.
             headers.update(group=None, group_index=None)

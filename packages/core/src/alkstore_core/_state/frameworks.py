@@ -12,6 +12,8 @@ import json
 from importlib.metadata import entry_points
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple, Protocol
 
+from attrs import evolve
+
 from alkstore_core.errors import NotSupported
 
 if TYPE_CHECKING:
@@ -37,6 +39,15 @@ class TaskCall(NamedTuple):
     """Whether the message only waits for a worker to discard it."""
     may_hide: bool = True
     """Whether the message's body may have values that its sender has redacted."""
+    retries: int = 0
+    """How many earlier messages have run this call."""
+    error: str | None = None
+    """The error that caused the last retry."""
+
+    def with_retries(self, job: Job) -> Job:
+        """Return this call's job for display, with the attempts and error of its earlier ones."""
+        attempts = job.attempts + self.retries
+        return evolve(job, attempts=attempts, last_error=job.last_error or self.error)
 
 
 class Framework(Protocol):

@@ -16,7 +16,7 @@ from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.frameworks import call_in, envelope, framework_of
 from alkstore_core._state.started import read_started
 from alkstore_core._state.task_names import TaskNames
-from alkstore_core._store.records import OptionalRecords, ref_of
+from alkstore_core._store.records import OptionalRecords, record, ref_of
 from alkstore_core.integers import I64_MAX
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
@@ -154,6 +154,11 @@ async def find_message(records: Records, ref: str) -> Job | None:
     return next(filter(is_wanted, (await read_started(records)).values()), None)
 
 
+def revoked_key(job: Job) -> str:
+    """Return the key of the record that shows tools that a claimed message was cancelled."""
+    return f"chore/revoked/{job.id}"
+
+
 async def cancel_message(
     records: Records, job: Job, *, stop: bool
 ) -> Literal["removed", "requested"] | None:
@@ -177,6 +182,7 @@ async def cancel_message(
                 if not stop and not (row and is_own_worker_id(row.worker_id or "")):
                     return None
                 framework.rewrite(row or job, "cancel")  # It may refuse the message's new worker.
+                await session.put_records((record(revoked_key(job), None, 86_400),))
         # The task may be starting at this moment. Unless `stop` is true, it keeps its retries.
         await framework.revoke(tx, job, retries=stop)
     return "removed" if is_removed and job.state is not JobState.PROCESSING else "requested"

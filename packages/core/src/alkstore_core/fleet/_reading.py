@@ -84,15 +84,15 @@ async def plain_details(records: Records, job: Job) -> JobDetails:
     """Read the details of a job that was enqueued directly on a queue, not through a task."""
     failures = OptionalRecords(records.store).scan(failures_of(job))
     errors = [AttemptError(**json.loads(s.value)) async for s in failures]
+    shown = call.with_retries(job) if (call := call_in(job.payload)) else job
     status = TaskStatus(
         state=TASK_STATES.get(job.standing(await records.store.now()), "pending"),
-        attempts=job.attempts,
+        attempts=shown.attempts,
         errors=tuple(sorted(errors, key=lambda error: error.attempt)),
-        last_error=job.last_error,
+        last_error=shown.last_error,
     )
     (reason,) = await explain(records.store, (job,))
     details = JobDetails(queue=job.queue, job=job, ref=None, status=status, waiting_for=reason)
-    call = call_in(job.payload)
     return evolve(details, task=call.task, task_id=call.id) if call else details
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import shlex
 from typing import TYPE_CHECKING, Any, Final, Literal
 
 from attrs import evolve, frozen
@@ -14,9 +15,9 @@ from alkstore_core._state.exclusion import LOCKS, lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
 from alkstore_core._state.flows.releasing import locate, released_in
-from alkstore_core._state.frameworks import call_in
+from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
-from alkstore_core._state.messages import PREFETCHED_HEADER
+from alkstore_core._state.messages import PREFETCHED_HEADER, revoked_key
 from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.waits import (
     Reason,
@@ -101,7 +102,7 @@ async def explain(store: Store, jobs: Sequence[Job]) -> list[WaitReason | None]:
         return [None] * len(jobs)
     facts = _Facts(await Causes.read(records, {job.queue for job in live}), now)
     with contextlib.suppress(NotSupported):
-        await facts.read(records, [job for job in live if ref_of(job)])
+        await facts.read(records, [job for job in live if ref_of(job) or envelope(job.payload)])
     return [None if layout.has_ended(job, now) else facts.reason(job) for job in jobs]
 
 
@@ -120,6 +121,8 @@ class _Facts:
         async def load(wanted: Iterable[str]) -> None:
             self.records |= {e.key: e async for e in records.get_many(sorted(set(wanted)))}
 
+        await load(revoked_key(job) for job in jobs if job.worker_id and not ref_of(job))
+        jobs = [job for job in jobs if ref_of(job)]
         delayed = {ref_of(job): job for job in jobs if job.standing(self.now) == "delayed"}
         # Pair each wait with the job as it was listed, in case it has been resumed since.
         found = (await locate_waits(records, delayed)).items()
@@ -160,7 +163,7 @@ class _Facts:
         if PREFETCHED_HEADER in (job.headers or ()):
             text = f"its turn on worker {job.worker_id!r}, which has prefetched it"
             held = WaitReason(kind="prefetched", text=text, since=job.claimed_at or 0)
-            return self._lost(job) or held
+            return self._lost(job) or self._cancelling(job) or held
         if standing == "delayed":
             own, causes = self._delayed(job), self.causes.stops(job.queue, is_task=is_task)
             return evolve(own, text=", and ".join([own.text, *(each.text for each in causes)]))
@@ -184,7 +187,7 @@ class _Facts:
 
     def _cancelling(self, job: Job) -> WaitReason | None:
         """Return a reason if a running job has been asked to stop."""
-        if keys.CANCELS + ref_of(job) not in self.records:
+        if (keys.CANCELS + ref_of(job) if ref_of(job) else revoked_key(job)) not in self.records:
             return None
         if lost := self._lost(job):
             return evolve(lost, text=f"{lost}; the job was cancelled, and will not start again")
@@ -192,6 +195,11 @@ class _Facts:
             f"its function to end: it was cancelled, but still runs on worker {job.worker_id!r}; "
             "if it hangs, restart that worker"
         )
+        if call := call_in(job.payload):
+            text = (
+                f"its end on worker {job.worker_id!r}: it was revoked; if it has started, stop it "
+                f"with `celery control terminate SIGTERM {shlex.quote(call.id)}`"
+            )
         return WaitReason(kind="cancelling", text=text, since=job.claimed_at or 0)
 
     def _lost(self, job: Job) -> WaitReason | None:
@@ -214,6 +222,8 @@ class _Facts:
             if is_retry := bool(job.attempts and job.last_error):
                 # The job's row does not tell a backoff from a later snooze.
                 text = f"its next attempt, after attempt {job.attempts} of {job.max_attempts}"
+            elif (call := call_in(job.payload)) and (is_retry := call.retries > 0):
+                text = f"its next attempt, after attempt {call.retries}"
             kind: Any = "retry" if is_retry else "delay"
             return WaitReason(kind=kind, text=text, since=since, until=job.run_at, can_run_now=True)
         other, kind, until, can_run_now = self._blocker(job), wait.reason, None, False

@@ -67,6 +67,7 @@ def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSum
         task, queue = (job.queue, None) if ref else (None, outbox_behind(job.queue) or job.queue)
     if message := call_in(job.payload):
         queue, task, arguments = job.queue, message.task, message.arguments
+        job = message.with_retries(job)
     elif call := django_call(arguments):
         queue, (task, arguments) = job.queue, call
     return JobSummary(

@@ -363,4 +363,7 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     yield "options", f"{options}, kept {'for ever' if kept is None else f'{kept} s'} once dead"
     for name, value in (job.headers or {}).items():
         yield "header", shown(f"{name}={value}")
+    if (call := call_in(job.payload)) and call.retries:
+        job = call.with_retries(job)
+        yield "retries", str(call.retries)
     yield "last error", lines(job.last_error or "-")
