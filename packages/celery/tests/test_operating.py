@@ -14,9 +14,10 @@ from attrs import evolve
 from celery import chord
 from celery.exceptions import ChordError
 from celery_rig import PATIENCE, until
+from kombu.asynchronous.semaphore import LaxBoundedSemaphore
 from kombu.utils import json as kombu_json
 
-from alkstore_celery import _operator, _revokes
+from alkstore_celery import _operator, _revokes, _worker
 from alkstore_core import InvalidArgument, NotSupported
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._state import frameworks, messages
@@ -159,6 +160,19 @@ def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
     rig.send("echo", 1, task_id=sent.id, retries=1)
     rig.store.call(_revokes.prune, rig.store.wrapped)
     assert (True, not state) == (is_revoked(rig, held), is_revoked(rig, rig.queue.jobs()[-1]))
+
+
+def test_a_worker_skips_any_number_of_revoked_tasks():
+    """Each frees its slot for the next, which must not exhaust the stack."""
+    slots, started = LaxBoundedSemaphore(1), []
+    release = _worker._without_recursion(slots.release)
+    slots.acquire(started.append, "first")
+    for _ in range(sys.getrecursionlimit()):
+        slots.acquire(release)
+    for name in ("second", "third"):
+        slots.acquire(started.append, name)
+    release()
+    assert ["first", "second"] == started
 
 
 def test_actions_allow_for_older_workers(rig):

@@ -5,6 +5,7 @@ from pkgutil import resolve_name
 
 from celery.backends.base import Backend
 from celery.concurrency.base import BasePool
+from celery.worker import WorkController
 from django.db import ConnectionHandler
 
 NAMES = {
@@ -43,4 +44,5 @@ def test_private_names():
     owners.append((connection, ["in_atomic_block", "is_in_memory_db", "needs_rollback"]))
     assert [] == [name for owner, names in owners for name in names if not hasattr(owner, name)]
     assert "self._store_result" in inspect.getsource(Backend.store_result)
+    assert "self._quick_release()" in inspect.getsource(WorkController._process_task)
     assert "self.on_apply" in inspect.getsource(BasePool.apply_async)

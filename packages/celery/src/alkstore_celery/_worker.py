@@ -66,6 +66,8 @@ class WorkerStep(bootsteps.StartStopStep):
         self._is_in_process = pool.is_green or isinstance(pool, (solo.TaskPool, thread.TaskPool))
         if self._on_apply is None:
             self._on_apply, pool.on_apply = pool.on_apply, self._apply
+            if release := getattr(consumer.controller, "_quick_release", None):
+                consumer.controller._quick_release = _without_recursion(release)  # noqa: SLF001
 
     def shutdown(self, _consumer: Any) -> None:
         """Stop reporting and remove the log filter, which would outlive an embedded worker."""
@@ -180,6 +182,26 @@ class WorkerStep(bootsteps.StartStopStep):
             for name in ("callback", "error_callback") if self.disables_prefetch else ():
                 options[name] = _followed_by(options[name], channel.refill)
         return self._on_apply(target, *args, **options)
+
+
+def _without_recursion(release: Callable[[], None]) -> Callable[[], None]:
+    """Free the pool's slots in a loop.
+
+    Celery recurses for each revoked task that waits for a slot, so a few hundred stop the worker.
+    """
+    calls = 0
+
+    def loop() -> None:
+        nonlocal calls
+        if (calls := calls + 1) == 1:
+            try:
+                while calls:
+                    release()
+                    calls -= 1
+            finally:
+                calls = 0
+
+    return loop
 
 
 def _followed_by(first: Callable[..., Any], then: Callable[[], None]) -> Callable[..., None]:

@@ -56,12 +56,12 @@ class Activity:
     _records: Records | None = None
 
     @classmethod
-    async def read(cls, store: Store, *, brief: bool = False) -> Activity:
-        """Read what is running now. `brief` leaves out the payloads, which counts do not need."""
+    async def read(cls, store: Store, *, brief: bool = False, only: int | None = None) -> Activity:
+        """Read all running jobs, or `only` the one with that id. `brief` leaves out payloads."""
         records = OptionalRecords(store)
         if not await records.reader().scan_previews(_PARAMETERS, "", 1, 1):
             return cls()
-        return cls(await read_started(records, brief=brief), await store.now(), records)
+        return cls(await read_started(records, brief=brief, only=only), await store.now(), records)
 
     @property
     def queues(self) -> set[str]:
@@ -128,7 +128,7 @@ async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None
     job = await source.get_job(job_id)
     if job and not (job.state is JobState.PROCESSING and envelope(job.payload)):
         return job
-    activity = await Activity.read(store)
+    activity = await Activity.read(store, only=job_id)
     job = job or activity.started.get(job_id)
     return activity.actual(job) if job and job.queue == source.name else None
 

@@ -43,10 +43,13 @@ def ended_record(job: Job) -> RecordWrite:
     return record(_key(job), None, 1)
 
 
-async def read_started(records: Records, *, brief: bool = False) -> dict[int, Job]:
+async def read_started(
+    records: Records, *, brief: bool = False, only: int | None = None
+) -> dict[int, Job]:
     """Return the running jobs by id, without payloads if `brief`. `claimed_at` is the start."""
     jobs, after, reader = {}, "", OptionalRecords(records.store).reader
-    while page := await reader().scan_previews(_PREFIX, after, PAGE, PREVIEW_LENGTH):
+    prefix = _PREFIX if only is None else f"{_PREFIX}{only}/"
+    while page := await reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH):
         after, found = page[-1].record.key, [each.record for each in page]
         for stored in found if brief else [each async for each in load_previews(reader, page)]:
             if stored.value.startswith("["):

@@ -13,6 +13,7 @@ from rich.text import Text
 from alkstore_core import JobState
 from alkstore_core._display.formatting import since
 from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, task_job

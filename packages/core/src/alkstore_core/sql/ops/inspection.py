@@ -150,7 +150,7 @@ LIVE_IDS = _ids(*_pending, _processing)
 LIST_JOBS = _jobs(LIVE_IDS)
 LIST_PENDING = _jobs(_ids(*_pending))
 LIST_PROCESSING = _jobs(_ids(_processing))
-CLAIMS = select(jobs.c["id", "worker_id", "run_at", "claim_expires_at"]).where(
+CLAIMS = select(*jobs.c["id", "worker_id", "run_at", "claim_expires_at"]).where(
     _processing, of_queue
 )
 
