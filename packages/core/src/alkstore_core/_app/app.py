@@ -342,7 +342,11 @@ class App(TaskRegistry):
             return runners
         scheduled = [task for task in self._tasks.values() if routing.serves(task, task.queue)]
         periodic = scheduled if source.name is None else []
-        return [*runners, worker, Coordinator(worker, periodic if schedules else None)]
+        return [
+            *runners,
+            worker,
+            Coordinator(worker, periodic if schedules else None, self._identity()),
+        ]
 
     async def run(
         self,
@@ -470,7 +474,8 @@ class App(TaskRegistry):
         from alkstore_core.worker._tasks.routing import Routing
 
         handlers = [name for kind, name, *_ in self._makers if kind == "queue"]
-        return Routing(dict(self._tasks), dict(self._queues), handlers, chosen, excluded, in_order)
+        tasks, queues = dict(self._tasks), dict(self._queues)
+        return Routing(tasks, queues, handlers, chosen, excluded, in_order, self._identity())
 
     def _chosen(self, **names: Iterable[str] | None) -> set[tuple[str, str]]:
         known = {*self.handled, *(("queue", name) for name in self._queues)}

@@ -43,6 +43,10 @@ class Server:
     """The named queues of its App. Releases 0.2 and 0.3 report nothing from here on."""
     chosen: Collection[str] | None = None
     excluded: Collection[str] = ()
+    app: str | None = None
+    """The `module:name` that it was started with, or its Django settings module."""
+    periodic: Collection[str] = ()
+    """All periodic tasks of its App, even those that it does not serve."""
     limits: dict[str, list[Any]] = Factory(dict)
     """The rate limit and the global concurrency of each task that has either."""
     slots: dict[str, int] = Factory(dict)

@@ -67,6 +67,7 @@ def load(spec: str) -> App:
         raise click.ClickException(
             f"{spec} is of type {type(found).__name__}, not alkstore_core.worker.App"
         )
+    found._import_path = None if module == "__main__" else spec  # noqa: SLF001 - internal to core.
     return found
 
 

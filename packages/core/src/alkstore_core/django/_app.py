@@ -219,6 +219,9 @@ class DjangoApp(App):
     def _current_source(self) -> DjangoSource:
         return cast("DjangoSource", self._source.current())
 
+    def _identity(self) -> str | None:
+        return getattr(settings, "SETTINGS_MODULE", None)  # All projects share the import path.
+
     def _default_timezone(self) -> str | None:
         zone = setting("TIME_ZONE")
         return None if zone is None else str(zone)

@@ -4,6 +4,8 @@ import asyncio
 import contextlib
 import json
 import re
+import sys
+from types import SimpleNamespace
 
 import httpx
 import pytest
@@ -16,6 +18,7 @@ from alkstore_core._state.statistics.minutes import OPEN_S
 from alkstore_core._state.statistics.run_times import RunTimes
 from alkstore_core._state.task_names import declare_tasks
 from alkstore_core._store.records import Records, record
+from alkstore_core._supervisor.application import load
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._attention import check_schedules
 from alkstore_core.overview import overview
@@ -126,29 +129,37 @@ async def test_tasks_that_never_had_a_worker(store):
     assert found == [("own", None, 0, 2), ("send", "mail", 0, 1)]
 
 
-async def test_a_deleted_periodic_task_is_not_late(store, clock):
-    """Only a later version of its own worker ends the warning, not another App or queue."""
+async def test_a_deleted_periodic_task_is_not_late(store, clock, monkeypatch):
+    """Only a worker of its own App ends the warning, whatever other tasks that worker has."""
     fleet = Fleet(store)
+    monkeypatch.setattr(sys, "path", sys.path[:])
 
-    def app_with(names):
+    def app_with(module, names):
         app = App(store, queues=["urgent"])
         for name in names.split():
-            app.task(nothing, name=name, every=60 if name == "tick" else None)
-        return app
+            app.task(nothing, name=name, every=60 if name.startswith("tick") else None)
+        with monkeypatch.context() as patch:
+            patch.setitem(sys.modules, module, SimpleNamespace(app=app))
+            return load(f"{module}:app")
 
-    async with running(app_with("tick a shared")):
-        await until(fleet.periodic)
+    async def are_listed():
+        return len(await fleet.periodic()) == 2
+
+    async with running(app_with("shop", "tick a b")), running(app_with("__main__", "tick2 a b")):
+        await until(are_listed)
     await clock.advance(3600)
-    for names, options, late in (
-        ("a shared new", {}, []),
-        ("other shared", {}, ["tick"]),
-        ("a shared", {"queues": ["urgent"]}, ["tick"]),
-        ("tick a shared", {"exclude_queues": ["tick"]}, ["tick"]),
-        ("tick a shared", {"schedules": False}, ["tick"]),
+    for module, names, options, late in (
+        ("shop", "new", {}, []),
+        ("billing", "a b", {}, ["tick"]),
+        ("__main__", "a b", {}, ["tick"]),
+        ("shop", "a b", {"queues": ["urgent"]}, ["tick"]),
+        ("shop", "tick a b", {"exclude_queues": ["tick"]}, ["tick"]),
+        ("shop", "tick a b", {"schedules": False}, ["tick"]),
     ):
-        async with running(app_with(names), **options):
+        async with running(app_with(module, names), **options):
             await until(fleet.workers)
-            assert [e.name for e in await check_schedules(store, await overview(store))] == late
+            found = await check_schedules(store, await overview(store))
+            assert [each.name for each in found] == [*late, "tick2"]
 
 
 async def test_worker_of_the_previous_release(store):

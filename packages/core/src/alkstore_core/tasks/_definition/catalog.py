@@ -26,11 +26,16 @@ class Catalog:
         self._tasks: dict[str, Definition] = {}
         self._keep_finished: int | None = None
         self._modes: list[RunMode] = [RunMode()]
+        self._import_path: str | None = None
         CATALOGS.add(self)
 
     @property
     def _mode(self) -> RunMode:
         return self._modes[-1]
+
+    def _identity(self) -> str | None:
+        """Return the name that the App keeps from one deploy to the next, if it has one."""
+        return self._import_path
 
     def _default_timezone(self) -> str | None:
         """Return the default time zone of periodic tasks and schedules. `None` means UTC."""

@@ -45,16 +45,17 @@ async def deleted_tasks(records: Records) -> set[str]:
     """Return the listed periodic tasks that a deploy has removed from the code.
 
     That no live worker has a task is not enough, because its workers may be down while those of
-    another App or queue run. One must also have taken their place: its options select the task,
-    and it has most of the other tasks that they had.
+    another App or queue run. A worker of the App that declared it must run, with options that
+    would select it.
     """
     servers, deleted = await read_servers(records) or (), set()
+    known = {name for each in servers for name in (*each.tasks, *each.queues, *each.periodic)}
     async for schedule in scan_schedules(records, keys.PERIODIC):
-        name, peers = schedule.name, schedule.state.get("peers", ())
-        if not any(name in each.tasks or name in each.queues for each in servers) and any(
-            each.named is not None  # Older releases do not report their options.
+        name, app = schedule.name, schedule.state.get("app")
+        if name not in known and any(
+            app
+            and each.app == app
             and is_selected(name, _named_queue(schedule), each.chosen, each.excluded)
-            and 2 * len(each.tasks.keys() & peers) > len(peers)
             for each in servers
         ):
             deleted.add(name)

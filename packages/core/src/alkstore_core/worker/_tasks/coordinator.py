@@ -42,7 +42,9 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 class Coordinator(Runner):
     """Enqueues periodic tasks, passes cancellations on to running jobs and deletes expired data."""
 
-    def __init__(self, worker: TaskWorker, scheduled: Sequence[Definition] | None) -> None:
+    def __init__(
+        self, worker: TaskWorker, scheduled: Sequence[Definition] | None, app: str | None
+    ) -> None:
         """Set up the background work for a worker.
 
         This process enqueues the periodic jobs of the tasks in `scheduled`. If one of those tasks
@@ -54,7 +56,7 @@ class Coordinator(Runner):
         self._label = labelled("task maintenance")
         self._records = Records(worker.store)
         self._worker = worker
-        self._scheduled = scheduled
+        self._scheduled, self._app = scheduled, app
         self._enqueuing = 0
 
     async def _work(self) -> None:
@@ -66,7 +68,9 @@ class Coordinator(Runner):
         tasks = self._worker.definitions()
         self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
         if self._scheduled is not None:
-            runner = ScheduleRunner(self._records, tasks, self._leasing, periodic=self._scheduled)
+            runner = ScheduleRunner(
+                self._records, tasks, self._leasing, periodic=self._scheduled, app=self._app
+            )
             self._start_helper(self._repeat(runner.run))
         while not self._leaving and (not self._stopping or self._enqueuing):
             await self._alarm.wait()

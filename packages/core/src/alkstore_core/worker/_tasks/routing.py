@@ -42,6 +42,7 @@ class Routing:
     """The names of the tasks and declared queues to serve, or `None` to serve all."""
     excluded: Collection[str] = ()
     in_order: bool = False
+    app: str | None = None
     _groups: dict[tuple[str, str], QueueGroup] = Factory(dict)
 
     def serves(self, task: Definition, stored_under: str | None) -> bool:
@@ -83,6 +84,8 @@ class Routing:
         limits = {task.name: (task.rate, task.global_concurrency) for task in tasks}
         return {
             "tasks": {task.name: task.queue for task in tasks},
+            "app": self.app,
+            "periodic": [name for name, task in self.tasks.items() if task.timetable],
             "named": sorted(self.named),
             "chosen": None if self.chosen is None else sorted(self.chosen),
             "excluded": sorted(self.excluded),

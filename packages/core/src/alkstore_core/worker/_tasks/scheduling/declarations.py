@@ -6,15 +6,12 @@ During a deploy, old and new workers may declare different schedules for one tas
 
 from __future__ import annotations
 
-import zlib
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.timetable import ON_TIME_S
 from alkstore_core.tasks._schedules.stored import no_overlap
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
-
     from alkstore_core._state.timetable import Timetable
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._schedules.stored import Schedule
@@ -23,15 +20,9 @@ DEPLOY_S: Final = 300
 """Seconds after a change for which workers with the previous schedule are expected."""
 RESYNC_S: Final = 60
 """Seconds between reads of a schedule during a deploy. Older releases rewrite it this often."""
-_PEERS: Final = 10
 
 
-def sample_peers(names: Iterable[str]) -> list[str]:
-    """Pick the task names by which `deleted_tasks` recognizes a later version of this worker."""
-    return sorted(names, key=lambda name: zlib.crc32(name.encode()))[:_PEERS]
-
-
-def declared(schedule: Schedule, task: Definition, now: int, peers: Iterable[str]) -> Schedule:
+def declared(schedule: Schedule, task: Definition, now: int, app: str | None) -> Schedule:
     """Return a task's stored schedule as this worker declares it."""
     if schedule.state:
         schedule = schedule.corrected()
@@ -57,7 +48,7 @@ def declared(schedule: Schedule, task: Definition, now: int, peers: Iterable[str
             "dead_letter_retention_s": job.dead_letter_retention_s,
         },
         "listed": True,
-        "peers": [name for name in peers if name != task.name],
+        "app": app,
     }
     return schedule._replace(state=state)
 

@@ -33,7 +33,7 @@ from alkstore_core.worker._tasks.scheduling.committing import (
     leased,
     set_aside,
 )
-from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read, sample_peers
+from alkstore_core.worker._tasks.scheduling.declarations import declared, next_read
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
@@ -72,6 +72,7 @@ class ScheduleRunner:
         tasks: The tasks that this process defines.
         writing: Returns a context manager to enter around each transaction.
         periodic: The tasks whose decorators to follow, including those without a schedule.
+        app: The identity of their App, as in `Server.app`.
 
     """
 
@@ -82,10 +83,11 @@ class ScheduleRunner:
         writing: Callable[[], contextlib.AbstractContextManager[object]] = contextlib.nullcontext,
         *,
         periodic: Iterable[Definition] = (),
+        app: str | None = None,
     ) -> None:
         self._records = records
         self._tasks = {task.name: task for task in tasks}
-        self._peers = sample_peers(self._tasks)
+        self._app = app
         self._remote: dict[str, RemoteTask] = {}
         self._writing = writing
         self._pacer = records.runtime.pacer()
@@ -145,7 +147,7 @@ class ScheduleRunner:
         current, firings, has_news = [], [], False
         for old in await read_schedules(self._records, wanted):
             task = self._periodic[old.key]
-            new = declared(old, task, now, self._peers)
+            new = declared(old, task, now, self._app)
             firing = self._firing(new, None, task, now) if task.timetable else Firing(new, None)
             if firing.schedule.state == old.state:
                 current.append(old)
