@@ -105,7 +105,7 @@ class KeptJob:
     """The error of the last attempt that failed."""
     enqueued_at: int
     started_at: float | None
-    """When the job last started, or `None` if it was cancelled while it waited."""
+    """When the job last started or resumed, or `None` if it was cancelled while it waited."""
     finished_at: float
     keep_until: int
 

@@ -372,6 +372,8 @@ async def test_signals(store, page, keep):
     for job in jobs:
         (attempt,) = (each for each in await fleet.timeline(job.ref) if each.kind == "attempt")
         assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
+        resumed = (await fleet.task_job(job.ref)).kept.started_at
+        assert resumed is None if job.state == "cancelled" else resumed > job.started_at
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):
