@@ -21,6 +21,7 @@ from alkstore_celery import _operator, _revokes, _worker
 from alkstore_core import InvalidArgument, NotSupported
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._state import frameworks, messages
+from alkstore_core._state.raised import index_records
 from alkstore_core._state.started import started_record
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
@@ -190,9 +191,8 @@ def test_actions_allow_for_older_workers(rig):
     assert not is_revoked(rig, listed)
 
 
-def test_a_redrive_finds_an_old_failure(shop, command, monkeypatch):
-    """It reads past one step of the search. No kept row has a message's body as its arguments."""
-    monkeypatch.setattr(messages, "_SPAN", 1)
+def test_a_redrive_finds_an_old_failure(shop, command):
+    """The `dead` commands cover kept failures. No row has a message's body as its arguments."""
     shop.send("echo", 1)
     (handle := shop.queue.claim_one(WORKER)).ack()
     jobs = [evolve(handle.job, id=n, headers={"alkstore-ref": f"{n:032}"}) for n in range(5, 10)]
@@ -200,7 +200,15 @@ def test_a_redrive_finds_an_old_failure(shop, command, monkeypatch):
     rows = [finished_job(job, "failed", "", None, 3600, now, now, call) for job in jobs]
     assert "body" not in rows[0].arguments
     as_worker(shop, "keep_finished", rows)
+    as_worker(shop, "put_records", index_records(rows, 3600))
+    listed = json.loads(command(shop, "dead list celery --after 5 --limit 2 --json").split("\n")[0])
+    assert ([6, 7], 7) == ([job["id"] for job in listed["jobs"]], listed["next_after"])
+    assert "echo" in command(shop, "dead show celery 6")
+    assert '"dead":5' in command(shop, "status --json").replace(" ", "")
     assert "→" in command(shop, "dead redrive celery 5")
+    assert 4 == command(shop, "dead redrive celery --all").count("→")
+    for words in ("dead list celery", "status", "doctor"):
+        assert "keep_finished" in command(shop, words)
 
 
 def test_counts_do_not_load_held_messages(rig):

@@ -12,15 +12,22 @@ from urllib.parse import unquote
 
 from attrs import Factory, evolve, frozen
 
-from alkstore_core._job_records.finished import as_job
 from alkstore_core._state.frameworks import call_in, envelope, framework_of
+from alkstore_core._state.raised import (
+    MOST_COUNTED,
+    forget_kept,
+    list_raised,
+    raised_job,
+    raised_jobs,
+    raised_queues,
+)
 from alkstore_core._state.started import read_started
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, record, ref_of
 from alkstore_core.integers import I64_MAX
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
-from alkstore_core.spi._search import Position, Scan
+from alkstore_core.spi._search import Scan
 from alkstore_core.support.names import is_own_worker_id
 from alkstore_core.values import JobState
 
@@ -46,14 +53,34 @@ async def read_parameters(store: Store) -> dict[str, list[str]]:
     return {unquote(e.key.removeprefix(_PARAMETERS)): json.loads(e.value) async for e in found}
 
 
+async def uncounted_failures(store: Store, dead: int = 0) -> str:
+    """Say which failures the dead jobs leave out, if any. `dead` is the largest count shown."""
+    if not (tasks := await read_parameters(store)):
+        return ""
+    if tasks.keys().isdisjoint(await OptionalRecords(store).reader().finished_tasks()):
+        return (
+            "Celery tasks that raise are dead jobs only if their workers have keep_finished; "
+            "otherwise only the charts of `alkstore web` count them"
+        )
+    return (
+        ""
+        if dead < MOST_COUNTED
+        else (
+            f"dead counts include only {MOST_COUNTED:,} failed Celery tasks per queue; "
+            "`alkstore search --state dead --count` counts all"
+        )
+    )
+
+
 @frozen
 class Activity:
-    """Corrects rows and counts with the tasks that the framework's workers have started."""
+    """Corrects rows and counts with the tasks that the framework's workers run or saw fail."""
 
     started: dict[int, Job] = Factory(dict)
     now: int | None = None
     """`None` if no such worker has ever used the store."""
     _records: Records | None = None
+    _raised: set[str] = Factory(set)
 
     @classmethod
     async def read(cls, store: Store, *, brief: bool = False, only: int | None = None) -> Activity:
@@ -61,12 +88,14 @@ class Activity:
         records = OptionalRecords(store)
         if not await records.reader().scan_previews(_PARAMETERS, "", 1, 1):
             return cls()
-        return cls(await read_started(records, brief=brief, only=only), await store.now(), records)
+        started = await read_started(records, brief=brief, only=only)
+        raised = set() if only else await raised_queues(store)
+        return cls(started, await store.now(), records, raised)
 
     @property
     def queues(self) -> set[str]:
-        """The queues of the running tasks, which may have no rows left."""
-        return {job.queue for job in self.started.values()}
+        """The queues of the running and failed tasks, which may have no rows left."""
+        return {job.queue for job in self.started.values()} | self._raised
 
     def actual(self, job: Job) -> Job:
         """Return a row as running if its task has started, and as pending if it is prefetched."""
@@ -80,6 +109,10 @@ class Activity:
 
     async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:
         """Like `JobSource.jobs`."""
+        if state == "dead" and self._records and source.name in self._raised:
+            dead = await source.dead_jobs(limit, after)
+            dead += await raised_jobs(self._records.store, source.name, limit, after)
+            return sorted(dead, key=lambda job: job.id)[:limit]
         if state == "dead" or self.now is None:
             return await source.jobs(state, limit, after)
         running, waiting = await self._held(source)
@@ -95,6 +128,9 @@ class Activity:
     async def stats(self, source: JobSource) -> QueueStats:
         """Like `JobSource.stats`."""
         stats = await source.stats()
+        if self._records and source.name in self._raised:
+            raised = await list_raised(self._records.store, source.name, MOST_COUNTED)
+            stats = evolve(stats, dead=stats.dead + len(raised))
         if not (stats.processing or source.name in self.queues):
             return stats
         running, waiting = await self._held(source)
@@ -131,6 +167,13 @@ async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None
     activity = await Activity.read(store, only=job_id)
     job = job or activity.started.get(job_id)
     return activity.actual(job) if job and job.queue == source.name else None
+
+
+async def dead_job(store: Store, source: JobSource, job_id: int) -> Job | None:
+    """Return the dead job or kept failure with this id."""
+    if (job := await source.get_job(job_id)) and job.state is JobState.DEAD:
+        return job
+    return await raised_job(store, source.name, job_id)
 
 
 async def find_message(records: Records, ref: str) -> Job | None:
@@ -202,16 +245,8 @@ async def promote_message(records: Records, job: Job) -> bool | None:
 
 async def redrive_job(records: Records, source: JobSource, job_id: int) -> int | None:
     """Like `JobSource.redrive`, but let a message's framework prepare it."""
-    if (job := await source.get_job(job_id)) and call_in(job.payload):
+    if (job := await dead_job(records.store, source, job_id)) and call_in(job.payload):
         return await redrive_message(records, job)
-    if job is None and await read_parameters(records.store):  # It may be a kept failure.
-        scan = Scan(("failed",), None, source.name, 0, I64_MAX, (), _SPAN, 1, job_id)
-        at, end = Position(I64_MAX, 0), Position(0, 0)
-        while at > end:
-            rows, at = await records.reader().search_finished(scan, at, end)
-            for row in rows:
-                if (row.job_id, row.queue, row.state) == (job_id, source.name, "failed"):
-                    return await redrive_message(records, as_job(row))
     return await source.redrive(job_id)
 
 
@@ -222,7 +257,8 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     payload = framework.rewrite(job, "redrive")
     async with records.transaction() as session:
         if ref := ref_of(job):
-            is_ours = bool(await session.forget_finished((ref,)))
+            rows = await session.get_finished((ref,), brief=True)
+            is_ours = bool(await forget_kept(session, [e for e in rows if e.job_id == job.id]))
         else:
             moved = await session.redrive(job.queue, job.id)
             is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)

@@ -16,6 +16,7 @@ from alkstore_core._state.messages import (
     actual_job,
     redrive_job,
 )
+from alkstore_core._state.raised import forget_kept, raised_pages
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.support.names import split_task_queue
@@ -126,7 +127,11 @@ class Selection:
 
     async def purge_dead(self, before: int | None) -> int:
         """Delete dead jobs, and return how many."""
-        return sum([await source.purge_dead(before) for source in self.sources])
+        count = sum([await source.purge_dead(before) for source in self.sources])
+        async for rows in raised_pages(self.store, self.name):
+            if old := [row for row in rows if before is None or row.finished_at < before]:
+                count += await forget_kept(await Records(self.store).writer(), old)
+        return count
 
     async def sweep_expired(self) -> int:
         """Mark expired jobs as dead, and return how many."""

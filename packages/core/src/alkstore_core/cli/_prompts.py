@@ -10,7 +10,7 @@ import click
 
 from alkstore_core._state.messages import (
     Activity,
-    read_parameters,
+    uncounted_failures,
 )
 from alkstore_core._state.selection import select
 from alkstore_core._state.task_names import TaskNames
@@ -64,10 +64,11 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
     return True
 
 
-async def mention_failures(store: Store, queue: str) -> None:
-    """Point to the failed Celery tasks, which are kept apart from a queue's dead jobs."""
-    if await read_parameters(store) and queue not in (await TaskNames.read(store)).defaults:
-        say("for Celery tasks that raised an exception, use `alkstore search --state dead`")
+async def mention_failures(store: Store, queue: str = "", dead: int = 0) -> None:
+    """Say which failed Celery tasks the dead jobs leave out, unless `queue` is a native task."""
+    note = await uncounted_failures(store, dead)
+    if note and queue not in (await TaskNames.read(store)).defaults:
+        say(note)
 
 
 async def shared_queue(store: Store, task: str) -> str | None:

@@ -152,7 +152,7 @@ def _check_queue(
             text = f"has {ready} and no live worker"
             yield finding("unserved", text, cause.advice, is_minor=is_late)
         elif cause.kind == "unreported" and has_reports and not stats.processing:
-            advice = "start one, unless Celery, a 0.1 worker or your own claim loop serves it"
+            advice = "start one, unless a worker of an older release or your own loop serves it"
             text = f"has {ready} and no live worker that reports itself"
             yield finding("unserved", text, advice, is_minor=True)
     if is_late and causes:

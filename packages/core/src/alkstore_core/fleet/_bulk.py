@@ -15,6 +15,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._state.messages import actual_job, redrive_message, rerun_message
+from alkstore_core._state.raised import forget_kept
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import PAGE, ref_of
@@ -283,15 +284,14 @@ async def _erase(records: Records, targets: Sequence[_Target]) -> int:
                 await session.discard_records(batch)
             after = page[-1].record.key
     async with records.transaction() as session:
-        refs = await _still_kept(session, targets)
-        return await session.forget_finished(refs) if refs else 0
+        return await forget_kept(session, await _still_kept(session, targets))
 
 
-async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[str]:
-    """Return the refs of the jobs that no redrive has started again, which changes their ids."""
+async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[FinishedJob]:
+    """Return the jobs that no redrive has started again, which changes their ids."""
     ids = {each.ref: each.id for each in targets}
     kept = await session.get_finished([*ids], brief=True)
-    return [job.ref for job in kept if job.job_id == ids[job.ref]]
+    return [job for job in kept if job.job_id == ids[job.ref]]
 
 
 def _prefixes(job: _Target) -> tuple[str, str]:

@@ -86,7 +86,7 @@ def _saved_attempts(history: History) -> list[_Attempt]:
 def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iterator[_Attempt]:
     """Yield the attempt that the job's own row describes, and then the one that would follow."""
     job, kept = run.located and run.located.job, run.kept
-    if kept and kept.state == "failed":
+    if saved and kept and kept.state == "failed":
         return  # Its history has that attempt.
     if not job:
         number, state = (

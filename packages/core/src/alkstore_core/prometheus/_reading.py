@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client.core import GaugeMetricFamily
 
 from alkstore_core._state import keys
+from alkstore_core._state.raised import RECENT, RECENT_S, list_raised
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._blocked import blocked_ages
 from alkstore_core.overview import overview
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.overview import Overview
 
-RECENT_S: Final = 900
 MOST_DEATHS: Final = 100
 
 NEXT_SCHEDULES: Final = 100
@@ -81,5 +81,6 @@ async def _recent_deaths(records: Records, seen: Overview, limit: int) -> Metric
         name = records.store.outbox(queue.name).backing.name if queue.kind == "outbox" else None
         since = seen.at - RECENT_S
         jobs = await records.reader().list_deaths(name or queue.name, since, MOST_DEATHS, 0)
-        deaths.add_metric((queue.name, queue.kind), len(jobs))
+        raised = await list_raised(records.store, name or queue.name, MOST_DEATHS, index=RECENT)
+        deaths.add_metric((queue.name, queue.kind), min(len(jobs) + len(raised), MOST_DEATHS))
     return deaths

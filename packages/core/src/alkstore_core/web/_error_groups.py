@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
+from alkstore_core._state.raised import raised_pages
 from alkstore_core._store.records import Records
 
 if TYPE_CHECKING:
@@ -27,6 +28,8 @@ MAX_VARIANTS: Final = 5
 Even then, a short number with no more values than this, such as an error code, keeps them apart.
 """
 
+_PREFIX: Final = 160
+"""The length of the errors that `dead_errors` returns."""
 _BATCH: Final = 5_000
 _ZEROS: Final = bytes.maketrans(b"123456789", b"0" * 9)
 _HEX_TAIL: Final = re.compile(rb"[0-9][0-9a-fA-F-]{7,}")
@@ -95,9 +98,20 @@ def _shortened(line: str) -> bytes:
 
 
 async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[tuple[int, str]]]:
-    while rows := await Records(store).reader().dead_errors(queue, _BATCH, after):
-        yield [(job_id, error.lstrip().partition("\n")[0]) for job_id, error in rows]
-        after = rows[-1][0]
+    """Yield the ids and first error lines of dead jobs and kept failures, merged in id order."""
+    pages, dead = raised_pages(store, queue, after), list[tuple[int, str]]()
+    kept = dead[:]
+    while True:
+        dead = dead or await Records(store).reader().dead_errors(queue, _BATCH, after)
+        if not kept and (page := await anext(pages, None)):
+            kept = [(row.job_id, (row.error or "")[:_PREFIX]) for row in page]
+        if not (dead or kept):
+            return
+        after = min(rows[-1][0] for rows in (dead, kept) if rows)
+        yield [
+            (n, text.lstrip().partition("\n")[0]) for n, text in sorted(dead + kept) if n <= after
+        ]
+        dead, kept = ([row for row in rows if row[0] > after] for rows in (dead, kept))
 
 
 async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:

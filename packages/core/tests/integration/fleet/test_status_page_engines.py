@@ -7,18 +7,20 @@ import html
 import random
 import re
 import uuid
+from types import SimpleNamespace
 
 import httpx
 import pytest
 from old_schemas import old_postgres
 
 from alkstore_core import EnqueueOpts, JobSource, StopToken, open_store
-from alkstore_core._store.records import Records
+from alkstore_core._state import frameworks, messages, raised
+from alkstore_core._store.records import Records, record
 from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Session
 from alkstore_core.web import status_app
 from alkstore_core.web._views import schedules
-from alkstore_core.worker import App, current_job
+from alkstore_core.worker import App, ExternalWorker, current_job
 from alkstore_core.worker._tasks.scheduling.firing import ScheduleRunner
 from alkstore_mem.testing import drain
 from alkstore_postgres import PostgresOpts, PostgresStore
@@ -374,6 +376,57 @@ async def test_signals(store, page, keep):
         assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
         resumed = (await fleet.task_job(job.ref)).kept.started_at
         assert resumed is None if job.state == "cancelled" else resumed > job.started_at
+
+
+async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
+    """Counts, alerts, groups and actions agree on the tasks that raised in another framework."""
+    call = frameworks.TaskCall("pay", "id", {"card": "<b>***"})
+    framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
+    monkeypatch.setattr(frameworks, "_load", lambda _: framework)
+    monkeypatch.setattr(raised, "PAGE", 2)
+    queue, fleet = store.queue("a/q"), Fleet(store)
+    worker = ExternalWorker(
+        store,
+        "w",
+        status=tuple,
+        describe=lambda job: (job, "pay", call.arguments),
+        keep_finished="1h",
+    )
+
+    async def end(ref, code):
+        await queue.enqueue({"body": "secret", "properties": {"delivery_info": {}}})
+        handle, error = await queue.claim_one("w"), f"<b>HTTP {code}"
+        await (handle.ack() if ref else handle.fail(error))
+        state = "succeeded" if code == 200 else "failed"
+        worker.ended(handle.job, state, ref=ref and f"{ref:032}", error=error)
+        await worker._write()
+
+    await Records(store).reader().put_records([record("extension/parameters/pay", [])])
+    assert "only if their workers have keep_finished" in await page.get("/")
+    for ref, code in ((1, 503), (1, 200), (2, 503), (2, 402), (3, 503)):
+        await end(ref, code)
+    assert "has 2 dead jobs" in await page.get("/")
+    assert "keep_finished" not in page.html
+    assert "HTTP 402 a/q 1" in await page.get("/errors")
+    for ref, code in ((None, 503), (4, 503), (5, 404)):
+        await end(ref, code)
+    assert re.search(r"recent_deaths{\S+ 5.0", await page.get("/metrics"))
+    with monkeypatch.context() as patch:
+        patch.setattr(messages, "MOST_COUNTED", 1)
+        assert "include only 1 failed" in await page.get("/")
+    assert "HTTP 503 a/q 3" in await page.get("/errors")
+    redrive = page.urls("redrive-group")[0]
+    listed = await page.get(page.urls("queue.*state=dead.*group")[0])
+    assert (listed.count("HTTP 503"), "secret" in listed) == (3, False)
+    assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
+    assert "3 jobs were redriven" in await page.post(redrive)
+    assert "No job was redriven" in await page.post(redrive)
+    await fleet.delete_finished(text="HTTP 404")
+    assert (await fleet.stats("a/q")).dead == await fleet.count_matching(state="dead") == 1
+    for age, said in (("hour", "nothing was deleted"), ("all", "1 dead job was deleted")):
+        assert said in await page.post("/purge?queue=a/q", age=age, sure="yes")
+    assert ((await fleet.stats("a/q")).dead, (await queue.stats()).ready) == (0, 3)
+    assert "Celery's own retries" in await page.get("/retries")
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):

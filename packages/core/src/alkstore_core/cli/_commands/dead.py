@@ -10,6 +10,7 @@ from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.messages import (
     redrive_job,
 )
+from alkstore_core._state.raised import list_raised
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
@@ -28,6 +29,7 @@ from alkstore_core.cli._params import (
 from alkstore_core.cli._prompts import ask, mention_absence, mention_failures
 from alkstore_core.cli._render.numbers import iso_time, some
 from alkstore_core.cli._render.output import emit
+from alkstore_core.integers import I64_MAX
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Sequence
@@ -162,8 +164,11 @@ async def _redriven_in(
             await _mention_dead_ends(store, [job])
         yield number, await jobs.redrive(number)
     for source in () if numbers else (await _certain(jobs)).sources:
+        raised = await list_raised(store, source.name, I64_MAX)
         async for ids in redriven(store, source):
             yield ids
+        async for number, _ in Records(store).paced(raised):
+            yield number, await redrive_job(Records(store), source, number)
 
 
 async def _mention_dead_ends(store: Store, jobs: Sequence[Job]) -> None:
@@ -215,6 +220,7 @@ async def _purge(
         dead_now = (await source.stats()).dead
         purged = 0
         if dead_now:
+            await mention_failures(store, name, dead_now)
             ask(_question(name, dead_now, before), yes=yes)
             purged = await source.purge_dead(before)
         else:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final, Literal
 from attrs import frozen
 
 from alkstore_core import DatabaseError, NotSupported
+from alkstore_core._state.messages import uncounted_failures
 from alkstore_core.cli._render.numbers import age
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import _attention as attention
@@ -88,6 +89,8 @@ async def _check_work(store: Store, bounds: Bounds) -> list[Result]:
         results += [_result(each) for each in found]
         if all(each.severity == "info" for each in found):
             results.append(Result(code, "ok", all_is_well))
+    if note := await uncounted_failures(store, max([0, *(q.stats.dead for q in seen.queues)])):
+        results.append(Result("celery.uncounted", "info", note))
     return results + [_result(each) for each in await attention.check_scheduled_tasks(store)]
 
 

@@ -192,7 +192,8 @@ async def show_one(
             details: JobDetails | None = await task_job(store, source, number)
         else:
             details = await fleet.job(source.sources[0] if outbox else name, number)
-        if details is None or (dead and not (details.job and details.job.state is JobState.DEAD)):
+        row = details and (details.job or details.kept)
+        if details is None or (dead and not (row and row.state in {JobState.DEAD, "failed"})):
             await mention_absence(store, "outbox" if outbox else "queue", name)
             what = "dead job" if dead else "job"
             raise Refused(f"{name!r} has no {what} {number}")

@@ -11,6 +11,7 @@ from rich.text import Text
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import Number, json_option, url_option
+from alkstore_core.cli._prompts import mention_failures
 from alkstore_core.cli._render.dashboard import board
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._render.json_fields import status_fields
@@ -63,4 +64,6 @@ async def _snapshots(url: str | None, watch_for: float | None) -> Sequence[Snaps
         if watch_for is not None:
             await asyncio.sleep(watch_for)
             snapshots.append(await take_snapshot(store, idle_tasks=True))
+        dead = max((queue.stats.dead for queue in snapshots[-1].seen.queues), default=0)
+        await mention_failures(store, dead=dead)
     return snapshots

@@ -9,6 +9,7 @@ import click
 from rich.text import Text
 
 from alkstore_core._display.formatting import percent, run_time
+from alkstore_core._state.messages import read_parameters
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
 from alkstore_core.cli._params import json_option, url_option
@@ -67,6 +68,8 @@ def tasks(
 
 async def _read(url: str | None, period: int) -> tuple[list[TaskSummary], int]:
     async with opened(url) as store:
+        if await read_parameters(store):
+            say("Celery tasks are not listed: use `alkstore status` or `alkstore search --task`")
         return await Fleet(store).tasks(period=period), await store.now()
 
 

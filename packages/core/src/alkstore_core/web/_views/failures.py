@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING, Final
 
 from attrs import frozen
 
-from alkstore_core._state.messages import read_parameters
+from alkstore_core._state.messages import read_parameters, uncounted_failures
+from alkstore_core._state.raised import raised_queues
 from alkstore_core._store.records import Records
 from alkstore_core.fleet._reasons import WaitReason, explain
 from alkstore_core.web import _params as reading
@@ -65,7 +66,7 @@ class FailurePages:
             now=await self._store.now(),
             found=found,
             limit=PAGE if len(found) == 1 else _PREVIEW,
-            has_celery=bool(await read_parameters(self._store)),
+            uncounted=await uncounted_failures(self._store),
             max_jobs=MAX_JOBS,
             done=self._pages.outcome(request),
         )
@@ -83,7 +84,8 @@ class FailurePages:
             if jobs or following:
                 reasons = await explain(self._store, jobs[:limit])
                 found.append(Matches(source, jobs[:limit], reasons, following))
-        return self._pages.page("retries.html", visit, now=await self._store.now(), found=found)
+        now, celery = await self._store.now(), bool(await read_parameters(self._store))
+        return self._pages.page("retries.html", visit, now=now, found=found, celery=celery)
 
 
 async def asked_sources(store: Store, query: QueryParams) -> list[Source]:
@@ -92,5 +94,6 @@ async def asked_sources(store: Store, query: QueryParams) -> list[Source]:
         selection = await reading.asked_source(store, query).select(store)
         return [reading.stored_source(store, each.name) for each in selection.sources]
     names = await store.queues()
+    names += sorted((await raised_queues(store)).difference(names))
     names += [store.outbox(name).backing.name for name in await store.outboxes()]
     return [reading.stored_source(store, name) for name in names]

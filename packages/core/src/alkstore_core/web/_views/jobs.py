@@ -8,7 +8,7 @@ from starlette.exceptions import HTTPException
 
 from alkstore_core._display.states import state_label
 from alkstore_core._state.frameworks import call_in
-from alkstore_core._state.messages import Activity, read_parameters
+from alkstore_core._state.messages import Activity, dead_job, uncounted_failures
 from alkstore_core._state.selection import Selection, total
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
@@ -67,7 +67,7 @@ class JobPages:
         group = query.get("group") if state == "dead" else None
         if group:
             ids = await members(self._store, source.jobs.name, group, after=after, limit=PAGE + 1)
-            jobs = [job for job_id in ids[:PAGE] if (job := await source.jobs.get_job(job_id))]
+            jobs = [job for n in ids[:PAGE] if (job := await dead_job(self._store, source.jobs, n))]
         else:
             jobs = await selection.jobs(state, PAGE + 1, after)
             ids = [job.id for job in jobs]
@@ -87,7 +87,7 @@ class JobPages:
             after=after,
             stats=stats,
             group=group,
-            has_celery=state == "dead" and bool(await read_parameters(self._store)),
+            uncounted=state == "dead" and await uncounted_failures(self._store, stats.dead),
             selection=selection,
             counts=counts,
             pauses=paused or {},
@@ -188,12 +188,12 @@ class JobPages:
         raise HTTPException(
             404,
             f"The {source.kind} {source.name!r} has no job {job_id}. {_GONE}, and redriven jobs "
-            "get a new id.",
+            "get a new id. A Celery task without acks_late is lost if its worker is killed.",
         )
 
 
 async def _counts(selection: Selection) -> dict[str, QueueStats]:
-    activity = await Activity.read(selection.store)
+    activity = await Activity.read(selection.store, brief=True)
     return {source.name: await activity.stats(source) for source in selection.sources}
 
 

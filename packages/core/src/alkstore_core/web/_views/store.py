@@ -7,8 +7,9 @@ from typing import TYPE_CHECKING, Final
 from starlette.exceptions import HTTPException
 
 from alkstore_core._state.frameworks import call_in, shown_payload
-from alkstore_core._state.messages import Activity
+from alkstore_core._state.messages import Activity, uncounted_failures
 from alkstore_core._state.selection import total
+from alkstore_core._state.serving import SILENT_S
 from alkstore_core._store.records import OptionalRecords, Records
 from alkstore_core.errors import NotSupported
 from alkstore_core.fleet import Fleet
@@ -72,6 +73,9 @@ class StorePages:
             now=seen.at,
             seen=seen,
             attention=attention,
+            uncounted=await uncounted_failures(
+                self._store, max([0, *(q.stats.dead for q in busy)])
+            ),
             busy=busy,
             kept=[] if busy else sorted(await Records(self._store).reader().finished_tasks()),
             idle=idle,
@@ -94,7 +98,13 @@ class StorePages:
         now, started = await self._store.now(), (await Activity.read(self._store)).started
         tasks = {job.id: call.task for job in started.values() if (call := call_in(job.payload))}
         return self._pages.page(
-            "workers.html", visit, now=now, workers=workers, tasks=tasks, unsupported=unsupported
+            "workers.html",
+            visit,
+            now=now,
+            workers=workers,
+            tasks=tasks,
+            silent_s=SILENT_S,
+            unsupported=unsupported,
         )
 
     async def stream(self, request: Request, visit: Visit) -> Response:

@@ -18,6 +18,7 @@ from alkstore_core._job_records.finished import finished_job
 from alkstore_core._job_records.history import ERROR
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
+from alkstore_core._state.raised import index_records
 from alkstore_core._state.started import ended_record, started_record
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
@@ -155,6 +156,8 @@ class ExternalWorker:
         while self._unsaved:
             sized = ((each, len(each.job.payload)) for each in islice(self._unsaved, BATCH))
             rows = list(map(self._row, next(in_batches(sized, RECORD_BATCH_BYTES))))
+            if index := index_records(rows, self.retention):
+                await (await self._records.writer()).put_records(index)
             await (await self._records.writer()).keep_finished(rows)
             for _ in rows:
                 self._unsaved.popleft()
