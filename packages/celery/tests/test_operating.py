@@ -113,6 +113,8 @@ def test_json_output_has_the_stored_message(shop, command):
     (job,) = json.loads(command(shop, "jobs celery --json"))["jobs"]
     assert json.loads(shop.queue.jobs()[0].payload) == job["payload"]
     assert {"task": "pay", "arguments": {"args": [1]}, "id": sent.id} == job["call"]
+    assert '"call"' in command(shop, f"jobs pay --id {sent.id} --json")
+    assert "pass its queue 'celery'" in command(shop, f"cancel pay {sent.id}")
     assert sent.id in command(shop, f"run-now celery {job['id']}")
 
 

@@ -38,6 +38,8 @@ async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
     if isinstance(given, int):
         return given
     details = await task_job(store, jobs, given)
+    if details.task and details.queue not in jobs.queues:
+        raise Refused(f"to change job {given}, pass its queue {details.queue!r}, not its task")
     if details.kept and details.kept.state == "failed":
         return details.kept.id
     if details.job is None:
@@ -50,6 +52,6 @@ async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:
     details = await Fleet(store).task_job(ref)
     if details is None:
         raise Refused(f"{jobs.name!r} has no job {ref}; it may have finished")
-    if not is_selected(details, jobs):
+    if not (is_selected(details, jobs) or f".{details.task}".endswith(f".{jobs.name}")):
         raise Refused(f"job {ref} belongs to {details.queue!r}, not {jobs.name!r}")
     return details

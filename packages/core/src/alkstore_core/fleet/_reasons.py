@@ -176,6 +176,8 @@ class _Facts:
             return WaitReason(kind="cancelling", text=text, since=job.created_at)
         if standing == "lapsed":
             text += f"; the claim of worker {job.worker_id!r} has expired"
+            if keys.CANCELS + ref_of(job) in self.records:
+                text += "; the job was cancelled, and will not start again"
         reason = WaitReason(
             kind=first.kind, text=text, since=since or 0, until=first.until, blocker=first.blocker
         )

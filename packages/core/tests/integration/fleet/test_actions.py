@@ -84,6 +84,7 @@ async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):
     plan = await Plan.read(fleet, "cancel", JobFilter(state="running"))
     await clock.advance(3600)
     assert await plan.apply() == BulkResult(0, 2)
+    assert "was cancelled" in (await fleet.task_job(ref.id)).waiting_for.text
     assert (await fleet.cancel_matching(state="pending")).running == 2
 
 

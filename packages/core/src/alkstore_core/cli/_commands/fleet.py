@@ -12,6 +12,7 @@ from rich.text import Text
 from alkstore_core._display.states import state_label
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.selection import select
+from alkstore_core._state.serving import SILENT_S
 from alkstore_core._state.started import read_started
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -184,7 +185,7 @@ async def _cancel(
     if worker and before and (call := call_in(before.payload)):
         text = (
             f"was revoked, but may still run on worker {worker!r}; if it has started, stop it "
-            f"with `celery control terminate SIGTERM {shown(shlex.quote(call.id))}`"
+            f"with `celery -A APP control terminate SIGTERM {shown(shlex.quote(call.id))}`"
         )
     elif worker:
         text = (
@@ -266,7 +267,8 @@ def _show_workers(found: Sequence[WorkerInfo], tasks: dict[int, str], now: int) 
         (
             f"{worker.host}:{worker.pid}",
             age(now - worker.started_at),
-            until(worker.seen_at, now) if worker.seen_at < now else "now",
+            (until(worker.seen_at, now) if worker.seen_at < now else "now")
+            + (" (may have died)" if now - worker.seen_at > SILENT_S else ""),
             _loads(worker.queues),
         )
         for worker in found
