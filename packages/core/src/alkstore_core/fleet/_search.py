@@ -29,7 +29,7 @@ from alkstore_core.fleet._filter import STATES, JobFilter, ShortName
 from alkstore_core.fleet._matching import Matcher, words_of
 from alkstore_core.fleet._short_names import candidates, full_names, is_in_use, only
 from alkstore_core.fleet._summaries import JobSummary, names_its_task, summarize, summarize_finished
-from alkstore_core.spi._search import Position, Scan
+from alkstore_core.spi._search import Needles, Position, Scan
 from alkstore_core.support.names import backing_queue, outbox_behind
 from alkstore_core.support.quoting import quoted
 from alkstore_core.values import Job
@@ -172,8 +172,8 @@ class Search:
 
     async def _grouped(
         self, queues: list[str], django: set[str]
-    ) -> list[tuple[list[str], Sequence[str], Sequence[str]]]:
-        """Choose the queues to read, in groups with their `Scan.needles` and `Scan.unless`.
+    ) -> list[tuple[list[str], Sequence[str]]]:
+        """Choose the queues to read, in groups with the needles of their live and dead jobs.
 
         Only its payload names the task of a Celery or `django.tasks` job. A queue can mix all
         kinds of jobs, so its sample suggests the best needles, but does not rule out other kinds.
@@ -181,7 +181,7 @@ class Search:
         task, needles = self._wanted.task, self._scan.needles
         own = {q for q in queues if task in {None, q, self._home(q)[0]}}
         if not (task or needles):
-            return [(queues, (), ())]
+            return [(queues, ())]
         samples = await self._records.reader().sample_payloads(queues)
         shared = {q for q, payload in samples.items() if names_its_task(payload)}
         encoded = {q for q in shared if envelope(samples[q])}
@@ -190,9 +190,9 @@ class Search:
             others = {q for q in queues if q in django or q not in samples or q not in self._homes}
         name = [] if own & shared else words_of(task)
         return [
-            (sorted(own - shared), needles, (_CELERY, _DJANGO) if needles else ()),
-            (sorted(shared - encoded), name + _values(needles), (_CELERY,) if needles else ()),
-            (sorted(encoded | (others - own - shared)), name, ()),
+            (sorted(own - shared), Needles(needles, _CELERY, _DJANGO)),
+            (sorted(shared - encoded), Needles(name + _values(needles), _CELERY)),
+            (sorted(encoded | (others - own - shared)), name),
         ]
 
     def _home(self, queue: str) -> tuple[str | None, str | None]:
@@ -235,9 +235,7 @@ class Search:
         if not (at.id and {"pending", "running", "failed"} & {*scan.states}):
             return [], Cursor(0, _END)
         read = self._records.reader().search_jobs
-        steps = [
-            await read(scan._replace(needles=n, unless=u), q, at.id) for q, n, u in self._groups
-        ]
+        steps = [await read(scan._replace(needles=n), q, at.id) for q, n in self._groups]
         floor = max((end for _, end in steps if end), key=lambda end: end.id, default=None)
         activity = await Activity.read(self._records.store) if self._parameters else Activity()
         by_id = {id_: job for id_, job in activity.started.items() if id_ < at.id}

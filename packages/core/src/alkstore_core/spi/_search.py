@@ -53,8 +53,17 @@ class Scan(NamedTuple):
     """About how many jobs to return. Return fewer if they would exceed about 4 MiB."""
     job_id: int | None = None
     """The id that a finished job must have."""
-    unless: Sequence[str] = ()
-    """Up to two texts. A live or dead job whose payload has either need not have the `needles`."""
+
+
+class Needles(list[str]):
+    """`Scan.needles` that a live or dead job need not have if its payload has a text of `unless`.
+
+    `Scan` cannot gain a field for this, because engines may unpack it.
+    """
+
+    def __init__(self, needles: Sequence[str], *unless: str) -> None:
+        super().__init__(needles)
+        self.unless: Sequence[str] = unless
 
 
 class SearchSession:

@@ -88,11 +88,11 @@ def _has_needles(first: ColumnElement[Any], *others: ColumnElement[Any]) -> Colu
     return and_(*(_text(name).is_(None) | on.like(_text(name)) for name, on in tests.items()))
 
 
-def _patterns(needles: Sequence[str], unless: Sequence[str]) -> dict[str, str | None]:
+def _patterns(needles: Sequence[str]) -> dict[str, str | None]:
     # "_" needs no escape, because a pattern may match too much.
     word = max(",".join(each.rpartition(":")[2] for each in needles).split(","), key=len)
     texts = [*zip(("word", *_NEEDLES), (word, *needles, "", "", ""), strict=False)]
-    texts += zip(_UNLESS, (*unless, "", ""), strict=False)
+    texts += zip(_UNLESS, (*getattr(needles, "unless", ()), "", ""), strict=False)
     return {name: f"%{text}%" if text else None for name, text in texts}
 
 
@@ -102,7 +102,7 @@ def _wants(state: str) -> ColumnElement[bool]:
 
 def _parameters(scan: Scan) -> dict[str, Any]:
     states = {state: int(state in scan.states) for state in ("pending", "running", *_ENDED)}
-    return scan._asdict() | _patterns(scan.needles, scan.unless) | states
+    return scan._asdict() | _patterns(scan.needles) | states
 
 
 _each = Elements("queues")
