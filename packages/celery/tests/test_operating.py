@@ -17,7 +17,8 @@ from celery_rig import PATIENCE, until
 from kombu.asynchronous.semaphore import LaxBoundedSemaphore
 from kombu.utils import json as kombu_json
 
-from alkstore_celery import _operator, _revokes, _worker
+from alkstore_celery import _calls, _operator, _revokes, _worker
+from alkstore_celery._attempts import describe
 from alkstore_core import InvalidArgument, NotSupported
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._state import frameworks, messages
@@ -27,6 +28,7 @@ from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.spi import SearchSession
 from alkstore_core.sync import SyncFleet
+from alkstore_core.worker._loop.reporting import external
 
 Size = enum.IntEnum("Size", ["SMALL"])
 WORKER = "celery@host:1:12345678"
@@ -237,6 +239,53 @@ def test_counts_do_not_load_held_messages(rig):
             assert [e.job.payload for e in held[first : first + 2]] == [j.payload for j in jobs]
 
     rig.store.call(check)
+
+
+def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
+    """Only if it was acknowledged, and has neither a live worker nor an outcome."""
+    monkeypatch.setattr(external, "RENEW_S", 0)
+    as_worker(rig, "put_records", [])
+    chord([rig.sig("echo", n) for n in range(4)], rig.sig("echo")).delay()
+    lost, unacked, done, alive = handles = rig.queue.claim_batch(WORKER, 4)
+    refs = {each: _calls.ref_of_task(frameworks.call_in(each.job.payload).id) for each in handles}
+    rig.queue.ack_batch([lost, done, alive], WORKER)
+
+    async def run():
+        options = {"status": lambda: ((), 1, False), "describe": describe, "keep_finished": "1h"}
+        killed, live = (external.ExternalWorker(rig.store.wrapped, n, **options) for n in "ab")
+        for each in handles:
+            (live if each is alive else killed).started(each.job, ref=refs[each])
+        live.ended(done.job, "succeeded", ref=refs[done])
+        await killed._write()
+        for _ in range(6):
+            await live._keep_lost()
+            await live._write()
+
+    rig.store.call(run)
+    found = {job.id: (job.state, job.error) for job in SyncFleet(rig.store).search()}
+    assert {
+        lost.job.id: ("failed", external.LOST),
+        unacked.job.id: ("pending", None),
+        done.job.id: ("succeeded", None),
+        alive.job.id: ("running", None),
+    } == found
+    assert "chord stays failed" in command(rig, "search --task echo --redrive --yes")
+    assert 1 == rig.queue.stats().ready
+
+
+def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):
+    """A worker drops what does not fit, and keeps tasks again once it has caught up."""
+    monkeypatch.setattr(external, "MAX_UNSAVED_BYTES", 0)
+    shop.send("echo", 1)
+    (handle := shop.queue.claim_one(WORKER)).ack()
+    options = {"status": None, "describe": describe, "keep_finished": "1h"}
+    worker = external.ExternalWorker(shop.store.wrapped, "w", **options)
+    for ids in ((1, 2, 3), (4,)):
+        for n in ids:
+            worker.ended(evolve(handle.job, id=n), "succeeded", ref=f"{n:032}")
+        shop.store.call(worker._write)
+    assert [4, 1] == [job.id for job in SyncFleet(shop.store).search()]
+    assert "2 finished jobs were not kept" in caplog.text
 
 
 def test_retries_stay_redacted(shop):

@@ -85,10 +85,11 @@ class Attempt:
         if not self._has_started:
             self._end("cancelled", task_id, reason)
 
-    def _accepted(self, _request: Any, callback: Any, *args: Any) -> None:
+    def _accepted(self, request: Any, callback: Any, *args: Any) -> None:
         if not self._has_ended:
             self._has_started = True
-            self._reports.started(self._job)
+            ref = None if request.task.acks_late else self._ref(request.id)
+            self._reports.started(self._job, ref=ref)
         callback(*args)
 
     def _returned(self, request: Any, callback: Any, outcome: Any) -> None:
@@ -147,9 +148,12 @@ class Attempt:
         else:
             self._end("failed", request.id if request.acknowledged else None, error, trace)
 
+    def _ref(self, task_id: str | None) -> str | None:
+        return ref_of_task(str(task_id)) if task_id and self._reports.retention else None
+
     def _end(self, state: Any, task_id: str | None, error: Any = None, trace: str = "") -> None:
         """Report the first outcome. Without `task_id`, the task is still a pending or dead job."""
         if not self._has_ended:
             self._has_ended = True
-            ref = ref_of_task(str(task_id)) if task_id and self._reports.retention else None
+            ref = self._ref(task_id)
             self._reports.ended(self._job, state, ref=ref, error=error, traceback=trace or "")

@@ -56,8 +56,9 @@ def call_of(message: Message) -> TaskCall | None:
     if message.get("content-type") == "application/json":
         with contextlib.suppress(ValueError, RecursionError):
             match json.loads(data := body_of(message), parse_constant=str):
-                case [args, kwargs, _]:
-                    fields.update(args=args, kwargs=kwargs)
+                case [args, kwargs, canvas]:
+                    chord = isinstance(canvas, dict) and canvas.get("chord")
+                    fields.update(args=args, kwargs=kwargs, chord=chord)
                 case dict(body):  # Message protocol 1.
                     fields |= body
     if not isinstance(task := fields.get("task"), str) or not (id_ := task_id_of(message)):
@@ -72,7 +73,8 @@ def call_of(message: Message) -> TaskCall | None:
     retries = retries if isinstance(retries, int) and 0 < retries < 2**30 else 0
     # This text is stored in a column, which rejects NUL and lone surrogates.
     error = re.sub("[\0\ud800-\udfff]", "?", str(properties.get(ERROR, ""))) or None
-    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error)
+    chord = bool(fields.get("chord", fields.get("group")))  # Only a readable body tells which.
+    return TaskCall(task, id_, arguments, CANCELLED in properties, may_hide, retries, error, chord)
 
 
 def note_retry_error(message: Message) -> None:

@@ -24,6 +24,8 @@ GROUP: Final = "alkstore.frameworks"
 TASK_ID_HEADER: Final = "task-id"
 """The header of a kept job that has its `TaskCall.id`."""
 
+CHORD_NOTE: Final = "a failed chord stays failed: after a redrive of its task, its body never runs"
+
 _INSTALL: Final = "install alkstore-celery where this tool runs"
 
 
@@ -43,6 +45,7 @@ class TaskCall(NamedTuple):
     """How many earlier messages have run this call."""
     error: str | None = None
     """The error that caused the last retry."""
+    is_in_chord: bool = False
 
     def with_retries(self, job: Job) -> Job:
         """Return this call's job for display, with the attempts and error of its earlier ones."""

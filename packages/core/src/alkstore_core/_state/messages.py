@@ -104,7 +104,8 @@ class Activity:
         if started := self.started.get(job.id):
             return evolve(job, claimed_at=started.claimed_at)
         if is_own_worker_id(job.worker_id or "") and envelope(job.payload):
-            return evolve(job, state=JobState.PENDING, headers={PREFETCHED_HEADER: "true"})
+            headers = {PREFETCHED_HEADER: "true"}
+            return evolve(job, state=JobState.PENDING, attempts=job.attempts - 1, headers=headers)
         return job
 
     async def jobs(self, source: JobSource, state: str | None, limit: int, after: int) -> list[Job]:

@@ -23,19 +23,24 @@ from alkstore_core.values import Job, JobState
 
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
-    from alkstore_core.spi import RecordWrite
+    from alkstore_core.spi import RecordWrite, StoredRecord
+
+ACKED_HEADER: Final = "alkstore-acknowledged"
+"""Marks a running job that has no row. Its value is the ref to keep it under if it is lost."""
 
 _PREFIX: Final = "chore/started/"
 """Every release leaves `chore/` out when it copies a store."""
+_SILENT_CALLS: Final = 4
 _LARGE: Final = {"payload": "", "headers": None, "last_error": None}
 """These fields come last in a record, so that its preview has all the others."""
 
 
-def started_record(job: Job) -> RecordWrite:
+def started_record(job: Job, retention: int = 0) -> RecordWrite:
     """Build the record of a running job. It expires unless its worker writes it again."""
     fields = attrs.asdict(job, recurse=False) | {"payload": job.payload.decode("latin-1")}
+    ttl = max(SILENT_S, retention if ACKED_HEADER in (job.headers or ()) else 0)
     large = {name: fields[name] for name in _LARGE}
-    return record(_key(job), [fields | _LARGE | {"state": None}, large], SILENT_S)
+    return record(_key(job), [fields | _LARGE | {"state": None}, large], ttl)
 
 
 def ended_record(job: Job) -> RecordWrite:
@@ -51,14 +56,38 @@ async def read_started(
     prefix = _PREFIX if only is None else f"{_PREFIX}{only}/"
     while page := await reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH):
         after, found = page[-1].record.key, [each.record for each in page]
-        for stored in found if brief else [each async for each in load_previews(reader, page)]:
-            if stored.value.startswith("["):
-                fields = json.JSONDecoder().raw_decode(stored.value, 1)[0]
-                fields |= {} if brief else json.loads(stored.value)[1]
-                fields["payload"] = fields["payload"].encode("latin-1")
-                fields |= {"state": JobState.PROCESSING, "claim_expires_at": stored.expires_at}
-                jobs[fields["id"]] = Job(**{name: fields[name] for name in attrs.fields_dict(Job)})
+        found = found if brief else [each async for each in load_previews(reader, page)]
+        jobs |= {job.id: job for stored in found if (job := _job(stored, brief=brief))}
     return jobs
+
+
+async def take_lost(records: Records, seen: dict[str, int]) -> list[Job]:
+    """Return the jobs whose records nobody has renewed during the last few calls.
+
+    `seen` counts those calls by version. Unlike a deadline, that blames no worker for an outage.
+    Only one caller gets each job, and should end its record.
+    """
+    lost, after, before = [], "", seen.copy()
+    seen.clear()
+    while page := await records.reader().scan_previews(_PREFIX, after, PAGE, 1):
+        for listed, _ in page:
+            after, seen[listed.version] = listed.key, before.get(listed.version, 0) + 1
+            if seen[listed.version] > _SILENT_CALLS and (stored := await records.get(after)):
+                job, left = _job(stored, brief=False), (stored.expires_at or 0) - stored.read_at
+                if job and await records.replace(listed, started_record(job, left)):
+                    lost.append(job)
+    return lost
+
+
+def _job(stored: StoredRecord, *, brief: bool) -> Job | None:
+    if not stored.value.startswith("["):
+        return None
+    fields = json.JSONDecoder().raw_decode(stored.value, 1)[0]
+    fields |= {} if brief else json.loads(stored.value)[1]
+    fields["payload"] = fields["payload"].encode("latin-1")
+    until = min(stored.expires_at or 0, stored.read_at + SILENT_S)
+    fields |= {"state": JobState.PROCESSING, "claim_expires_at": until}
+    return Job(**{name: fields[name] for name in attrs.fields_dict(Job)})
 
 
 def _key(job: Job) -> str:

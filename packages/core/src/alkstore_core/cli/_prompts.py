@@ -45,7 +45,7 @@ async def mention_absence(store: Store, kind: str, name: str) -> bool:
     """Print a hint and return true if the store has no queue, outbox or stream called `name`."""
     if kind == "queue":
         known = await (await TaskNames.read(store)).all()
-        known += (await Activity.read(store)).queues.difference(known)
+        known += (await Activity.read(store, brief=True)).queues.difference(known)
     else:
         known = await (store.outboxes() if kind == "outbox" else store.streams())
     if name in known or (kind == "queue" and (await select(store, name)).exists):

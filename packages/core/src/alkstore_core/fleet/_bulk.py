@@ -84,6 +84,7 @@ class _Target(NamedTuple):
     run_at: int | None
     size: int
     is_message: bool
+    is_in_chord: bool
 
 
 @frozen
@@ -148,6 +149,11 @@ class Plan:
     def dead(self) -> int:
         """How many of the jobs have failed."""
         return sum(each.state == "failed" for each in self._targets)
+
+    @property
+    def has_chords(self) -> bool:
+        """Whether a job to redrive belongs to a Celery chord."""
+        return any(each.is_in_chord for each in self._targets)
 
     @property
     def bound(self) -> Bound:
@@ -226,7 +232,10 @@ async def _pages(
             queue, parent = sys.intern(job.engine_queue), _parent(found.row)
             ref, run_at = job.ref or "", row.run_at if row else None
             facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
-            page[_Target(queue, job.id, ref, *facts)] = row
+            call = None
+            if job.task_id and action == "redrive":
+                call = call_in(_job_of(found.row).payload)
+            page[_Target(queue, job.id, ref, *facts, bool(call and call.is_in_chord))] = row
             size += found.size
         if len(page) == BATCH or size > RECORD_BATCH_BYTES:
             yield page
@@ -242,7 +251,7 @@ def _applies(action: Action, found: Found) -> bool:
     if action == "delete":
         return found.summary.kept
     if found.summary.task_id and action != "run_now":
-        job = found.row if isinstance(found.row, Job) else as_job(found.row)
+        job = _job_of(found.row)
         if framework := framework_of(job.payload):
             framework.rewrite(job, action)  # If it refuses, it does so before any job is changed.
         return action != "cancel" or not ((call := call_in(job.payload)) and call.is_cancelled)
@@ -251,8 +260,12 @@ def _applies(action: Action, found: Found) -> bool:
     return action != "rerun" or bool(found.summary.ref)
 
 
+def _job_of(row: Job | FinishedJob) -> Job:
+    return row if isinstance(row, Job) else as_job(row)
+
+
 def _parent(row: Job | FinishedJob) -> str | None:
-    return ((row if isinstance(row, Job) else as_job(row)).headers or {}).get(layout.PARENT_HEADER)
+    return (_job_of(row).headers or {}).get(layout.PARENT_HEADER)
 
 
 async def _descendants(records: Records, parents: dict[str, str | None]) -> list[str]:

@@ -19,6 +19,7 @@ from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
 from alkstore_core._state.messages import PREFETCHED_HEADER, revoked_key
 from alkstore_core._state.serving import SILENT_S
+from alkstore_core._state.started import ACKED_HEADER
 from alkstore_core._state.waits import (
     Reason,
     has_due_time,
@@ -200,7 +201,7 @@ class _Facts:
         if call := call_in(job.payload):
             text = (
                 f"its end on worker {job.worker_id!r}: it was revoked; if it has started, stop it "
-                f"with `celery control terminate SIGTERM {shlex.quote(call.id)}`"
+                f"with `celery -A APP control terminate SIGTERM {shlex.quote(call.id)}`"
             )
         return WaitReason(kind="cancelling", text=text, since=job.claimed_at or 0)
 
@@ -215,6 +216,8 @@ class _Facts:
             is_lost = reports and self.now - since > REPORTED_S
         text = f"its claim to expire: worker {job.worker_id!r} is not reporting and may have died"
         until, since = job.claim_expires_at, max([since, *seen])
+        if ACKED_HEADER in (job.headers or ()):
+            text, until = text.replace("its claim to expire", "a worker to mark it as dead"), None
         reason = WaitReason(kind="lost_worker", text=text, since=since, until=until)
         return reason if is_lost else None
 

@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._state.flows.notices import read_dead_ends
+from alkstore_core._state.frameworks import CHORD_NOTE, call_in
 from alkstore_core._state.messages import (
+    dead_job,
     redrive_job,
 )
 from alkstore_core._state.raised import list_raised
@@ -160,7 +162,7 @@ async def _redriven_in(
     store: Store, jobs: Selection, numbers: Sequence[int]
 ) -> AsyncGenerator[tuple[int, int | None]]:
     async for number in Records(store).paced(numbers):
-        if job := await jobs.get_job(number):
+        if job := await dead_job(store, await jobs.locate(number), number):
             await _mention_dead_ends(store, [job])
         yield number, await jobs.redrive(number)
     for source in () if numbers else (await _certain(jobs)).sources:
@@ -168,6 +170,8 @@ async def _redriven_in(
         async for ids in redriven(store, source):
             yield ids
         async for number, _ in Records(store).paced(raised):
+            if job := await dead_job(store, source, number):
+                await _mention_dead_ends(store, [job])
             yield number, await redrive_job(Records(store), source, number)
 
 
@@ -176,6 +180,8 @@ async def _mention_dead_ends(store: Store, jobs: Sequence[Job]) -> None:
     for job in jobs:
         if job.id in found:
             suggest_rerun(job, found[job.id])
+        elif (call := call_in(job.payload)) and call.is_in_chord:
+            say(f"job {job.id}: {CHORD_NOTE}")
 
 
 async def _certain(jobs: Selection) -> Selection:

@@ -218,6 +218,8 @@ async def _promote(
             job = await jobs.get_job(number)
             state = f"; it is {await _state_of(store, job)}" if job else ""
             raise Refused(f"{name!r} has no delayed job {number}{state}")
+        if job and (call := call_in(job.payload)):
+            say(f"its job number may change, so follow it by its task id {call.id!r}")
         for other in jobs.pauses(source.name, await fleet.paused()):
             say(
                 f"{name if outbox else other!r} is paused, so the job will wait until it is resumed"

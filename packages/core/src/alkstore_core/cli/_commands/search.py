@@ -12,6 +12,7 @@ import click
 
 from alkstore_core import InvalidArgument
 from alkstore_core._display.states import state_label
+from alkstore_core._state.frameworks import CHORD_NOTE
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import Records
 from alkstore_core.cli._errors import Refused, say
@@ -256,6 +257,8 @@ async def _act(fleet: Fleet, where: JobFilter, action: Action, *, yes: bool, as_
     plan = await Plan.read(fleet, action, where)
     if action == "rerun" and plan.dead:
         say(f"this includes {some(plan.dead, 'dead job')}; {_STAYS_DEAD}")
+    if plan.has_chords:
+        say(CHORD_NOTE)
     if plan.dead_ends:
         say(
             f"expect {some(plan.dead_ends, 'workflow')} to die again, because a redrive does not "

@@ -55,6 +55,8 @@ def finished_fields(details: JobDetails, now: int) -> Iterator[tuple[str, str]]:
     if kept:
         yield "id", str(kept.id)
     yield "ref", shown(ref_id(details.ref or ""))
+    if details.task_id:
+        yield "task id", shown(details.task_id)
     yield "task", shown(kept.task if kept else details.queue)
     yield "state", state_label(status.state)
     yield "attempts", str(status.attempts)

@@ -19,7 +19,7 @@ from alkstore_core._job_records.history import ERROR
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state.raised import index_records
-from alkstore_core._state.started import ended_record, started_record
+from alkstore_core._state.started import ACKED_HEADER, ended_record, started_record, take_lost
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import REF_HEADER
@@ -45,6 +45,8 @@ RENEW_S: Final = 8
 CLOSE_S: Final = 5
 BATCH: Final = 64
 MAX_UNSAVED: Final = 20_000
+MAX_UNSAVED_BYTES: Final = 256 * 2**20
+LOST: Final = "worker lost: it stopped reporting during this task, which may have done its work"
 
 _log = logging.getLogger("alkstore_core.worker.fleet")
 
@@ -98,16 +100,22 @@ class ExternalWorker:
             )
         self._activity = _Activity(self.worker_id, status)
         # Other threads change these three. `_running` is by `id(job)`, as a job may run twice.
-        self._running: dict[int, tuple[Job, float]] = {}
+        self._running: dict[int, tuple[Job, float, str | None]] = {}
         self._starts: deque[tuple[Job, float]] = deque(maxlen=MAX_UNSAVED)
         self._ends: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
         self._unsaved: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
         self._renewed_at, self._clock_offset = -math.inf, 0.0
+        self._unsaved_bytes = self._dropped = 0  # Approximate, as threads race.
+        self._checked_at, self._seen = -math.inf, dict[str, int]()
 
-    def started(self, job: Job) -> None:
-        """List a job as running until `ended` is called with the same object."""
-        start = self._running[id(job)] = job, self._store.mark()
-        self._starts.append(start)
+    def started(self, job: Job, *, ref: str | None = None) -> None:
+        """List a job as running until `ended` is called with the same object.
+
+        Give its `ref` if it will not be delivered again. If this worker dies, another then keeps
+        the job as failed.
+        """
+        start = self._running[id(job)] = job, self._store.mark(), ref
+        self._starts.append(start[:2])
 
     def ended(
         self,
@@ -123,9 +131,14 @@ class ExternalWorker:
         The job is kept under `ref`, which has 32 hexadecimal digits. Leave that out if the job
         will run again or becomes a dead job.
         """
-        _, began = self._running.get(id(job), (job, None))
+        began = self._running.get(id(job), (job, None))[1]
         text = None if error is None else storable_error(error)
-        self._ends.append(_Ended(job, state, began, self._store.mark(), ref, text, traceback))
+        end = _Ended(job, state, began, self._store.mark(), ref, text, traceback)
+        if self._unsaved_bytes > MAX_UNSAVED_BYTES:
+            end = end._replace(job=evolve(job, payload=b""), ref=None)
+            self._dropped += bool(ref)
+        self._unsaved_bytes += len(end.job.payload)
+        self._ends.append(end)
         self._running.pop(id(job), None)
 
     async def run(self) -> None:
@@ -136,11 +149,28 @@ class ExternalWorker:
             try:
                 while True:
                     await asyncio.sleep(WRITE_S)
+                    await retrier.call(self._keep_lost)
                     await retrier.call(self._write)
             finally:
-                self._running.clear()
+                self._running = {key: each for key, each in self._running.copy().items() if each[2]}
                 with contextlib.suppress(Exception):
                     await asyncio.wait_for(self._write(), CLOSE_S)
+
+    async def _keep_lost(self) -> None:
+        """Let `_write` keep the jobs that ended with their worker, and end their records."""
+        if not self.retention or self._store.mark() - self._checked_at < RENEW_S:
+            return
+        for job in await take_lost(self._records, self._seen):
+            ref, began = (job.headers or {}).get(ACKED_HEADER, ""), job.claimed_at or 0
+            # The worker may have died before it deleted the row, or after it kept the outcome.
+            row = await self._records.reader().get_job(job.queue, job.id)
+            kept = await self._records.reader().get_finished((ref,), brief=True)
+            if ref and not row and all(each.job_id < job.id for each in kept):
+                now, at = await self._store.now(), self._store.mark()
+                self._unsaved.append(_Ended(job, "failed", at - (now - began), at, ref, LOST, ""))
+                self._activity.totals[job.queue].failed += 1
+            self._activity.listed[job.id, job.attempts] = job
+        self._checked_at = self._store.mark()
 
     async def _write(self) -> None:
         listed = self._activity.listed
@@ -160,12 +190,13 @@ class ExternalWorker:
                 await (await self._records.writer()).put_records(index)
             await (await self._records.writer()).keep_finished(rows)
             for _ in rows:
-                self._unsaved.popleft()
+                self._unsaved_bytes -= len(self._unsaved.popleft().job.payload)
         writes = [ended_record(listed[key]) for key in listed.keys() - running]
-        for key, (job, began) in running.items():
+        for key, (job, began, ref) in running.items():
             if renew or key not in listed:
-                listed.setdefault(key, evolve(job, claimed_at=int(began + self._clock_offset)))
-                writes.append(started_record(listed[key]))
+                at, headers = int(began + self._clock_offset), {ACKED_HEADER: ref} if ref else None
+                listed.setdefault(key, evolve(job, claimed_at=at, headers=headers))
+                writes.append(started_record(listed[key], self.retention))
         for batch in in_batches(((each, len(each.value)) for each in writes), RECORD_BATCH_BYTES):
             await (await self._records.writer()).put_records(batch)
         self._activity.listed, self._renewed_at = {key: listed[key] for key in running}, renewed_at
@@ -186,7 +217,12 @@ class ExternalWorker:
                 totals.failed += end.state == "failed"
                 self._activity.run_times[end.job.queue].count(end.at - end.began)
             if end.ref and self.retention:
+                self._dropped += len(self._unsaved) == MAX_UNSAVED
                 self._unsaved.append(end)
+        self._unsaved_bytes = sum(len(each.job.payload) for each in self._unsaved)
+        if dropped := self._dropped:
+            self._dropped, text = 0, "%d finished jobs were not kept: too many wait to be stored"
+            _log.warning(text, dropped, extra=event("fleet.refused"))
 
     def _row(self, end: _Ended) -> FinishedJob:
         began = None if end.began is None else end.began + self._clock_offset
