@@ -52,7 +52,7 @@ async def read_started(
     records: Records, *, brief: bool = False, only: int | None = None
 ) -> dict[int, Job]:
     """Return the running jobs by id, without payloads if `brief`. `claimed_at` is the start."""
-    jobs, after, reader = {}, "", OptionalRecords(records.store).reader
+    jobs, after, reader = dict[int, Job](), "", OptionalRecords(records.store).reader
     prefix = _PREFIX if only is None else f"{_PREFIX}{only}/"
     while page := await reader().scan_previews(prefix, after, PAGE, PREVIEW_LENGTH):
         after, found = page[-1].record.key, [each.record for each in page]
