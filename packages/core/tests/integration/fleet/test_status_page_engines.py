@@ -375,7 +375,8 @@ async def test_signals(store, page, keep):
         (attempt,) = (each for each in await fleet.timeline(job.ref) if each.kind == "attempt")
         assert (job.started_at, job.finished_at) == (attempt.started_at, attempt.finished_at)
         resumed = (await fleet.task_job(job.ref)).kept.started_at
-        assert resumed is None if job.state == "cancelled" else resumed > job.started_at
+        assert (resumed is None) == (job.state == "cancelled")
+        assert resumed is None or resumed > job.started_at
 
 
 async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
