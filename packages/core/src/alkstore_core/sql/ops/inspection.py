@@ -65,6 +65,7 @@ def selective(condition: ColumnElement[bool], bounds: ColumnElement[bool]) -> Co
 
 
 _queue = bindparam("queue", type_=Text)
+of_queue: ColumnElement[bool]
 of_queue, _of_dead_queue = (
     selective(name == _queue, name.between(_queue, _queue))
     for name in (jobs.c.queue, dead_jobs.c.queue)
@@ -150,7 +151,7 @@ LIVE_IDS = _ids(*_pending, _processing)
 LIST_JOBS = _jobs(LIVE_IDS)
 LIST_PENDING = _jobs(_ids(*_pending))
 LIST_PROCESSING = _jobs(_ids(_processing))
-CLAIMS = select(*jobs.c["id", "worker_id", "run_at", "claim_expires_at"]).where(
+CLAIMS = select(jobs.c.id, jobs.c.worker_id, jobs.c.run_at, jobs.c.claim_expires_at).where(
     _processing, of_queue
 )
 
