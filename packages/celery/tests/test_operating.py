@@ -1,5 +1,6 @@
 """Operator tools find, show and control Celery's tasks."""
 
+import asyncio
 import contextlib
 import enum
 import json
@@ -26,6 +27,9 @@ from alkstore_core._state.raised import index_records
 from alkstore_core._state.started import started_record
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
+from alkstore_core.fleet import Fleet
+from alkstore_core.fleet._bulk import Plan
+from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.spi import SearchSession
 from alkstore_core.sync import SyncFleet
 from alkstore_core.worker._loop.reporting import external
@@ -73,6 +77,31 @@ def as_worker(rig, method, rows):
     """Declare the tasks, and write rows as a worker does."""
     rig.store.call(_operator.declare_parameters, rig.store.wrapped, rig.app.tasks)
     rig.store.call(lambda: getattr(Records(rig.store.wrapped).reader(), method)(rows))
+
+
+def reporter(rig):
+    """Return the part of a worker that reports its tasks."""
+    options = {"status": lambda: ((), 1, False), "describe": describe, "keep_finished": "1h"}
+    return external.ExternalWorker(rig.store.wrapped, "w", **options)
+
+
+def acknowledged(rig):
+    """Send and take a task. Return its job and ref."""
+    as_worker(rig, "put_records", [])
+    sent = rig.send("echo", 1)
+    (handle := rig.queue.claim_one(WORKER)).ack()
+    return handle.job, _calls.ref_of_task(sent.id)
+
+
+def keep(rig, job, ref, state="failed", error="declined"):
+    """Store a task's outcome."""
+    (worker := reporter(rig)).ended(job, state, ref=ref, error=error)
+    rig.store.call(worker._write)
+
+
+def plan(rig, action):
+    """Prepare an action on the dead jobs, as a tool does before it asks for confirmation."""
+    return rig.store.call(Plan.read, Fleet(rig.store.wrapped), action, JobFilter(state="dead"))
 
 
 def test_arguments_are_real_unless_redacted_or_pickled(shop):
@@ -215,6 +244,62 @@ def test_a_redrive_finds_an_old_failure(shop, command):
         assert "keep_finished" in command(shop, words)
 
 
+def test_actions_tell_apart_jobs_with_one_number(shop, command):
+    """A copy of a store keeps the numbers of finished jobs, and gives them to new jobs too."""
+    old = [acknowledged(shop) for _ in range(2)]
+    sent = shop.send("echo", 2)
+    (new,) = shop.queue.jobs()
+    for job, ref in old:
+        keep(shop, evolve(job, id=new.id), ref)
+    rerun = plan(shop, "rerun")
+    for action in ("cancel", "run-now"):
+        assert "has ended: dead" in command(shop, f"{action} celery {ref}")
+    shop.queue.claim_one(WORKER).fail("rejected")
+    assert "3 dead jobs have the number" in command(shop, f"dead redrive celery {new.id}")
+    for job, ref in old:
+        command(shop, f"dead redrive celery {ref}")
+        assert frameworks.call_in(job.payload) == frameworks.call_in(shop.queue.jobs()[-1].payload)
+    assert 0 == shop.store.call(rerun.apply).done
+    assert [sent.id] == [each.task_id for each in SyncFleet(shop.store).search(state="dead")]
+    for job, ref in old:
+        keep(shop, evolve(job, id=new.id), ref)
+    assert 3 == command(shop, "dead redrive celery --all").count("→")
+
+
+@pytest.mark.parametrize("fate", ["succeeded", "running", "retried"])
+def test_a_lost_task_that_turns_up_is_not_redriven(shop, fate):
+    """Its worker can come back while an operator reads the confirmation."""
+    job, ref = acknowledged(shop)
+    keep(shop, job, ref, error=external.LOST)
+    plans, store = [plan(shop, "redrive")], shop.store.wrapped
+    listed = shop.store.call(messages.dead_job, store, store.queue("celery"), job.id, ref)
+    if fate == "succeeded":
+        plans += plan(shop, "rerun"), plan(shop, "delete")
+        keep(shop, job, ref, fate, None)
+    elif fate == "running":
+        as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])
+    else:
+        shop.send("echo", 1, task_id=str(uuid.UUID(ref)), retries=1)
+    assert {1} == {shop.store.call(each.apply).skipped for each in plans}
+    assert shop.store.call(messages.redrive_message, Records(store), listed) is None
+
+
+def test_concurrent_actions_leave_one_message(rig):
+    """Of several redrives or run-nows of a task, one takes effect."""
+    keep(rig, *acknowledged(rig))
+    rig.send("echo", 2, countdown=3600)
+    redrive, (delayed,) = plan(rig, "redrive"), rig.queue.jobs()
+
+    async def run():
+        records = Records(rig.store.wrapped)
+        await asyncio.gather(*(redrive.apply() for _ in range(3)))
+        await asyncio.gather(*(messages.promote_message(records, delayed) for _ in range(3)))
+        await messages.cancel_message(records, delayed, stop=True)  # It has the old number.
+
+    rig.store.call(run)
+    assert [False, True] == [is_revoked(rig, job) for job in rig.queue.jobs()]
+
+
 def test_counts_do_not_load_held_messages(rig):
     """Only started tasks, and the messages of older workers, count as running."""
     for _ in range(30):
@@ -251,8 +336,7 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
     rig.queue.ack_batch([lost, done, alive], WORKER)
 
     async def run():
-        options = {"status": lambda: ((), 1, False), "describe": describe, "keep_finished": "1h"}
-        killed, live = (external.ExternalWorker(rig.store.wrapped, n, **options) for n in "ab")
+        killed, live = reporter(rig), reporter(rig)
         for each in handles:
             (live if each is alive else killed).started(each.job, ref=refs[each])
         live.ended(done.job, "succeeded", ref=refs[done])

@@ -24,4 +24,4 @@ async def test_codes_keep_groups_apart(store, error, codes):
     groups = await error_groups(store, "q")
     for code in codes:
         (group,) = (each for each in groups if str(code) in each.text)
-        assert (group.count, await members(store, "q", group.key)) == (6, ids[code])
+        assert (group.count, [n for n, _ in await members(store, "q", group.key)]) == (6, ids[code])

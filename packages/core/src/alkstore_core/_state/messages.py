@@ -17,13 +17,14 @@ from alkstore_core._state.raised import (
     MOST_COUNTED,
     forget_kept,
     list_raised,
-    raised_job,
     raised_jobs,
     raised_queues,
+    raised_with_id,
 )
-from alkstore_core._state.started import read_started
+from alkstore_core._state.started import LOST, read_started
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import OptionalRecords, record, ref_of
+from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import I64_MAX
 from alkstore_core.jobspec import JobSpec
 from alkstore_core.spi import Topic
@@ -170,11 +171,22 @@ async def actual_job(store: Store, source: JobSource, job_id: int) -> Job | None
     return activity.actual(job) if job and job.queue == source.name else None
 
 
-async def dead_job(store: Store, source: JobSource, job_id: int) -> Job | None:
-    """Return the dead job or kept failure with this id."""
-    if (job := await source.get_job(job_id)) and job.state is JobState.DEAD:
-        return job
-    return await raised_job(store, source.name, job_id)
+async def dead_job(store: Store, source: JobSource, job_id: int, kept: str | None) -> Job | None:
+    """Return the dead job or kept failure with this id, or raise `InvalidArgument` for several.
+
+    `kept` is the ref of a kept failure, empty for a dead job, or `None` if only the id is known.
+    """
+    jobs = [] if kept == "" else await raised_with_id(store, source.name, job_id)
+    if kept:
+        jobs = [job for job in jobs if ref_of(job) == kept]
+    elif (job := await source.get_job(job_id)) and job.state is JobState.DEAD:
+        jobs.append(job)
+    if len(jobs) > 1:
+        raise InvalidArgument(
+            f"{len(jobs)} dead jobs have the number {job_id}, because this store is a copy; "
+            "select one by its task id or with a search"
+        )
+    return jobs[0] if jobs else None
 
 
 async def find_message(records: Records, ref: str) -> Job | None:
@@ -244,11 +256,13 @@ async def promote_message(records: Records, job: Job) -> bool | None:
     return is_promoted
 
 
-async def redrive_job(records: Records, source: JobSource, job_id: int) -> int | None:
-    """Like `JobSource.redrive`, but let a message's framework prepare it."""
-    if (job := await dead_job(records.store, source, job_id)) and call_in(job.payload):
+async def redrive_job(
+    records: Records, source: JobSource, job_id: int, kept: str | None
+) -> int | None:
+    """Redrive the job that `dead_job` finds, and let a message's framework prepare it."""
+    if (job := await dead_job(records.store, source, job_id, kept)) and call_in(job.payload):
         return await redrive_message(records, job)
-    return await source.redrive(job_id)
+    return None if kept else await source.redrive(job_id)
 
 
 async def redrive_message(records: Records, job: Job) -> int | None:
@@ -256,10 +270,15 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     if (framework := framework_of(job.payload)) is None:
         return None
     payload = framework.rewrite(job, "redrive")
+    if job.last_error == LOST and await find_message(records, ref_of(job)):
+        return None  # Its worker has come back, or had sent a retry.
     async with records.transaction() as session:
         if ref := ref_of(job):
+            # This write is a lock: no other redrive can replace the row once it has been read.
+            await session.put_records((record(f"chore/redrive/{ref}", None, 1),))
             rows = await session.get_finished((ref,), brief=True)
-            is_ours = bool(await forget_kept(session, [e for e in rows if e.job_id == job.id]))
+            failed = [row for row in rows if (row.job_id, row.state) == (job.id, "failed")]
+            is_ours = bool(await forget_kept(session, failed))
         else:
             moved = await session.redrive(job.queue, job.id)
             is_ours = moved is not None and await session.delete_unclaimed(job.queue, moved)

@@ -90,15 +90,20 @@ async def list_raised(
 
 async def raised_jobs(store: Store, queue: str, limit: int, after_id: int) -> list[Job]:
     """Return a queue's next failures as dead jobs, in any order."""
-    refs = [ref for _, ref in await list_raised(store, queue, limit, after_id)]
+    return await _jobs(store, [ref for _, ref in await list_raised(store, queue, limit, after_id)])
+
+
+async def raised_with_id(store: Store, queue: str, job_id: int) -> list[Job]:
+    """Return the failures with an id as dead jobs. A copy of a store reuses its kept jobs' ids."""
+    prefix = f"{_ALL}{segment(queue)}/{job_id:019}/"
+    refs = [each.key.removeprefix(prefix) async for each in OptionalRecords(store).scan(prefix)]
+    return [job for job in await _jobs(store, refs) if job.id == job_id]
+
+
+async def _jobs(store: Store, refs: Sequence[str]) -> list[Job]:
     rows = await OptionalRecords(store).reader().get_finished(refs) if refs else []
     return [
         evolve(as_job(row), state=JobState.DEAD, died_at=int(row.finished_at))
         for row in rows
         if row.state == "failed"
     ]
-
-
-async def raised_job(store: Store, queue: str, job_id: int) -> Job | None:
-    """Return one failure as a dead job."""
-    return next((e for e in await raised_jobs(store, queue, 1, job_id - 1) if e.id == job_id), None)

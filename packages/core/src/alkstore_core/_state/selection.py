@@ -107,9 +107,9 @@ class Selection:
         """Return a live or dead job."""
         return await actual_job(self.store, await self.locate(job_id), job_id)
 
-    async def redrive(self, job_id: int) -> int | None:
-        """Enqueue a dead job again, in the queue where it died."""
-        return await redrive_job(Records(self.store), await self.locate(job_id), job_id)
+    async def redrive(self, job_id: int, kept: str | None = None) -> int | None:
+        """Enqueue a dead job again, in the queue where it died. `dead_job` explains `kept`."""
+        return await redrive_job(Records(self.store), await self.locate(job_id), job_id, kept)
 
     async def jobs(self, state: str | None, limit: int, after_id: int) -> list[Job]:
         """List jobs in id order."""

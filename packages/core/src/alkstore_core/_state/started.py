@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 ACKED_HEADER: Final = "alkstore-acknowledged"
 """Marks a running job that has no row. Its value is the ref to keep it under if it is lost."""
+LOST: Final = "worker lost: it stopped reporting during this task, which may have done its work"
 
 _PREFIX: Final = "chore/started/"
 """Every release leaves `chore/` out when it copies a store."""

@@ -35,16 +35,24 @@ async def job_number(store: Store, jobs: Selection, given: int | str) -> int:
 
     A `TaskRef.id` must be looked up, because a job gets a new number each time it is redriven.
     """
+    number, kept = await job_key(store, jobs, given)
+    if kept:  # In a copy of a store, another job may have its number.
+        raise Refused(f"job {given} has ended: {state_label('failed')}")
+    return number
+
+
+async def job_key(store: Store, jobs: Selection, given: int | str) -> tuple[int, str | None]:
+    """Like `job_number`, but accept a kept failure. Also return the `kept` of `dead_job`."""
     if isinstance(given, int):
-        return given
+        return given, None
     details = await task_job(store, jobs, given)
     if details.task and details.queue not in jobs.queues:
         raise Refused(f"to change job {given}, pass its queue {details.queue!r}, not its task")
     if details.kept and details.kept.state == "failed":
-        return details.kept.id
+        return details.kept.id, details.ref
     if details.job is None:
         raise Refused(f"job {given} has ended: {state_label(details.status.state)}")
-    return details.job.id
+    return details.job.id, ""
 
 
 async def task_job(store: Store, jobs: Selection, ref: str) -> JobDetails:

@@ -197,7 +197,9 @@ class Plan:
         queue = store.queue(target.queue) if outbox is None else store.outbox(outbox).backing
         if target.is_message and self._action in {"redrive", "rerun"}:
             kept = await records.reader().get_finished((target.ref,)) if target.ref else ()
-            job = as_job(kept[0]) if kept else await queue.get_job(target.id)
+            # The real outcome of a lost task has the same id, but may have another state.
+            same = (as_job(row) for row in kept if row.state == target.state)
+            job = next(same, None) if target.ref else await queue.get_job(target.id)
             act = redrive_message if self._action == "redrive" else rerun_message
             return bool(job and job.id == target.id and await act(records, job))
         if self._action == "redrive":
@@ -301,10 +303,10 @@ async def _erase(records: Records, targets: Sequence[_Target]) -> int:
 
 
 async def _still_kept(session: Session, targets: Sequence[_Target]) -> list[FinishedJob]:
-    """Return the jobs that no redrive has started again, which changes their ids."""
-    ids = {each.ref: each.id for each in targets}
+    """Return the jobs that have the same outcome, and that no redrive has given another id."""
+    ids = {each.ref: (each.id, each.state) for each in targets}
     kept = await session.get_finished([*ids], brief=True)
-    return [job for job in kept if job.job_id == ids[job.ref]]
+    return [job for job in kept if (job.job_id, job.state) == ids[job.ref]]
 
 
 def _prefixes(job: _Target) -> tuple[str, str]:

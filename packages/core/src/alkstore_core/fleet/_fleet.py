@@ -11,7 +11,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.last_runs import LastRun, read_last_runs
 from alkstore_core._state.messages import find_message, read_parameters
 from alkstore_core._state.pauses import read_paused, set_paused
-from alkstore_core._state.raised import raised_job
+from alkstore_core._state.raised import raised_with_id
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.statistics.history import read_minutes
 from alkstore_core._state.statistics.minutes import MINUTE
@@ -291,8 +291,8 @@ class Fleet(FleetSearch, FleetAccess):
                 self._records, job_id, None if selection.is_named_queue else task
             )
             if kept is None and await read_parameters(self._store):  # Tasks share Celery's queues.
-                failed = await raised_job(self._store, selection.name, job_id)
-                kept = ref_of(failed) if failed else await find_kept(self._records, job_id, None)
+                failed = await raised_with_id(self._store, selection.name, job_id)
+                kept = ref_of(failed[0]) if failed else await find_kept(self._records, job_id, None)
             details = await reading.task_details(self._records, kept, None) if kept else None
             return details if details and reading.is_selected(details, selection) else None
         if ref := ref_of(job):

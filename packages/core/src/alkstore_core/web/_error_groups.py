@@ -97,19 +97,25 @@ def _shortened(line: str) -> bytes:
     return _HEX_TAIL.sub(b"000000", line.encode())
 
 
-async def _batches(store: Store, queue: str, after: int) -> AsyncIterator[list[tuple[int, str]]]:
-    """Yield the ids and first error lines of dead jobs and kept failures, merged in id order."""
-    pages, dead = raised_pages(store, queue, after), list[tuple[int, str]]()
+async def _batches(
+    store: Store, queue: str, after: int
+) -> AsyncIterator[list[tuple[int, str, str]]]:
+    """Yield dead jobs and kept failures in order: the id, first error line, and ref if kept."""
+    pages, dead = raised_pages(store, queue, after), list[tuple[int, str, str]]()
     kept = dead[:]
     while True:
-        dead = dead or await Records(store).reader().dead_errors(queue, _BATCH, after)
+        if not dead:
+            errors = await Records(store).reader().dead_errors(queue, _BATCH, after)
+            dead = [(n, text, "") for n, text in errors]
         if not kept and (page := await anext(pages, None)):
-            kept = [(row.job_id, (row.error or "")[:_PREFIX]) for row in page]
+            kept = [(row.job_id, (row.error or "")[:_PREFIX], row.ref) for row in page]
         if not (dead or kept):
             return
         after = min(rows[-1][0] for rows in (dead, kept) if rows)
         yield [
-            (n, text.lstrip().partition("\n")[0]) for n, text in sorted(dead + kept) if n <= after
+            (n, text.lstrip().partition("\n")[0], ref)
+            for n, text, ref in sorted(dead + kept)
+            if n <= after
         ]
         dead, kept = ([row for row in rows if row[0] > after] for rows in (dead, kept))
 
@@ -121,7 +127,7 @@ async def error_groups(store: Store, queue: str) -> list[ErrorGroup]:
     total = 0
     async for rows in _batches(store, queue, 0):
         for row in rows:
-            found[patterns.of(row[1])].append(row)
+            found[patterns.of(row[1])].append(row[:2])
         total += len(rows)
         if total >= MAX_JOBS:
             break
@@ -147,15 +153,15 @@ def _groups(patterns: _Patterns, found: dict[str, list[tuple[int, str]]]) -> lis
 
 async def members(
     store: Store, queue: str, key: str, *, after: int = 0, limit: int = MAX_JOBS
-) -> list[int]:
-    """Return the ids of the dead jobs in a group, in order."""
+) -> list[tuple[int, str]]:
+    """Return the ids of the dead jobs in a group, in order, each with its ref if it is kept."""
     patterns, digest = _Patterns(), key[1:].partition("-")[0]
     codes = {int(n) for n in re.findall("-([0-9]{1,3})", key)}
-    ids: list[int] = []
+    ids: list[tuple[int, str]] = []
     async for rows in _batches(store, queue, after):
-        texts = [(n, patterns.of(line, codes)) for n, line in rows] if key.startswith("p") else rows
-        wanted = {text for text in {text for _, text in texts} if _digest(text) == digest}
-        ids += [job_id for job_id, text in texts if text in wanted]
+        texts = [patterns.of(line, codes) if key.startswith("p") else line for _, line, _ in rows]
+        wanted = {text for text in set(texts) if _digest(text) == digest}
+        ids += [(n, ref) for (n, _, ref), text in zip(rows, texts, strict=True) if text in wanted]
         if len(ids) >= limit:
             break
     return ids[:limit]

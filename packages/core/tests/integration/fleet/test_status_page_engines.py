@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import httpx
 import pytest
+from attrs import evolve
 from old_schemas import old_postgres
 
 from alkstore_core import EnqueueOpts, JobSource, StopToken, open_store
@@ -428,6 +429,20 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
         assert said in await page.post("/purge?queue=a/q", age=age, sure="yes")
     assert ((await fleet.stats("a/q")).dead, (await queue.stats()).ready) == (0, 3)
     assert "Celery's own retries" in await page.get("/retries")
+
+    # In a copy of a store, jobs can share a number.
+    await (handle := await queue.claim_one("w")).fail("new")
+    for ref, error in enumerate(("older", "declined", "old"), 6):
+        job = evolve(handle.job, headers={"task-id": error})
+        worker.ended(job, "failed", ref=f"{ref:032}", error=error)
+    await worker._write()
+    await page.get("/errors")
+    group = page.urls("redrive-group")[0]
+    await page.get(page.urls("queue.*state=dead.*group")[2])
+    await page.get(page.urls(r"^job\?")[0])
+    for form in 2 * [group, page.urls("^redrive")[0]]:
+        await page.post(form, one=job.id)
+    assert {job.error for job in await fleet.search(state="dead")} == {"new", "older"}
 
 
 async def test_a_task_from_failure_to_result(store, page, caplog):

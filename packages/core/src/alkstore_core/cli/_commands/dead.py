@@ -16,7 +16,7 @@ from alkstore_core._state.raised import list_raised
 from alkstore_core._store.records import Records
 from alkstore_core.cli._commands.jobs import show_one, show_page, suggest_rerun
 from alkstore_core.cli._errors import Refused, say
-from alkstore_core.cli._job_ids import job_id, job_number
+from alkstore_core.cli._job_ids import job_id, job_key
 from alkstore_core.cli._open_store import opened, run, selected
 from alkstore_core.cli._params import (
     LIMIT,
@@ -136,7 +136,7 @@ async def _redrive(
     async with opened(url) as store:
         jobs = await selected(store, name, outbox=outbox, exact=not given)
         name = name if outbox else jobs.name
-        numbers = [await job_number(store, jobs, each) for each in given]
+        numbers = [await job_key(store, jobs, each) for each in given]
         async for number, new in _redriven_in(store, jobs, numbers):
             if new is None:
                 # The job is not dead. With --all, another process has just redriven or deleted it,
@@ -159,20 +159,20 @@ async def _redrive(
 
 
 async def _redriven_in(
-    store: Store, jobs: Selection, numbers: Sequence[int]
+    store: Store, jobs: Selection, numbers: Sequence[tuple[int, str | None]]
 ) -> AsyncGenerator[tuple[int, int | None]]:
-    async for number in Records(store).paced(numbers):
-        if job := await dead_job(store, await jobs.locate(number), number):
+    async for number, kept in Records(store).paced(numbers):
+        if job := await dead_job(store, await jobs.locate(number), number, kept):
             await _mention_dead_ends(store, [job])
-        yield number, await jobs.redrive(number)
+        yield number, await jobs.redrive(number, kept)
     for source in () if numbers else (await _certain(jobs)).sources:
         raised = await list_raised(store, source.name, I64_MAX)
         async for ids in redriven(store, source):
             yield ids
-        async for number, _ in Records(store).paced(raised):
-            if job := await dead_job(store, source, number):
+        async for number, kept in Records(store).paced(raised):
+            if job := await dead_job(store, source, number, kept):
                 await _mention_dead_ends(store, [job])
-            yield number, await redrive_job(Records(store), source, number)
+            yield number, await redrive_job(Records(store), source, number, kept)
 
 
 async def _mention_dead_ends(store: Store, jobs: Sequence[Job]) -> None:
@@ -208,7 +208,7 @@ async def redriven(store: Store, source: JobSource) -> AsyncGenerator[tuple[int,
         async for job in pacer.each(page):
             if end is not None and job.id >= end:
                 return
-            new = await redrive_job(Records(store), source, job.id)
+            new = await redrive_job(Records(store), source, job.id, "")
             end = new if end is None else end
             yield job.id, new
         last = page[-1].id

@@ -64,7 +64,7 @@ class Actions:
                 futile += len(
                     await read_dead_ends(Records(self._store), [await jobs.get_job(job_id)])
                 )
-                new = await jobs.redrive(job_id)
+                new = await jobs.redrive(job_id, request.query_params.get("kept"))
             except (InvalidArgument, NotSupported) as error:
                 refusal = f"Job {job_id} was not redriven: {error}."
                 if not fresh:
@@ -97,11 +97,11 @@ class Actions:
         source = reading.asked_source(self._store, query)
         through = reading.required("through", query.get("through"))
         found = await members(self._store, source.jobs.name, query.get("group", ""))
-        ids = [job_id for job_id in found if job_id <= through]
+        ids = [(job_id, kept) for job_id, kept in found if job_id <= through]
         count = 0
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
             batch = ids[start : start + _CONCURRENT_REDRIVES]
-            calls = (redrive_job(Records(self._store), source.jobs, each) for each in batch)
+            calls = (redrive_job(Records(self._store), source.jobs, *each) for each in batch)
             results = await asyncio.gather(*calls, return_exceptions=True)
             count += sum(isinstance(result, int) for result in results)
             for result in results:

@@ -66,8 +66,11 @@ class JobPages:
         # Fetch one extra job to find out whether there is another page.
         group = query.get("group") if state == "dead" else None
         if group:
-            ids = await members(self._store, source.jobs.name, group, after=after, limit=PAGE + 1)
-            jobs = [job for n in ids[:PAGE] if (job := await dead_job(self._store, source.jobs, n))]
+            keys = await members(self._store, source.jobs.name, group, after=after, limit=PAGE + 1)
+            jobs = [
+                j for key in keys[:PAGE] if (j := await dead_job(self._store, source.jobs, *key))
+            ]
+            ids = [job_id for job_id, _ in keys]
         else:
             jobs = await selection.jobs(state, PAGE + 1, after)
             ids = [job.id for job in jobs]

@@ -19,7 +19,7 @@ from alkstore_core._job_records.history import ERROR
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._process.timers import Retrier
 from alkstore_core._state.raised import index_records
-from alkstore_core._state.started import ACKED_HEADER, ended_record, started_record, take_lost
+from alkstore_core._state.started import ACKED_HEADER, LOST, ended_record, started_record, take_lost
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.errors import Closed, NotSupported
 from alkstore_core.headers import REF_HEADER
@@ -46,7 +46,6 @@ CLOSE_S: Final = 5
 BATCH: Final = 64
 MAX_UNSAVED: Final = 20_000
 MAX_UNSAVED_BYTES: Final = 256 * 2**20
-LOST: Final = "worker lost: it stopped reporting during this task, which may have done its work"
 
 _log = logging.getLogger("alkstore_core.worker.fleet")
 
