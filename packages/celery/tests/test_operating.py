@@ -9,6 +9,7 @@ import sys
 import tracemalloc
 import uuid
 from datetime import date
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from attrs import evolve
@@ -20,11 +21,11 @@ from kombu.utils import json as kombu_json
 
 from alkstore_celery import _calls, _operator, _revokes, _worker
 from alkstore_celery._attempts import describe
-from alkstore_core import InvalidArgument, NotSupported
+from alkstore_core import DatabaseError, InvalidArgument, NotSupported
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._state import frameworks, messages
 from alkstore_core._state.raised import index_records
-from alkstore_core._state.started import started_record
+from alkstore_core._state.started import started_record, take_lost
 from alkstore_core._store.records import Records
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
@@ -355,6 +356,37 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
     } == found
     assert "chord stays failed" in command(rig, "search --task echo --redrive --yes")
     assert 1 == rig.queue.stats().ready
+
+
+def test_only_shared_checks_that_can_write_find_lost_tasks(shop, monkeypatch):
+    """Neither an outage of writes nor the number of workers shortens a worker's time to report."""
+    job, records = acknowledged(shop)[0], Records(shop.store.wrapped)
+    as_worker(shop, "put_records", [started_record(job)._replace(ttl=3600)])
+    with monkeypatch.context() as patch:
+        patch.setattr(records, "writer", Mock(side_effect=DatabaseError("read-only")))
+        for _ in range(6):
+            with contextlib.suppress(DatabaseError):
+                shop.store.call(take_lost, records, 0)
+    assert not any(shop.store.call(take_lost, records, 3600) for _ in range(6))
+    assert [0, 0, 0, 1, 0] == [len(shop.store.call(take_lost, records, 0)) for _ in range(5)]
+
+
+def test_workers_shows_task_names_and_silence(shop, command, monkeypatch):
+    """A killed worker stays listed for a while, and must not look alive."""
+    (worker := reporter(shop)).started(acknowledged(shop)[0])
+    monkeypatch.setenv("COLUMNS", "200")
+
+    async def listed():
+        await worker._write()
+        async with external.reporting(shop.store.wrapped, worker._activity, lambda _: None):
+            return await asyncio.to_thread(until, SyncFleet(shop.store).workers)
+
+    (info,) = shop.store.call(listed)
+    for silence in (0, 60):
+        found = [evolve(info, seen_at=shop.store.now() - silence)]
+        monkeypatch.setattr(Fleet, "workers", AsyncMock(return_value=found))
+        said = command(shop, "workers")
+        assert (True, bool(silence)) == ("celery (echo)" in said, "may have died" in said)
 
 
 def test_unsaved_outcomes_are_bounded(shop, monkeypatch, caplog):

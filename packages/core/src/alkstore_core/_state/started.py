@@ -31,7 +31,9 @@ LOST: Final = "worker lost: it stopped reporting during this task, which may hav
 
 _PREFIX: Final = "chore/started/"
 """Every release leaves `chore/` out when it copies a store."""
-_SILENT_CALLS: Final = 4
+_SEEN: Final = "chore/started-seen"
+"""How many checks have seen each version of a running job's record."""
+_SILENT_CHECKS: Final = 4
 _LARGE: Final = {"payload": "", "headers": None, "last_error": None}
 """These fields come last in a record, so that its preview has all the others."""
 
@@ -62,21 +64,26 @@ async def read_started(
     return jobs
 
 
-async def take_lost(records: Records, seen: dict[str, int]) -> list[Job]:
-    """Return the jobs whose records nobody has renewed during the last few calls.
+async def take_lost(records: Records, interval: int) -> list[Job]:
+    """Return the jobs whose records nobody has renewed during the last few checks.
 
-    `seen` counts those calls by version. Unlike a deadline, that blames no worker for an outage.
+    All callers share one check per `interval` seconds. Each check needs a write, so unlike a
+    deadline, their count blames no worker for an outage, even one that allows reads.
     Only one caller gets each job, and should end its record.
     """
-    lost, after, before = [], "", seen.copy()
-    seen.clear()
+    if not await records.claim_chore("find-lost", interval):
+        return []
+    before = json.loads(last.value) if (last := await records.get(_SEEN)) else {}
+    lost, after, seen = [], "", dict[str, int]()
     while page := await records.reader().scan_previews(_PREFIX, after, PAGE, 1):
         for listed, _ in page:
             after, seen[listed.version] = listed.key, before.get(listed.version, 0) + 1
-            if seen[listed.version] > _SILENT_CALLS and (stored := await records.get(after)):
+            if seen[listed.version] > _SILENT_CHECKS and (stored := await records.get(after)):
                 job, left = _job(stored, brief=False), (stored.expires_at or 0) - stored.read_at
                 if job and await records.replace(listed, started_record(job, left)):
                     lost.append(job)
+    if seen or before:
+        await records.replace(last, record(_SEEN, seen, 3600))
     return lost
 
 

@@ -105,7 +105,7 @@ class ExternalWorker:
         self._unsaved: deque[_Ended] = deque(maxlen=MAX_UNSAVED)
         self._renewed_at, self._clock_offset = -math.inf, 0.0
         self._unsaved_bytes = self._dropped = 0  # Approximate, as threads race.
-        self._checked_at, self._seen = -math.inf, dict[str, int]()
+        self._checked_at = -math.inf
 
     def started(self, job: Job, *, ref: str | None = None) -> None:
         """List a job as running until `ended` is called with the same object.
@@ -159,7 +159,7 @@ class ExternalWorker:
         """Let `_write` keep the jobs that ended with their worker, and end their records."""
         if not self.retention or self._store.mark() - self._checked_at < RENEW_S:
             return
-        for job in await take_lost(self._records, self._seen):
+        for job in await take_lost(self._records, RENEW_S):
             ref, began = (job.headers or {}).get(ACKED_HEADER, ""), job.claimed_at or 0
             # The worker may have died before it deleted the row, or after it kept the outcome.
             row = await self._records.reader().get_job(job.queue, job.id)
