@@ -185,6 +185,23 @@ def test_a_redrive_outlives_a_cancel_and_an_expiry(rig, command):
     assert is_revoked(rig, job)
 
 
+@pytest.mark.parametrize("clock", ["fast redrive", "slow cancel"])
+def test_a_revoke_after_a_redrive_allows_for_an_operators_clock(shop, monkeypatch, clock):
+    """Otherwise it would count as an earlier revoke, and the task would run."""
+    keep(shop, *acknowledged(shop))
+    fleet, now = SyncFleet(shop.store), shop.store.now()
+    monkeypatch.setattr(_operator, "time", Mock(time=lambda: now + 600.0 * ("fast" in clock)))
+    fleet.redrive_matching(task="echo")
+    job = shop.queue.claim_one(WORKER).job
+    at = job.created_at + (2 if "fast" in clock else -600)
+    monkeypatch.setattr(_revokes, "time", Mock(time=lambda: at))
+    if "fast" in clock:
+        shop.app.control.revoke(frameworks.call_in(job.payload).id)
+    else:
+        fleet.cancel("celery", job.id)
+    assert is_revoked(shop, job)
+
+
 @pytest.mark.parametrize("state", ["pending", None])
 def test_a_cancel_of_pending_tasks_spares_retries(rig, state):
     """A task that looks prefetched may have started."""

@@ -75,16 +75,19 @@ def store_revokes(database: Database, keys: list[str]) -> None:
 async def revoke_in_queue(tx: Any, job: Job, message: Message, *, retries: bool) -> None:
     """Store a revoke for a tool, which knows a task's queue but not its application's prefix."""
     key = _key(job.queue, None, str(task_id_of(message)), "-in/")
-    await _save(tx, [key], None if retries else zlib.crc32(job.payload))
+    only = None if retries else zlib.crc32(job.payload)
+    await _save(tx, [key], only, _redriven_at(message))
 
 
-async def _save(target: Any, keys: Iterable[str], only: int | None = None) -> None:
-    """Store revokes. `only` limits them to the message with that checksum."""
+async def _save(
+    target: Any, keys: Iterable[str], only: int | None = None, after: float = 0
+) -> None:
+    """Store revokes, dated `after` or later. `only` limits them to a message with that checksum."""
     if isinstance(target, Store):
         async with target.transaction() as tx:
             await _save(tx, keys)
         return
-    until = time.time() + LATER_MESSAGES_S
+    until = max(time.time(), after) + LATER_MESSAGES_S
     await values(target).put(CHANGED, 0)
     for key in sorted(set(keys)):
         await values(target).put(key, until if only is None else [until, only])
@@ -119,9 +122,13 @@ async def prune(store: Store) -> None:
 def _covers(revoke: Entry, job: Job, message: Message) -> bool:
     if isinstance(revoke.value, list):
         return bool(revoke.value[1] == zlib.crc32(job.payload))
-    redriven, until = _header(message, REDRIVEN), _until(revoke)
-    is_undone = isinstance(redriven, float) and until - LATER_MESSAGES_S < redriven
-    return job.created_at <= until and not is_undone
+    # A redrive precedes its job, even if the clock of the operator's computer is ahead.
+    redriven = min(_redriven_at(message), job.created_at + 1)
+    return max(job.created_at, redriven + LATER_MESSAGES_S) <= _until(revoke)
+
+
+def _redriven_at(message: Message) -> float:
+    return at if isinstance(at := _header(message, REDRIVEN), float) else 0
 
 
 def _until(revoke: Entry) -> float:
