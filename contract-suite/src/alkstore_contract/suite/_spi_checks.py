@@ -44,6 +44,19 @@ async def queues_to_sweep(case: Case) -> None:
     expect(await on.session.queues_to_sweep([on.other]) == {on.other}, "a queue was not asked for")
 
 
+@_prop("spi.list_claims")
+async def list_claims(case: Case) -> None:
+    """`list_claims` returns a queue's valid and expired claims, and no other job."""
+    on = await direct(case)
+    await on.dead()
+    jobs = [*await on.running(), *await on.running(visibility_timeout_s=1)]
+    await on.insert()
+    await case.advance(2)
+    wanted = [(job.id, job.worker_id, job.run_at, job.claim_expires_at) for job in jobs]
+    expect_equal(sorted(await on.session.list_claims(on.name)), wanted, "claims")
+    expect_equal(await on.session.list_claims(on.other), [], "another queue")
+
+
 @_prop("spi.count_ready")
 async def count_ready(case: Case) -> None:
     """`count_ready` counts the due jobs that have not expired, in each queue that has any."""
