@@ -344,6 +344,28 @@ def test_counts_do_not_load_held_messages(rig):
     rig.store.call(check)
 
 
+def test_a_delayed_report_of_a_lost_task_keeps_its_real_outcome(rig, monkeypatch):
+    """An outage can separate the check for lost tasks from the worker's next write."""
+    monkeypatch.setattr(external, "RENEW_S", 0)
+    as_worker(rig, "put_records", [])
+    ref = _calls.ref_of_task(rig.sig("echo", 1).delay().id)
+    (handle,) = rig.queue.claim_batch(WORKER, 1)
+    handle.ack()
+
+    async def run():
+        frozen, live = reporter(rig), reporter(rig)
+        frozen.started(handle.job, ref=ref)
+        await frozen._write()
+        for _ in range(6):
+            await live._keep_lost()
+        frozen.ended(handle.job, "succeeded", ref=ref)
+        await frozen._write()
+        await live._write()
+
+    rig.store.call(run)
+    assert ["succeeded"] == [job.state for job in SyncFleet(rig.store).search()]
+
+
 def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
     """Only if it was acknowledged, and has neither a live worker nor an outcome."""
     monkeypatch.setattr(external, "RENEW_S", 0)

@@ -156,17 +156,18 @@ class ExternalWorker:
                     await asyncio.wait_for(self._write(), CLOSE_S)
 
     async def _keep_lost(self) -> None:
-        """Let `_write` keep the jobs that ended with their worker, and end their records."""
+        """Keep the jobs that ended with their worker, and let `_write` end their records."""
         if not self.retention or self._store.mark() - self._checked_at < RENEW_S:
             return
         for job in await take_lost(self._records, RENEW_S):
             ref, began = (job.headers or {}).get(ACKED_HEADER, ""), job.claimed_at or 0
+            now = await self._store.now()
             # The worker may have died before it deleted the row, or after it kept the outcome.
             row = await self._records.reader().get_job(job.queue, job.id)
             kept = await self._records.reader().get_finished((ref,), brief=True)
             if ref and not row and all(each.job_id < job.id for each in kept):
-                now, at = await self._store.now(), self._store.mark()
-                self._unsaved.append(_Ended(job, "failed", at - (now - began), at, ref, LOST, ""))
+                # Never retry this write without those checks: it could replace the real outcome.
+                await self._keep([self._row(_Ended(job, "failed", began, now, ref, LOST, ""), 0)])
                 self._activity.totals[job.queue].failed += 1
             self._activity.listed[job.id, job.attempts] = job
         self._checked_at = self._store.mark()
@@ -184,10 +185,9 @@ class ExternalWorker:
         # Keep a job before it stops being listed, so that a search finds one or the other.
         while self._unsaved:
             sized = ((each, len(each.job.payload)) for each in islice(self._unsaved, BATCH))
-            rows = list(map(self._row, next(in_batches(sized, RECORD_BATCH_BYTES))))
-            if index := index_records(rows, self.retention):
-                await (await self._records.writer()).put_records(index)
-            await (await self._records.writer()).keep_finished(rows)
+            ends = next(in_batches(sized, RECORD_BATCH_BYTES))
+            rows = [self._row(end, self._clock_offset) for end in ends]
+            await self._keep(rows)
             for _ in rows:
                 self._unsaved_bytes -= len(self._unsaved.popleft().job.payload)
         writes = [ended_record(listed[key]) for key in listed.keys() - running]
@@ -199,6 +199,11 @@ class ExternalWorker:
         for batch in in_batches(((each, len(each.value)) for each in writes), RECORD_BATCH_BYTES):
             await (await self._records.writer()).put_records(batch)
         self._activity.listed, self._renewed_at = {key: listed[key] for key in running}, renewed_at
+
+    async def _keep(self, rows: list[FinishedJob]) -> None:
+        if index := index_records(rows, self.retention):
+            await (await self._records.writer()).put_records(index)
+        await (await self._records.writer()).keep_finished(rows)
 
     def _count(self) -> None:
         for _ in range(len(self._starts)):
@@ -223,10 +228,10 @@ class ExternalWorker:
             self._dropped, text = 0, "%d finished jobs were not kept: too many wait to be stored"
             _log.warning(text, dropped, extra=event("fleet.refused"))
 
-    def _row(self, end: _Ended) -> FinishedJob:
-        began = None if end.began is None else end.began + self._clock_offset
+    def _row(self, end: _Ended, clock_offset: float) -> FinishedJob:
+        began = None if end.began is None else end.began + clock_offset
         job, task, arguments = self._describe(end.job)
-        at, call, timeline = end.at + self._clock_offset, (task, arguments), None
+        at, call, timeline = end.at + clock_offset, (task, arguments), None
         job = evolve(
             job,
             headers={**(job.headers or {}), REF_HEADER: end.ref or ""},
