@@ -43,13 +43,13 @@ WHERE __alkstore_dead_jobs.queue = :queue AND (:before IS NULL OR __alkstore_dea
 -- LIST_DEAD
 SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, __alkstore_dead_jobs.payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue = :queue) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
+WHERE (unlikely(__alkstore_dead_jobs.queue = :queue)) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- LIST_DEATHS
 SELECT __alkstore_dead_jobs.id, __alkstore_dead_jobs.queue, (x'') AS payload, __alkstore_dead_jobs.headers, __alkstore_dead_jobs.state, __alkstore_dead_jobs.priority, __alkstore_dead_jobs.run_at, __alkstore_dead_jobs.created_at, __alkstore_dead_jobs.expires_at, __alkstore_dead_jobs.attempts, __alkstore_dead_jobs.max_attempts, __alkstore_dead_jobs.visibility_timeout_s, __alkstore_dead_jobs.backoff_base_s, __alkstore_dead_jobs.dead_letter_retention_s, __alkstore_dead_jobs.worker_id, __alkstore_dead_jobs.claimed_at, __alkstore_dead_jobs.claim_expires_at, __alkstore_dead_jobs.last_error, __alkstore_dead_jobs.died_at
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue = :queue) AND __alkstore_dead_jobs.id > :after_id AND __alkstore_dead_jobs.died_at >= :since ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
+WHERE (unlikely(__alkstore_dead_jobs.queue = :queue)) AND __alkstore_dead_jobs.id > :after_id AND __alkstore_dead_jobs.died_at >= :since ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- REDRIVE

@@ -101,7 +101,7 @@ FROM json_each(:ids) AS ids) AND lower(__alkstore_jobs.last_error) LIKE lower(:p
 -- DEAD_ERRORS
 SELECT __alkstore_dead_jobs.id, substr(__alkstore_dead_jobs.last_error, 1, 160) AS substr_1
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue = :queue) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
+WHERE (unlikely(__alkstore_dead_jobs.queue = :queue)) AND __alkstore_dead_jobs.id > :after_id ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT :limit OFFSET 0;
 
 -- NEXT_DUE

@@ -93,7 +93,7 @@ FROM __alkstore_jobs
 WHERE __alkstore_jobs.queue = queues.value AND __alkstore_jobs.state = 'processing' ORDER BY __alkstore_jobs.claim_expires_at
  LIMIT 1 OFFSET 0), (SELECT __alkstore_dead_jobs.payload
 FROM __alkstore_dead_jobs
-WHERE (__alkstore_dead_jobs.queue = queues.value) ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
+WHERE (unlikely(__alkstore_dead_jobs.queue = queues.value)) ORDER BY (__alkstore_dead_jobs.id), __alkstore_dead_jobs.id
  LIMIT 1 OFFSET 0)) AS coalesce_1
 FROM json_each(:queues) AS queues;
 

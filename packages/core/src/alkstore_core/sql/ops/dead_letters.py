@@ -16,6 +16,7 @@ from sqlalchemy import (
     bindparam,
     case,
     delete,
+    func,
     insert,
     literal_column,
     null,
@@ -116,10 +117,10 @@ def in_id_order(dead: Select[Any], queue: ColumnElement[str]) -> Select[Any]:
     """Limit a query to one queue's dead jobs, in the order of their ids.
 
     With `=`, Postgres would drop the queue from the order, and might walk the primary key through
-    the jobs of all queues.
+    the jobs of all queues. So might SQLite 3.35, without `unlikely`.
     """
     name = dead_jobs.c.queue
-    of_queue = by_dialect(name == any_(array([queue])), sqlite=name == queue)
+    of_queue = by_dialect(name == any_(array([queue])), sqlite=func.unlikely(name == queue))
     return dead.where(of_queue).order_by(by_dialect(name, sqlite=dead_jobs.c.id), dead_jobs.c.id)
 
 
