@@ -1,6 +1,6 @@
 """The check that ends a `--burst` worker."""
 
-from alkstore_core._supervisor.activity import Activity
+from alkstore_core._app.activity import Activity
 from alkstore_core.errors import Closed
 
 

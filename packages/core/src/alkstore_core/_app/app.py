@@ -363,6 +363,7 @@ class App(TaskRegistry):
         in_order: bool = False,
         shards: Iterable[str | None] | None = None,
         wait_for_database: float | timedelta | None = None,
+        burst: bool = False,
     ) -> None:
         """Run the tasks, handlers and schedules until `stop` or a signal; see `run`.
 
@@ -371,10 +372,13 @@ class App(TaskRegistry):
         raises `DatabaseError`. A request to stop cancels this wait. It also cancels the `lifespan`
         if that is still starting up.
 
+        With `burst`, fire only the schedules that are due now, and return when no job is ready.
+
         `shards` names the stores to serve, with `"main"` for the main one. Default: all. Each is
         served as soon as it can be reached, but an App with a `lifespan` first waits for the main
         store. The other arguments are those of `runners`.
         """
+        from alkstore_core._app.activity import Activity
         from alkstore_core._app.shard_runner import app_runners
         from alkstore_core.worker._loop.service import check_runners, pass_on, run_together
 
@@ -389,6 +393,7 @@ class App(TaskRegistry):
                 self.runners,
                 store,
                 shards,
+                seconds if burst else None,
                 queues=queues,
                 outboxes=outboxes,
                 consumers=consumers,
@@ -400,12 +405,16 @@ class App(TaskRegistry):
                 told = event("app.no_handler")
                 _log.warning("the App has no handlers to run; running schedules only", extra=told)
             check_runners(runners, firing := store if schedules and not self.shards else None)
+            if (activity := Activity(runners, None) if burst else None) and schedules:
+                activity.fire_once(store)
+                firing = None
             async with contextlib.AsyncExitStack() as stack:
                 async with cancelled_at(ending := shutdown.stop):
                     await stack.enter_async_context(self.lifespan(store))
                 if not ending.stopped:
+                    asked, ends = stop or ending, [activity.until_idle(seconds)] if activity else []
                     with shutdown.running(runners):
-                        await run_together(runners, firing, stop or ending, ending, shutdown.abort)
+                        await run_together(runners, firing, asked, ending, shutdown.abort, ends)
 
         with shutdown.listening(asyncio.get_running_loop(), signals=signals):
             async with contextlib.AsyncExitStack() as stack:

@@ -40,7 +40,7 @@ class ShardRunner(Runner):
             closes it at the end.
         runners: The workers and consumers on `store`.
         schedules: Whether to fire the schedules of `Store.schedule`.
-        wait: The seconds to wait for the database. `None` waits until the runner is stopped.
+        wait: In a burst, which fires the schedules itself, the seconds to wait for the database.
 
     """
 
@@ -71,7 +71,7 @@ class ShardRunner(Runner):
                     await self.open()
                 if not stop.stopped:
                     with self._source.serving(store):
-                        firing = store if self._schedules else None
+                        firing = store if self._schedules and self._wait is None else None
                         await run_together(
                             self.runners, firing, stop, StopToken(), abort or StopToken()
                         )

@@ -45,8 +45,8 @@ RETRY_S: Final = 1.0
 """Real seconds between retries while the database is unavailable."""
 
 
-async def run_schedules(runtime: Runtime, stop: StopToken) -> None:
-    """Try to become the leading scheduler, and fire due schedules while leading, until `stop`."""
+async def run_schedules(runtime: Runtime, stop: StopToken, once_at: int | None = None) -> None:
+    """Fire schedules as the leader until `stop`, or only those due at the time `once_at`."""
     runtime.session()
     # If the calling task holds an open transaction, report the deadlock now. Inside the loop, that
     # error would be mistaken for a database outage and retried.
@@ -58,7 +58,8 @@ async def run_schedules(runtime: Runtime, stop: StopToken) -> None:
         wakeup = _Wakeup(runtime, subscription, stop)
         apart = APART.set(True)
         try:
-            await _Runner(runtime, stop, wakeup).run()
+            runner = _Runner(runtime, stop, wakeup)
+            await (runner.run() if once_at is None else runner.fire_once(once_at))
         finally:
             APART.reset(apart)
             wakeup.close()
@@ -154,6 +155,12 @@ class _Runner:
             if self._token is not None:
                 await quietly(self._runtime.finish(self._release(self._token)))
 
+    async def fire_once(self, now: int) -> None:
+        """Fire without waiting to lead. `Session.advance` gives each run time to one caller."""
+        due = [s for s in await self._runtime.session().list_schedules() if s.next_fire_at <= now]
+        async for start in self._runtime.pacer().each(range(0, len(due), GROUP)):
+            await self._fire([each.name for each in due[start : start + GROUP]], now)
+
     async def _take_or_renew(self) -> None:
         if self._runtime.slot.taken:
             await self._runtime.wait_to_write("run_schedules", urgent=True)
@@ -214,18 +221,19 @@ class _Runner:
         return pause
 
     async def _fire(self, names: Iterable[str], now: int) -> int:
-        """Fire the named schedules in one transaction, after checking that we are still leader.
+        """Fire the named schedules in one transaction, after checking that a leader still leads.
 
         Return the time at which to check for due schedules again.
         """
-        outer = CURRENT_LEASE.set(LeaseId(SCHEDULER_LOCK, self._owner, self._token or 0))
+        lease = None if self._token is None else LeaseId(SCHEDULER_LOCK, self._owner, self._token)
+        outer = CURRENT_LEASE.set(lease)
         try:
             tx = await begin(self._runtime)
         finally:
             CURRENT_LEASE.reset(outer)
         try:
             async with tx as session:
-                if not await session.holds(SCHEDULER_LOCK, self._token or 0):
+                if lease and not await session.holds(SCHEDULER_LOCK, lease.token):
                     self._lose()
                 wanted = set(names)
                 following = now + RENEW_S

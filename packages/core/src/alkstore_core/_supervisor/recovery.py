@@ -6,6 +6,7 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._app.activity import reported_queue
 from alkstore_core._attempts.decision import Decision, Failure, decide
 from alkstore_core._attempts.exceptions import Retry
 from alkstore_core._attempts.outcomes import Outcome
@@ -34,14 +35,6 @@ if TYPE_CHECKING:
 PAGE: Final = 50
 
 _log = logging.getLogger("alkstore_core.worker.supervisor")
-
-
-def reported_queue(shard: str | None, queue: str) -> str:
-    """Return the name that a `Report` uses for a queue: `shard/queue`, or just `queue`.
-
-    The shard is included because jobs in different shards can have the same queue and id.
-    """
-    return queue if shard is None else f"{shard}/{queue}"
 
 
 async def recover(store: Store, report: Report, cause: str, *, was_stopped: bool = False) -> None:

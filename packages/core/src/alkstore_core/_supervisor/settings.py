@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from typing import TYPE_CHECKING
 
 from attrs import field, frozen
@@ -23,7 +24,7 @@ class Settings:
     outboxes: Sequence[str]
     consumers: Sequence[str]
     concurrency: int | None
-    no_schedules: bool
+    no_schedules: bool | None
     log_level: str
     processes: int | None
     max_jobs: int | None
@@ -33,6 +34,7 @@ class Settings:
     health_host: str
     health_port: int | None
     wait_for_database: float = 0
+    began: float = field(factory=time.monotonic)
 
     @property
     def supervised(self) -> bool:
@@ -42,5 +44,5 @@ class Settings:
 
     @property
     def schedules(self) -> bool:
-        """Whether to fire schedules and periodic tasks. They could keep `--burst` from ending."""
-        return not (self.no_schedules or self.burst)
+        """Whether to fire schedules and periodic tasks. `--burst` needs `--schedules` for that."""
+        return not (self.burst if self.no_schedules is None else self.no_schedules)

@@ -5,8 +5,8 @@ import asyncio
 import pytest
 
 from alkstore_core import ManualClock, StopToken
+from alkstore_core._app.activity import Activity
 from alkstore_core._state.limits import Limiter
-from alkstore_core._supervisor.activity import Activity
 from alkstore_core.worker import App, current_job, run
 from alkstore_core.worker._loop.jobs.isolation import Isolation
 from alkstore_core.worker._tasks import worker

@@ -63,10 +63,17 @@ def test_only_a_typed_url_overrides_the_apps_store(parse):
 
 
 @pytest.mark.parametrize(
-    ("flags", "fires"), [((), True), (("--no-schedules",), False), (("--burst",), False)]
+    ("flags", "fires"),
+    [
+        ((), True),
+        (("--no-schedules",), False),
+        (("--burst",), False),
+        (("--schedules",), True),
+        (("--burst", "--schedules"), True),
+    ],
 )
 def test_either_flag_turns_schedules_off(parse, flags, fires):
-    """A burst fires none, even without `--no-schedules`."""
+    """A burst fires none, unless it has `--schedules`."""
     assert parse("worker", "a:b", *flags).schedules is fires
 
 

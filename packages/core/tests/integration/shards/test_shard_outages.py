@@ -9,8 +9,8 @@ from task_rig import running
 from waiting import until
 
 from alkstore_core import DatabaseError, StopToken
+from alkstore_core._app.activity import Activity
 from alkstore_core._app.shard_runner import app_runners
-from alkstore_core._supervisor.activity import Activity
 from alkstore_core.support.shards import active_shard
 from alkstore_core.tasks._stores.stores import StoreSource
 from alkstore_core.worker import App, current_job

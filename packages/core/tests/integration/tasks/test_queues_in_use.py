@@ -8,7 +8,7 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core import App
-from alkstore_core._supervisor.activity import Activity
+from alkstore_core._app.activity import Activity
 from alkstore_core.worker._tasks import discovery
 
 QUEUES = [f"q{n}" for n in range(5)]

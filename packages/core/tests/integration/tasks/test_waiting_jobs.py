@@ -11,6 +11,7 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, DatabaseError, Snooze, StopToken, current_job, open_store
+from alkstore_core._app.activity import Activity
 from alkstore_core._state import keys
 from alkstore_core._state.exclusion import (
     WAITERS_PER_READ,
@@ -20,7 +21,6 @@ from alkstore_core._state.exclusion import (
     promote_waiters,
 )
 from alkstore_core._store.records import Records, record
-from alkstore_core._supervisor.activity import Activity
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import run
 from alkstore_core.worker._loop.jobs.completer import commit

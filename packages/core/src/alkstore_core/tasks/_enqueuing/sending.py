@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from alkstore_core._attempts.exceptions import InvalidCall
 from alkstore_core._state import keys
 from alkstore_core._state.schedule_notices import change_notice
-from alkstore_core._state.task_names import DAY, KEEP_S, TASKS
+from alkstore_core._state.task_names import KEEP_S, TASKS
 from alkstore_core._store.records import PAGE, record, segment
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored, to_json
@@ -44,8 +44,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 async def publish_options(records: Records, tasks: Iterable[Definition]) -> None:
-    """Store the tasks' options for `App.send` to read, then sleep until they need renewing."""
-    mark = records.store.mark()
+    """Store the tasks' options for `App.send` to read."""
     values = {task.name: _options_of(task) for task in tasks}
     writes = [record(keys.OPTIONS + segment(name), values[name], KEEP_S) for name in sorted(values)]
     for start in range(0, len(writes), PAGE):
@@ -54,7 +53,6 @@ async def publish_options(records: Records, tasks: Iterable[Definition]) -> None
         # A schedule that is broken with the old options may work with the new ones.
         notice = [change_notice()] if any(page[s.key].value != s.value for s in before) else []
         await (await records.writer()).put_records([*page.values(), *notice])
-    await records.store.sleep_until(mark + DAY)
 
 
 def _options_of(task: Definition) -> dict[str, Any]:

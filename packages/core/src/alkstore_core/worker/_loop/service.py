@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from alkstore_core._process.shutdown import Shutdown
 from alkstore_core._process.timers import Retrier, until_stopped_or
@@ -16,7 +16,7 @@ from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._loop.runner import ANSWER_S, CLEANUP_S, Runner
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Coroutine, Sequence
 
     from alkstore_core.store import Store
 
@@ -63,10 +63,11 @@ async def run_together(
     stop: StopToken,
     ending: StopToken,
     abort: StopToken,
+    monitors: Sequence[Coroutine[Any, Any, None]] = (),
 ) -> None:
     """Run the runners and schedules until `stop` or `ending` is set.
 
-    When any runner exits, this sets `ending`, which shuts the others down.
+    When any runner or monitor exits, this sets `ending`, which shuts the others down.
     """
     tasks = [start_task(runner.run(ending, abort=abort)) for runner in runners]
     stores = [runner.store for runner in runners]
@@ -75,8 +76,8 @@ async def run_together(
         scheduling = start_task(_run_schedules(schedules, ending))
         tasks.append(scheduling)
         stores.append(schedules)
-    passing_on = start_task(pass_on(stop, ending))
-    for task in tasks:
+    passing_on, watching = start_task(pass_on(stop, ending)), [start_task(m) for m in monitors]
+    for task in (*tasks, *watching):
         task.add_done_callback(lambda _: ending.stop())
     waiting = start_task(_until_ended(tasks, scheduling, schedules, ending))
     try:
@@ -89,6 +90,7 @@ async def run_together(
         raise
     finally:
         passing_on.cancel()
+        tasks += [task for task in watching if not task.cancel()]
     errors = [error for task in tasks if (error := _error_of(task)) is not None]
     one_store_ended = len(set(stores)) == 1 and all(type(error) is Closed for error in errors)
     if errors and (len(errors) == 1 or one_store_ended):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import logging
 from typing import TYPE_CHECKING, Final
 
@@ -29,6 +28,8 @@ if TYPE_CHECKING:
 
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.worker._tasks.worker import TaskWorker
+
+    _Chore = Callable[[], Awaitable[int | None]]
 
 CHECK_S: Final = 5
 SOON_S: Final = 0.05
@@ -56,22 +57,21 @@ class Coordinator(Runner):
         self._label = labelled("task maintenance")
         self._records = Records(worker.store)
         self._worker = worker
-        self._scheduled, self._app = scheduled, app
+        self.schedules = ScheduleRunner(
+            self._records, worker.definitions(), self._leasing, periodic=scheduled or (), app=app
+        )
+        self.follows_schedules = scheduled is not None
+        self.untried: list[_Chore] = [self._clean, self._declare, self._prune_finished]
+        """The chores whose first round has not ended. A burst waits for them."""
         self._enqueuing = 0
 
     async def _work(self) -> None:
         for task in self._worker.definitions():
             check_can_keep(self._store, task)
-        for chore in (self._deliver_cancellations, self._recover_locks, self._clean, self._declare):
+        for chore in (self._deliver_cancellations, self._recover_locks, *self.untried):
             self._start_helper(self._repeat(chore))
-        self._start_helper(self._repeat(self._prune_finished))
-        tasks = self._worker.definitions()
-        self._start_helper(self._repeat(functools.partial(publish_options, self._records, tasks)))
-        if self._scheduled is not None:
-            runner = ScheduleRunner(
-                self._records, tasks, self._leasing, periodic=self._scheduled, app=self._app
-            )
-            self._start_helper(self._repeat(runner.run))
+        if self.follows_schedules:
+            self._start_helper(self._repeat(self.schedules.run))
         while not self._leaving and (not self._stopping or self._enqueuing):
             await self._alarm.wait()
 
@@ -81,12 +81,17 @@ class Coordinator(Runner):
     def _cut_all(self) -> None:
         """Do nothing: the coordinator runs no job handlers, so there are none to cancel."""
 
-    async def _repeat(self, chore: Callable[[], Awaitable[None]]) -> None:
+    async def _repeat(self, chore: _Chore) -> None:
+        """Run a chore again and again, at the interval in seconds that it returns."""
         report = OutageLog(_log, event("tasks.refused"), "%s failed, retrying: %s", self)
         retrier = Retrier(report, fatal=(NotSupported,))
         while not self._stopping:
+            mark, interval = self._store.mark(), None
             async with retrier:
-                await chore()
+                interval = await chore()
+            self.untried = [each for each in self.untried if each != chore]
+            if interval:
+                await self._store.sleep_until(mark + interval)
 
     @contextlib.contextmanager
     def _leasing(self) -> Generator[None]:
@@ -123,37 +128,38 @@ class Coordinator(Runner):
             elif job.queue in tasks and job.standing(now) != "processing":
                 await cancel(records, job, tasks[job.queue].status_ttl, tasks[job.queue].keep)
 
-    async def _recover_locks(self) -> None:
+    async def _recover_locks(self) -> int:
         """Wake the jobs that are waiting for a lock which a killed worker never released."""
-        records, mark = self._records, self._store.mark()
+        records = self._records
         is_needed = not records.can_skip_check(CHECK_S) and await has_waiters(records)
         if is_needed and await records.claim_chore("locks", CHECK_S):
             await promote_waiters(records)
-        await self._store.sleep_until(mark + CHECK_S)
+        return CHECK_S
 
-    async def _declare(self) -> None:
-        """Store the names of the worker's tasks, and renew them once a day."""
-        mark, tasks = self._store.mark(), self._worker.definitions()
+    async def _declare(self) -> int:
+        """Store the names and options of the worker's tasks, and renew them once a day."""
+        tasks = self._worker.definitions()
+        await publish_options(self._records, tasks)
         named = {name for task in tasks for name in task.named_queues}
         await declare_tasks(self._records, {task.name: task.queue for task in tasks}, named)
-        await self._store.sleep_until(mark + DAY)
+        return DAY
 
-    async def _prune_finished(self) -> None:
+    async def _prune_finished(self) -> int:
         """Delete the finished jobs that are past their time.
 
         Every worker takes part, so that more workers also delete faster.
         """
-        store, records, began = self._store, self._records, self._store.mark()
+        records = self._records
         while await (await records.writer()).prune_finished(CHUNK) == CHUNK:
             pass
         is_used = any(task.keep_finished for task in self._worker.definitions())
         is_used = is_used or bool(await records.reader().scan_finished("", 1, 1))
-        await store.sleep_until(began + (CLEAN_S if is_used else RARE_S))
+        return CLEAN_S if is_used else RARE_S
 
-    async def _clean(self) -> None:
+    async def _clean(self) -> int:
         """Expire overdue jobs, report dead jobs not yet reported, and delete old data."""
         await self._worker.until_queues_are_known()
-        records, mark, served = self._records, self._store.mark(), sorted(self._worker.tasks())
+        records, served = self._records, sorted(self._worker.tasks())
         # Among workers with the same queues, only one cleans up in each interval. Workers with
         # other queues clean up separately, so that no queue is left out.
         if await records.claim_chore(f"clean/{keys.digest(repr(served))}", CLEAN_S):
@@ -165,4 +171,4 @@ class Coordinator(Runner):
                 while await (await records.writer()).purge_retired(queue, CHUNK) == CHUNK:
                     pass
             await records.prune()
-        await self._store.sleep_until(mark + CLEAN_S)
+        return CLEAN_S

@@ -53,6 +53,8 @@ more than 64 subtransactions.
 RECHECK_S: Final = 30
 """The longest sleep between checks, in case the store's clock is adjusted."""
 RETRY_S: Final = 0.2
+BURST_ON_TIME_S: Final = 900
+"""How late a burst may be with `catch_up=0`, since no worker runs between two bursts."""
 
 _LEASE: Final = f"{RESERVED_PREFIX}task-schedules"
 _PERIODIC_LEASE: Final = f"{RESERVED_PREFIX}periodic"
@@ -94,7 +96,7 @@ class ScheduleRunner:
         self._periodic = {periodic_key(task.name): task for task in periodic}
         self._reads = dict.fromkeys(self._periodic, 0)
         """When to read each periodic task's record next. Without an entry, only after a notice."""
-        self._now = 0
+        self._now = self._on_time = 0
         self._notice = ""
         """The version of the change notice that this worker has acted on."""
         self._refused_since: dict[str, float] = {}
@@ -115,6 +117,12 @@ class ScheduleRunner:
                 else:
                     wait = RECHECK_S if upcoming is None else min(upcoming - now, RECHECK_S)
                     await self._sleep(wakes, mark + wait)
+
+    async def fire_once(self, now: int) -> None:
+        """Fire for a burst. Outwait a killed worker's lease, but not an application's lock."""
+        self._on_time, deadline = BURST_ON_TIME_S, self._records.store.mark() + 2 * LEASE_S
+        while await self.fire_due(now) == now and self._records.store.mark() < deadline:  # noqa: ASYNC110
+            await asyncio.sleep(RETRY_S)
 
     async def fire_due(self, now: int) -> int | None:
         """Enqueue the jobs of all due schedules, and return the time at which to call again.
@@ -238,7 +246,7 @@ class ScheduleRunner:
         task: Definition | RemoteTask,
         now: int,
     ) -> Firing:
-        schedule, times = schedule.advanced(now)
+        schedule, times = schedule.advanced(now, self._on_time)
         if not times:
             return Firing(schedule, index)
         clock = self._records.runtime.engine.clock

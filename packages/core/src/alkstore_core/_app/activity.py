@@ -1,4 +1,4 @@
-"""Observe the workers of this process, and limit how many jobs they run."""
+"""Observe the workers of this process, limit how many jobs they run, and end a burst."""
 
 from __future__ import annotations
 
@@ -6,28 +6,38 @@ import asyncio
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._app.shard_runner import flattened
+from alkstore_core._app.shard_runner import ShardRunner, flattened
 from alkstore_core._state.exclusion import promote_waiters
 from alkstore_core._store.records import Records
-from alkstore_core._supervisor.recovery import reported_queue
+from alkstore_core._store.scheduler import run_schedules
 from alkstore_core.errors import Closed, DatabaseError
+from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.shards import in_shard
-from alkstore_core.worker import Consumer
 from alkstore_core.worker._loop.jobs.budget import JobBudget
-from alkstore_core.worker._loop.jobs.loop import Loop
+from alkstore_core.worker._loop.jobs.loop import Loop, Snapshot
+from alkstore_core.worker._loop.streams.consumer import Consumer
+from alkstore_core.worker._tasks.coordinator import Coordinator
 from alkstore_core.worker._tasks.worker import TaskWorker
 from alkstore_core.worker._tasks.workflows.burst import resume_all
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Sequence
 
-    from alkstore_core.worker._loop.jobs.loop import Snapshot
+    from alkstore_core.store import Store
     from alkstore_core.worker._loop.runner import Runner
 
 POLL_S: Final = 0.1
 
 _log = logging.getLogger("alkstore_core.worker.supervisor")
+
+
+def reported_queue(shard: str | None, queue: str) -> str:
+    """Return the name that a `Report` uses for a queue: `shard/queue`, or just `queue`.
+
+    The shard is included because jobs in different shards can have the same queue and id.
+    """
+    return queue if shard is None else f"{shard}/{queue}"
 
 
 class Activity:
@@ -43,6 +53,15 @@ class Activity:
         self.budget = JobBudget(max_jobs)
         for worker in self._workers:
             worker.share_budget(self.budget)
+        self._coordinators = {shard: r for shard, r in each if isinstance(r, Coordinator)}
+        self._unfired: dict[str | None, Store] = {}
+
+    def fire_once(self, store: Store) -> None:
+        """Leave the schedules to `until_idle`, since later runs could keep a burst from ending."""
+        for coordinator in self._coordinators.values():
+            coordinator.follows_schedules = False
+        shards = {r.name: r.store for r in self._runners if isinstance(r, ShardRunner)}
+        self._unfired = shards or {None: store}
 
     def worker_ids(self) -> list[str]:
         """Return the ids under which this process claims jobs."""
@@ -79,12 +98,14 @@ class Activity:
             for queue, job_id in worker.snapshot().refunded
         ]
 
-    async def until_idle(self) -> None:
-        """Return when nothing is running and no job or event is ready."""
+    async def until_idle(self, wait: float = 0, age: float = 0) -> None:
+        """Return when nothing is running or ready. Raise if firing fails for `wait` seconds."""
+        deadline = asyncio.get_running_loop().time() + wait
         while True:
-            await asyncio.sleep(POLL_S)
-            claimed = self._claimed()
             try:
+                await self._fire(int(age))
+                await asyncio.sleep(POLL_S)
+                claimed = self._claimed()
                 # The second `_quiet` call checks that no job was claimed while `_backlog` ran.
                 # `_backlog` would miss such a job, which may since have been released or have
                 # enqueued another job.
@@ -92,10 +113,22 @@ class Activity:
                     _log.info("no job is ready; exiting", extra=event("burst.done"))
                     return
             except Closed:
-                pass  # A shard's store closes as the process stops, for example at --max-jobs.
+                await asyncio.sleep(POLL_S)  # A shard's store closes as the process stops.
             except DatabaseError as error:
-                _log.warning("cannot check for ready jobs: %s", error, extra=event("burst.failed"))
+                if self._unfired and asyncio.get_running_loop().time() >= deadline:
+                    raise
+                _log.warning("cannot check for due work: %s", error, extra=event("burst.failed"))
                 await asyncio.sleep(1)
+
+    async def _fire(self, age: int) -> None:
+        """Fire the schedules that were due when the burst began, `age` seconds ago."""
+        for shard, store in [each for each in self._unfired.items() if each[1].is_open]:
+            with in_shard(shard):
+                now = await store.now() - age
+                await run_schedules(Records(store).runtime, StopToken(), once_at=now)
+                if shard in self._coordinators:
+                    await self._coordinators[shard].schedules.fire_once(now)
+            del self._unfired[shard]
 
     def _snapshots(self) -> list[Snapshot]:
         return [worker.snapshot() for worker in self._workers]
@@ -106,7 +139,8 @@ class Activity:
     def _quiet(self, claimed: int | None = None) -> bool:
         idle = all(not each.busy and each.held == len(each.stuck) for each in self._snapshots())
         is_open = all(runner.store.is_open for runner in self._runners)
-        return is_open and idle and claimed in {None, self._claimed()}
+        has_chores = self._unfired or any(each.untried for each in self._coordinators.values())
+        return is_open and idle and not has_chores and claimed in {None, self._claimed()}
 
     async def _backlog(self) -> bool:
         # Check consumers before queues, because a consumer's handler may enqueue jobs.

@@ -1,0 +1,174 @@
+"""Schedules and maintenance in a deployment that has only burst workers."""
+
+import asyncio
+import itertools
+
+import pytest
+from task_rig import ENGINES, url_for
+
+from alkstore_core import App, DatabaseError, ManualClock, current_job, open_store
+from alkstore_core._app import activity
+from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
+from alkstore_core.support.names import SCHEDULER_LOCK
+from alkstore_core.worker._tasks.scheduling import firing
+
+START = 1_799_107_200
+"""5 January 2027, 00:00 UTC."""
+
+all_engines = pytest.mark.parametrize("url", ENGINES, indirect=True)
+
+
+@pytest.fixture
+def url(request):
+    """The memory engine, unless a test asks for others."""
+    return url_for(getattr(request, "param", "mem"), request)
+
+
+@pytest.fixture
+def clock(monkeypatch):
+    """The store's clock."""
+    monkeypatch.setattr(activity, "POLL_S", 0.005)
+    monkeypatch.setattr(firing, "RETRY_S", 0.005)
+    return ManualClock(START)
+
+
+async def burst(store, timing, **options):
+    """Run a new process's burst, and return the run times of its jobs in seconds after `START`."""
+    app, ran = App(store), []
+
+    async def note() -> None:
+        ran.append(int(current_job().scheduled_at.timestamp()) - START)
+
+    app.task(note, name="periodic", **timing)
+    app.task(note, name="saved")
+    app.handler("raw")(lambda: ran.append(0))
+    await app.run(burst=True, signals=False, **options)
+    return sorted(ran)
+
+
+async def save(store, **timing):
+    """Save a schedule for the task `saved`."""
+    await App(store).task(lambda: None, name="saved").bind().schedule("s", **timing)
+
+
+@all_engines
+async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
+    """That holds for all three kinds of schedule, whoever holds the scheduler's leadership."""
+    timing = {"every": 120, "catch_up": 9}
+    await save(store, every=150, catch_up=9)
+    await store.schedule("r", "@every 100s", "raw", None)
+    assert await burst(store, timing) == []
+    await clock.advance(310)
+    assert await (await Records(store).writer()).acquire(SCHEDULER_LOCK, "killed", 60)
+    ran = await asyncio.gather(*(burst(store, timing) for _ in range(3)))
+    assert sorted(itertools.chain(*ran)) == [0, 0, 0, 120, 150, 240, 300]
+    assert [lock.owner for lock in await Records(store).reader().list_locks()] == ["killed"]
+
+
+@pytest.mark.parametrize(
+    ("timing", "seconds", "expected"),
+    [
+        ({"every": 60}, 310, [300]),
+        ({"every": 60, "catch_up": 0}, 310, [300]),
+        ({"every": 60, "catch_up": 2}, 310, [240, 300]),
+        ({"every": 60, "catch_up": 5, "overlap": False}, 310, [300]),
+        ({"every": 3600, "catch_up": 0}, 3600 + 899, [3600]),
+        ({"every": 3600, "catch_up": 0}, 3600 + 900, []),
+        ({"cron": "0 3 * * *", "timezone": "Europe/Berlin"}, 80_000, [7200]),
+    ],
+)
+async def test_catch_up(store, clock, timing, seconds, expected):
+    """It applies as after downtime, but with 0 a run may be up to 15 minutes late."""
+    await save(store, **timing)
+    await burst(store, timing)
+    await clock.advance(seconds)
+    assert await burst(store, timing) == sorted(expected * 2)
+    assert await burst(store, timing) == []
+
+
+async def test_paused_excluded_changed_and_removed(store, clock):
+    """A run that one burst may not fire is left to the next, unless the schedule has changed."""
+    fleet, timing = Fleet(store), {"every": 60}
+    await burst(store, timing)
+    await clock.advance(70)
+    assert await burst(store, timing, schedules=False) == []
+    assert await burst(store, timing, queues=["saved"]) == []
+    await fleet.pause_schedule("periodic")
+    assert await burst(store, timing) == []
+    await fleet.resume_schedule("periodic")
+    assert await burst(store, timing) == [60]
+    for timing, expected in [({"every": 100}, []), ({"every": 100}, [200]), ({}, [])]:
+        await clock.advance(100)
+        assert await burst(store, timing) == expected
+    assert await fleet.periodic() == []
+
+
+async def test_a_job_that_outlasts_its_interval(store, clock):
+    """The burst still ends, because it leaves later runs to the next one."""
+    app, ran = App(store), []
+
+    @app.task(every=5)
+    async def slow() -> None:
+        ran.append(await clock.advance(5))
+
+    await app.run(burst=True, signals=False)
+    await clock.advance(5)
+    await app.run(burst=True, signals=False)
+    assert len(ran) == 1
+
+
+@pytest.mark.parametrize(("is_renewed", "expected"), [(False, [600]), (True, [])])
+async def test_a_held_lease(store, clock, monkeypatch, is_renewed, expected):
+    """A burst waits for the lease of one that was killed, but does not wait forever."""
+    await burst(store, {"every": 600})
+    await clock.advance(600)
+    session, fire_due = await Records(store).writer(), firing.ScheduleRunner.fire_due
+    token = await session.acquire(firing._PERIODIC_LEASE, "other", firing.LEASE_S)
+
+    async def later(runner, now):
+        await clock.advance(6)
+        if is_renewed:
+            await session.renew_as(firing._PERIODIC_LEASE, "other", token, firing.LEASE_S)
+        return await fire_due(runner, now)
+
+    monkeypatch.setattr(firing.ScheduleRunner, "fire_due", later)
+    assert await burst(store, {"every": 600}) == expected
+
+
+async def test_a_database_error_fails_the_burst(store, monkeypatch):
+    """The platform then reports a failed run."""
+
+    async def fail(*_):
+        raise DatabaseError("the disk is full")
+
+    monkeypatch.setattr(firing, "commit", fail)
+    with pytest.raises(DatabaseError, match="disk is full"):
+        await burst(store, {"every": 60}, wait_for_database=0)
+
+
+async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
+    """On a slow database, old data would otherwise never be deleted."""
+    done = []
+
+    async def prune(_):
+        done.append(await asyncio.sleep(0.2))
+
+    monkeypatch.setattr(Records, "prune", prune)
+    await burst(store, {})
+    assert done
+
+
+async def test_shards(store, clock):
+    """A periodic task runs on the main store, and each shard's own schedules fire."""
+    async with open_store("mem:", clock=clock) as eu:
+        app, ran = App(store, shards={"eu": eu}), []
+        app.task(lambda: ran.append("periodic"), name="periodic", every=60)
+        app.task(lambda: ran.append("saved"), name="saved")
+        app.handler("raw")(lambda: ran.append("raw"))
+        await save(eu, every=60)
+        await eu.schedule("r", "@every 60s", "raw", None)
+        await app.run(burst=True, signals=False)
+        await clock.advance(60)
+        await app.run(burst=True, signals=False)
+    assert sorted(ran) == ["periodic", "raw", "saved"]
