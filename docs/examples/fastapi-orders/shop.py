@@ -13,7 +13,7 @@ from sqlalchemy import make_url, update
 from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column
 
-from alkstore_core.worker import App, current_job
+from alkstore_core import App, current_job
 from alkstore_sqlite import prepare_engine
 
 url = make_url(os.environ["ALKSTORE_URL"])
