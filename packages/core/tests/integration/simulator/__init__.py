@@ -7,7 +7,7 @@
 | `probe` | What those tasks call: the outside world, which records what it sees |
 | `history`, `facts` | What happened, and which jobs a fault has touched |
 | `simulation`, `world`, `process` | Run one scenario, on workers and a client |
-| `events`, `faults`, `searches`, `ending` | Apply the events, and then let every job finish |
+| `events`, `faults`, `searches`, `serverless`, `ending` | Apply the events, then finish all jobs |
 | `loop`, `threads`, `determinism` | Virtual time, and an order of execution that a seed fixes |
 | `engine`, `databases` | Inject faults between a worker and a real engine |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |

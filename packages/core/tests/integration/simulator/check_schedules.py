@@ -89,6 +89,7 @@ class _Schedule:
         return not any(start < at < end for start, end in spans) and any(
             each.began + 1 < at < each.ended and (self._name != "tick" or each.serves(queue))
             for each in history.workers
+            if not each.options.get("burst")
         )
 
     def _is_live(self, at):

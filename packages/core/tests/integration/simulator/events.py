@@ -13,6 +13,7 @@ from alkstore_core.worker import ResultUnavailable, TaskCancelled, TaskFailed
 from .facts import Job, Request
 from .faults import Faults
 from .searches import Searches
+from .serverless import Serverless
 
 
 class _RollbackError(Exception):
@@ -37,7 +38,7 @@ class _Joined(TxOps):
         return self._handle._runtime
 
 
-class Events(Faults, Searches):
+class Events(Faults, Searches, Serverless):
     """Has a method for each kind of event."""
 
     async def apply(self, event):

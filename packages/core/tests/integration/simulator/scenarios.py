@@ -11,6 +11,7 @@ import random
 from .bursts import Bursts
 from .engine import OUTAGES
 from .model import LONG_S, signal_of, walk
+from .serverless import with_serverless
 
 FEATURES = {
     # The application
@@ -55,7 +56,9 @@ def generate(seed, without=(), always=()):
     focus = {*rng.sample(list(FEATURES), 2), *always}
     focus = focus.union(*(_NEEDS.get(name, ()) for name in focus)) - set(without)
     generator = Generator(rng, (features | focus) - set(without), focus)
-    return {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
+    return with_serverless(
+        {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
+    )
 
 
 def generate_burst(seed, without=(), always=()):
