@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from alkstore_contract._bench import command as bench
 from alkstore_contract._console import Console, UsageError, clear, complain, drop_output
+from alkstore_contract._platform import check_platform
 from alkstore_contract._report import render as show
 from alkstore_contract._report import verify as verifying
 from alkstore_contract._report.schema import ReportError
@@ -53,6 +54,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stdout = Path(os.devnull).open("w", encoding="utf-8")  # noqa: SIM115 - open until exit
     try:
         options = _parser().parse_args(arguments)
+        if options.command in (_run, bench.run):
+            check_platform()
         return int(options.command(options))
     except _REFUSALS as error:
         complain(str(error))

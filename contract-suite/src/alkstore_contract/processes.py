@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import json
 import os
-import signal
 import sys
 from typing import TYPE_CHECKING, Any, TextIO
 
@@ -86,7 +85,7 @@ class Process:
     async def kill(self) -> None:
         """Kill the child with SIGKILL."""
         with contextlib.suppress(ProcessLookupError):
-            self._process.send_signal(signal.SIGKILL)
+            self._process.kill()
         await self._process.wait()
 
     async def end(self) -> None:

@@ -14,8 +14,8 @@ from alkstore_core._process import os_signals
 from alkstore_core.sync import SyncStore
 from alkstore_core.worker import Worker
 
-# These suites need the engines or a browser, so they run only when their path is given.
-collect_ignore = ["browser", "compat", "integration"]
+# These suites need the engines, a browser or Windows, so they run only when their path is given.
+collect_ignore = ["browser", "compat", "integration", "windows"]
 
 
 @pytest.fixture

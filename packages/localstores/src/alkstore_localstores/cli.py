@@ -19,6 +19,7 @@ from alkstore_localstores._commands import files as cli_files
 from alkstore_localstores._commands import kv as cli_kv
 from alkstore_localstores._commands import queue as cli_queue
 from alkstore_localstores._commands.output import show_error
+from alkstore_localstores._platform import check_platform
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
 
 if TYPE_CHECKING:
@@ -47,6 +48,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="backslashreplace")
     try:
+        check_platform()
         _reject_line_endings(options)
         if inspect.iscoroutinefunction(options.run):
             status = asyncio.run(options.run(options))

@@ -11,6 +11,7 @@ import os
 from collections import Counter
 
 from alkstore_core import DatabaseError
+from alkstore_core.support.platforms import register_at_fork
 
 Key = tuple[int, int]
 
@@ -64,4 +65,4 @@ def _after_fork() -> None:
     _open.clear()
 
 
-os.register_at_fork(after_in_child=_after_fork)
+register_at_fork(after_in_child=_after_fork)

@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 import re
 from typing import Final
-from urllib.parse import parse_qsl, unquote, urlsplit
+from urllib.parse import parse_qsl
 
 from sqlalchemy import make_url
 
 from alkstore_core import InvalidArgument
+from alkstore_core.support.platforms import is_escaped, path_of_uri
 from alkstore_sqlite.opts import SqliteOpts
 
 _URL: Final = re.compile(r"(sqlite3?(?:\+\w+)?):///(.+)", re.IGNORECASE | re.DOTALL)
@@ -40,11 +41,12 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
     options = dict(parse_qsl(rest.partition("?")[2], keep_blank_values=True))
     # Release 0.1 treated all of `rest`, including any "?", as the file name. Files created that way
     # must still open.
-    if scheme == "sqlite" and (_DRIVER_OPTIONS.isdisjoint(options) or os.path.lexists(rest)):
+    is_literal = _DRIVER_OPTIONS.isdisjoint(options) and not is_escaped(rest)
+    if scheme == "sqlite" and (is_literal or os.path.lexists(rest)):
         return rest, SqliteOpts()
     path = make_url(f"sqlite:///{rest}").database or ""
     if options.get("uri", "").lower() in _TRUE and path.startswith("file:"):
-        path = unquote(urlsplit(path).path)
+        path = path_of_uri(path)
     if path in {"", ":memory:"} or options.get("mode") == "memory":
         raise InvalidArgument(
             "an in-memory SQLite database cannot hold a store: name a file, or use the URL mem:"

@@ -143,7 +143,8 @@ class Call(Generic[T]):
         over = _held_lock()
         try:
             submit(lambda: self._abandon(over), contextvars.copy_context())
-            over.acquire()
+            while not over.acquire(timeout=0.25):
+                pass
         except Closed:
             return
         except BaseException:

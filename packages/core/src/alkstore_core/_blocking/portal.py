@@ -6,13 +6,13 @@ import asyncio
 import atexit
 import contextlib
 import logging
-import os
 from collections import Counter
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from alkstore_core._runtime.lifecycle import quietly
 from alkstore_core.errors import Closed, DatabaseError
 from alkstore_core.support.native_threads import native, new_event_loop, start_native_thread
+from alkstore_core.support.platforms import register_at_fork
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -218,5 +218,5 @@ def _at_exit() -> None:
         _process.portal.close_all(EXIT_S)
 
 
-os.register_at_fork(after_in_child=_after_fork)
+register_at_fork(after_in_child=_after_fork)
 atexit.register(_at_exit)

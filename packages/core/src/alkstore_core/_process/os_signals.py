@@ -11,12 +11,11 @@ import threading
 import time
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.support.platforms import ENDS, register_at_fork, woken_by_signals
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterable
     from types import FrameType
-
-ENDS: Final = (signal.SIGTERM, signal.SIGINT)
-"""The signals with which a service manager or a terminal asks a process to stop."""
 
 DUPLICATE_S: Final = 1.0
 """Signals within this many seconds count as one stop request.
@@ -78,7 +77,8 @@ def on_signals(
         return
     ours = [_Handler(number, act) for number in numbers]
     try:
-        yield
+        with woken_by_signals():
+            yield
     finally:
         for handler in ours:
             handler.end()
@@ -144,4 +144,4 @@ def _restore_in_child() -> None:
         _unblock()
 
 
-os.register_at_fork(before=_before_fork, after_in_parent=_unblock, after_in_child=_restore_in_child)
+register_at_fork(before=_before_fork, after_in_parent=_unblock, after_in_child=_restore_in_child)

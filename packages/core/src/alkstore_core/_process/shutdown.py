@@ -7,14 +7,14 @@ import contextlib
 import functools
 import logging
 import signal
-import threading
 import time
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from alkstore_core._process.os_signals import ENDS, StopRequests, on_signals, pass_to
+from alkstore_core._process.os_signals import StopRequests, on_signals, pass_to
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
 from alkstore_core.support.native_threads import native
+from alkstore_core.support.platforms import ENDS, signal_main_thread
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -113,8 +113,8 @@ class Shutdown:
 
     def _enforce(self, number: signal.Signals) -> None:
         time.sleep(STARTUP_S)
-        if self._starting and (main := threading.main_thread().ident) is not None:
-            signal.pthread_kill(main, number)
+        if self._starting:
+            signal_main_thread(number)
 
     def _log_soon(self, log: Callable[[], None]) -> None:
         # Log on the event loop, because logging takes a lock and a signal handler must not. The

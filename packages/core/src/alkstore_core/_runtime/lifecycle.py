@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import logging
 import math
-import os
 import time
 import weakref
 from typing import TYPE_CHECKING, Any, Literal, Protocol, TypeVar
@@ -17,6 +16,7 @@ from alkstore_core.errors import AlkstoreError, Closed, DatabaseError
 from alkstore_core.slot import WriterSlot
 from alkstore_core.spi.compat.adapter import adapter_for, unadapted
 from alkstore_core.support.pacer import Pacer
+from alkstore_core.support.platforms import register_at_fork
 from alkstore_core.support.spawning import start_task
 
 if TYPE_CHECKING:
@@ -347,4 +347,4 @@ def _after_fork() -> None:
         runtime.forget_parent()
 
 
-os.register_at_fork(after_in_child=_after_fork)
+register_at_fork(after_in_child=_after_fork)

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.store import Store
+from alkstore_core.support.platforms import loop_factory
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -81,7 +82,7 @@ class JoinedStore(Store):
         """
         if self._asgiref is not None:
             return cast("T", self._asgiref.async_to_sync(work)())
-        with asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
+        with asyncio.Runner(loop_factory=loop_factory() or asyncio.new_event_loop) as runner:
             return runner.run(work())
 
     def join(self, transaction: object, /) -> Any:

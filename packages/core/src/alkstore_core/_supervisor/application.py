@@ -38,7 +38,9 @@ def load(spec: str) -> App:
         ClickException: The import failed or found no App.
 
     """
-    module, colon, name = spec.partition(":")
+    drive = spec[:2] if spec[1:3] in {":/", ":\\"} else ""
+    module, colon, name = spec.removeprefix(drive).partition(":")
+    module = drive + module
     if module.endswith(".py") and Path(module).is_file():
         file = Path(module).resolve().with_suffix("")
         inside = file.is_relative_to(Path.cwd())

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import logging
-import signal
 import time
 from typing import TYPE_CHECKING
 
-from alkstore_core._supervisor.process import CHECK_S, DUMP_STACKS
+from alkstore_core._supervisor.process import CHECK_S
 from alkstore_core._supervisor.recovery import claimed_jobs
 from alkstore_core.errors import DatabaseError
 from alkstore_core.support.logs import event
+from alkstore_core.support.platforms import DUMP_STACKS, KILL
 from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
 
@@ -72,7 +72,7 @@ async def kill_if_blocked(
     process.was_blocked = True
     process.send_signal(DUMP_STACKS)
     await asyncio.sleep(CHECK_S)
-    process.send_signal(signal.SIGKILL)
+    process.send_signal(KILL)
 
 
 async def _claimed_for(open_store: Callable[[], Awaitable[Store]], report: Report) -> int | None:

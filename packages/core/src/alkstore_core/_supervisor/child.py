@@ -3,17 +3,16 @@
 A child and its supervisor share a socket that carries one JSON object per line. The supervisor
 sends the settings, and later an empty line if the child must cancel its running jobs. The child
 sends `process.Report` fields. When either process dies, the other reads end-of-file.
+Windows cannot signal a process, so there the supervisor also sends signal numbers, as single bytes.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import faulthandler
 import importlib
 import json
 import logging
-import signal
 import socket
 import sys
 import threading
@@ -22,15 +21,16 @@ from typing import TYPE_CHECKING, Final
 
 import psutil
 
-from alkstore_core._supervisor.activity import POLL_S
+from alkstore_core._app.activity import POLL_S
 from alkstore_core._supervisor.metrics import Exporter
-from alkstore_core._supervisor.process import DUMP_STACKS, FORWARDED, ORPHAN_S
+from alkstore_core._supervisor.process import ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
+from alkstore_core.support.platforms import DONT_WAIT, prepare_child, signal_main_thread
 
 if TYPE_CHECKING:
-    from alkstore_core._supervisor.activity import Activity
+    from alkstore_core._app.activity import Activity
 
 HEARTBEAT_S: Final = 1.0
 
@@ -49,14 +49,7 @@ class Child:
             start = json.loads(lines.readline())
         self.settings = Settings(**start["settings"])
         sys.path[:], sys.argv[:] = start["path"], start["argv"]
-        if sys.stderr is not None:
-            faulthandler.enable()
-            faulthandler.register(DUMP_STACKS)
-        for number in FORWARDED:
-            signal.signal(number, lambda *_: None)
-        # This process group runs in the background. Ignore SIGTTOU, which could stop the process
-        # when it logs to the terminal.
-        signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+        prepare_child()
         threading.Thread(target=self._listen, name="alkstore-supervisor", daemon=True).start()
         self.metrics = Exporter(*start["metrics"]) if start.get("metrics") else None
         if start["django"]:
@@ -100,7 +93,7 @@ class Child:
                 # Send the heartbeat without blocking, in case the supervisor is frozen. It is a
                 # single byte, so it cannot be sent partially.
                 with contextlib.suppress(OSError):
-                    self._socket.send(b"\n", socket.MSG_DONTWAIT)
+                    self._socket.send(b"\n", DONT_WAIT)
             await asyncio.sleep(POLL_S)
 
     def _limit(self, activity: Activity) -> str | None:
@@ -115,12 +108,15 @@ class Child:
 
     def _listen(self) -> None:
         with contextlib.suppress(OSError):
-            while self._socket.recv(1):
+            while byte := self._socket.recv(1):
+                if byte != b"\n":
+                    signal_main_thread(byte[0])
+                    continue
                 self.stop.stop()
                 self.abort.stop()
         self.stop.stop()
         _log.error("the supervisor has died; shutting down", extra=event("process.orphaned"))
         # Give running jobs a moment to finish, then cancel them. This leaves time to release the
-        # jobs before the watchdog (`process._GUARD`) kills this process after `ORPHAN_S`.
+        # jobs before the watchdog (`platforms._GUARD`) kills this process after `ORPHAN_S`.
         time.sleep(ORPHAN_S / 3)
         self.abort.stop()

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 import click
 
 from alkstore_core._metrics_page import PLAIN
+from alkstore_core.support.platforms import REUSE_ADDRESS
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Mapping
@@ -61,7 +62,7 @@ def serve_probes(
 
     class Server(socketserver.ThreadingTCPServer):
         address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
-        allow_reuse_address = daemon_threads = True
+        allow_reuse_address, daemon_threads = REUSE_ADDRESS, True
 
     try:
         server = Server((host, port), Handler)

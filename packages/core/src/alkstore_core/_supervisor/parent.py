@@ -15,17 +15,18 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import Factory, asdict, define
 
 from alkstore_core._metrics_page import PLAIN
-from alkstore_core._process.os_signals import ENDS, StopRequests, on_signals
+from alkstore_core._process.os_signals import StopRequests, on_signals
 from alkstore_core._process.timers import until_stopped_or
 from alkstore_core._supervisor.blocked import kill_if_blocked
 from alkstore_core._supervisor.health import serve_probes
 from alkstore_core._supervisor.metrics import Metrics, Source
-from alkstore_core._supervisor.process import FORWARDED, exit_cause, spawn
+from alkstore_core._supervisor.process import exit_cause, spawn
 from alkstore_core._supervisor.recovery import recover
 from alkstore_core._supervisor.reloading import watch_sources
 from alkstore_core.errors import DatabaseError
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
+from alkstore_core.support.platforms import ENDS, FORWARDED, HANGUPS
 from alkstore_core.support.shards import in_shard
 from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
@@ -116,10 +117,10 @@ class Supervisor:
         settings, loop, requests = self._settings, asyncio.get_running_loop(), StopRequests()
         # Treat SIGHUP (a closed terminal) as a shutdown, unless nohup ignores it or the application
         # handles it.
-        hangup = signal.getsignal(signal.SIGHUP) is signal.SIG_DFL
+        ends = [*ENDS, *(each for each in HANGUPS if signal.getsignal(each) is signal.SIG_DFL)]
 
         def received(number: signal.Signals) -> None:
-            if number not in ENDS and not (hangup and number is signal.SIGHUP):
+            if number not in ends:
                 # Timers run after I/O callbacks, so a child's pending "ready" report is read first.
                 loop.call_soon_threadsafe(loop.call_later, 0, self._forward, number)
             elif requests.is_new():

@@ -7,23 +7,19 @@ import contextlib
 import json
 import logging
 import math
-import os
 import signal
 import socket
-import sys
 import time
-from asyncio.subprocess import DEVNULL, PIPE
 from typing import TYPE_CHECKING, Final
 
 import psutil
 from attrs import evolve, frozen
 
 from alkstore_core.support.logs import event
+from alkstore_core.support.platforms import KILL, process_tree, signal_child
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Callable, Sequence
-
-FORWARDED: Final = (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2)
 
 TEARDOWN_S: Final = 15.0
 """How long a process may take to exit after its grace period."""
@@ -36,9 +32,6 @@ ORPHAN_S: Final = 3.0
 
 CHECK_S: Final = 0.5
 
-DUMP_STACKS: Final = signal.SIGWINCH
-"""Makes a child print the stack of each thread, even if it cannot run any Python code."""
-
 STOPPED_CHECKS: Final = 10
 """A process is killed if this many checks in a row find it suspended, as by SIGSTOP.
 
@@ -47,15 +40,6 @@ which the supervisor was suspended too.
 """
 
 _log = logging.getLogger("alkstore_core.worker.supervisor")
-
-# The source code of a watchdog process that kills a worker whose supervisor has died. A worker that
-# is frozen or holds the GIL cannot notice this itself. The watchdog leads the worker's process
-# group, and kills the group `ORPHAN_S` seconds after its pipe from the supervisor closes.
-_GUARD: Final = (
-    "import os, signal as s, time; "
-    "[s.signal(n, s.SIG_IGN) for n in (s.SIGTERM, s.SIGINT, s.SIGHUP, s.SIGUSR1, s.SIGUSR2)]; "
-    f"os.read(0, 1); time.sleep({ORPHAN_S}); os.killpg(0, s.SIGKILL)"
-)
 
 
 @frozen(kw_only=True)
@@ -105,8 +89,7 @@ class WorkerProcess:
     def send_signal(self, number: int) -> None:
         """Signal the process unless it has exited."""
         if self._process.returncode is None:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(self.pid, number)
+            signal_child(self.pid, self._channel, number)
 
     def stop(self) -> None:
         """Ask the process to shut down, and kill it if it overruns its grace period."""
@@ -135,7 +118,7 @@ class WorkerProcess:
                 self._kill_if_frozen()
                 if self._process.returncode is None and time.monotonic() > self._deadline:
                     self.killed = True
-                    self.send_signal(signal.SIGKILL)
+                    self.send_signal(KILL)
             self._read(on_heartbeat)
             return code
         finally:
@@ -153,7 +136,7 @@ class WorkerProcess:
                 *(self.pid, STOPPED_CHECKS * CHECK_S),
                 extra=event("process.frozen", pid=self.pid),
             )
-            self.send_signal(signal.SIGKILL)
+            self.send_signal(KILL)
 
     def _read(self, on_heartbeat: Callable[[], None]) -> None:
         with contextlib.suppress(BlockingIOError, ConnectionError):
@@ -183,35 +166,16 @@ async def spawn(
 
     When the block ends, kill the child and its subprocesses.
     """
-    guard = await asyncio.create_subprocess_exec(
-        *(sys.executable, "-ISc", _GUARD),
-        stdin=PIPE,
-        stdout=DEVNULL,
-        stderr=DEVNULL,
-        process_group=0,
-    )
-    process = None
-    try:
-        ours, theirs = socket.socketpair()
-        with ours:
-            with theirs:
-                process = await asyncio.create_subprocess_exec(
-                    *(*command, str(theirs.fileno())),
-                    stdin=DEVNULL,
-                    pass_fds=(theirs.fileno(), *shared),
-                    process_group=guard.pid,
-                )
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        end = theirs.fileno()
+        async with process_tree((*command, str(end)), (end, *shared), ORPHAN_S) as process:
+            theirs.close()
             ours.settimeout(0)
             line = json.dumps(start).encode() + b"\n"
             with contextlib.suppress(ConnectionError):
                 await asyncio.get_running_loop().sock_sendall(ours, line)
             yield WorkerProcess(process, ours)
-    finally:
-        with contextlib.suppress(ProcessLookupError, PermissionError):
-            os.killpg(guard.pid, signal.SIGKILL)
-        await guard.wait()
-        if process is not None:
-            await process.wait()
 
 
 def exit_cause(code: int) -> str:

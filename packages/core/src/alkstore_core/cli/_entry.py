@@ -5,7 +5,6 @@ from __future__ import annotations
 import atexit
 import gc
 import importlib
-import io
 import sys
 
 NEEDS = ("click", "rich")
@@ -24,10 +23,6 @@ def main() -> None:
         except ImportError:
             sys.stderr.write("alkstore needs the extra `cli`: pip install 'alkstore-core[cli]'\n")
             sys.exit(2)
-    for stream in (sys.stdout, sys.stderr):
-        if isinstance(stream, io.TextIOWrapper):
-            # Escape characters that the terminal cannot encode instead of raising.
-            stream.reconfigure(errors="backslashreplace")
     try:
         from alkstore_core.cli._root import root  # noqa: PLC0415 - it imports what may be missing.
 

@@ -17,6 +17,7 @@ from alkstore_core._state.selection import Selection, select
 from alkstore_core.cli._errors import NoDatabase
 from alkstore_core.cli._render.escaping import safe
 from alkstore_core.cli._task_names import full_name, mention_full_name
+from alkstore_core.support.platforms import sqlite_uri
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Coroutine
@@ -153,7 +154,7 @@ def _has_tables(path: Path) -> bool:
     Use `sqlite3` directly, because opening a store would create tables in an unrelated database.
     """
     try:
-        with contextlib.closing(sqlite3.connect(f"{path.as_uri()}?mode=ro", uri=True)) as file:
+        with contextlib.closing(sqlite3.connect(sqlite_uri(path, "ro"), uri=True)) as file:
             found = file.execute("SELECT 1 FROM sqlite_master WHERE name = '__alkstore_meta'")
             return found.fetchone() is not None
     except sqlite3.Error:

@@ -27,6 +27,7 @@ from alkstore_core.cli._commands.web import web
 from alkstore_core.cli._commands.worker import worker
 from alkstore_core.cli._errors import BROKEN_PIPE, NotWritten, silence, status_of
 from alkstore_core.cli._params import database_options, typed_options
+from alkstore_core.cli._render.escaping import escape_unencodable
 from alkstore_core.cli._render.output import checked_stdout
 
 if TYPE_CHECKING:
@@ -42,7 +43,8 @@ class Root(click.Group):
         prog_name: str | None = None,
         complete_var: str | None = None,
         standalone_mode: bool = True,
-        windows_expand_args: bool = True,
+        # Click would expand the `*` of a cron expression, and any `%NAME%` in a payload.
+        windows_expand_args: bool = False,
         **extra: Any,
     ) -> Any:
         run = functools.partial(
@@ -61,6 +63,7 @@ class Root(click.Group):
             with checked_stdout():
                 return run()
 
+        escape_unencodable()
         sys.exit(status_of(run_checked))
 
     def resolve_command(

@@ -7,7 +7,7 @@ import importlib
 import sys
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
-from urllib.parse import quote, unquote, urlencode, urlsplit
+from urllib.parse import quote, urlencode
 
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
@@ -16,6 +16,7 @@ from django.utils.module_loading import import_string
 
 from alkstore_core._state.timetable import Timetable
 from alkstore_core.errors import AlkstoreError
+from alkstore_core.support.platforms import path_of_uri
 from alkstore_core.support.shards import check_shard_name
 from alkstore_core.tasks._definition.definition import retention_of
 from alkstore_core.tasks._definition.hooks import checked_functions, checked_on_dead
@@ -181,7 +182,7 @@ def database_url(shard: str | None = None) -> str:
         return IN_MEMORY
     path = str(database["NAME"])
     if path.startswith("file:"):
-        path = unquote(urlsplit(path).path)
+        path = path_of_uri(path)
     timeout = {**database["OPTIONS"], **options}.get("timeout")
     # Omit the timeout if the path contains "?" or "%": in a URL with parameters, SQLAlchemy
     # versions disagree on how those characters are escaped.

@@ -22,6 +22,8 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.support.platforms import loop_factory
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
@@ -152,7 +154,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
         _adapt_to_greenlets(loop)
         return loop
     if importlib.util.find_spec("gevent") is None:
-        return asyncio.new_event_loop()
+        return (loop_factory() or asyncio.new_event_loop)()
     # gevent may still patch the process later, as gunicorn does after its `post_fork` hook. Check
     # after each `select`, and switch to gevent's version once that has happened.
     selector: Any = selectors.DefaultSelector()

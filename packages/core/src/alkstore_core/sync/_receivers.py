@@ -93,7 +93,8 @@ class SyncReceiver(Generic[T]):
         """
         timeout = optional_seconds(timeout)
         # Without the lock, two threads could both take the result of one call.
-        if not self._receiving.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
+        wait = -1 if timeout is None else min(max(timeout, 0), threading.TIMEOUT_MAX)
+        if not self._receiving.acquire(timeout=wait):
             raise TimeoutError(f"other threads were using the receiver for the whole {timeout} s")
         try:
             if not self._bridge.call(self._pending.wait, timeout):

@@ -6,7 +6,7 @@ import codecs
 import html
 import json
 import re
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Final, Literal
 from urllib.parse import quote, urlencode
 
@@ -59,7 +59,9 @@ def distance(moment: float, now: int) -> str:
 def calendar(moment: float) -> str:
     """Format a Unix time in UTC, with any milliseconds, or as a number if it is out of range."""
     if 0 <= moment <= _LATEST:
-        text = datetime.fromtimestamp(moment, UTC).isoformat(" ", "milliseconds")
+        # On Windows, `fromtimestamp` fails after the year 3000.
+        time = datetime(1970, 1, 1, tzinfo=UTC) + timedelta(seconds=moment)
+        text = time.isoformat(" ", "milliseconds")
         return text.removesuffix("+00:00").removesuffix(".000")
     return f"unix {moment}"
 

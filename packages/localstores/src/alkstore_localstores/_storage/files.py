@@ -13,6 +13,7 @@ from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.group_commit import Runner
 from alkstore_core.sql.op import Mode
 from alkstore_core.support.spawning import start_task
+from alkstore_localstores._platform import check_platform
 from alkstore_localstores._storage.drivers import BUSY_SECONDS
 from alkstore_localstores._storage.formats import COMPILER
 from alkstore_localstores._storage.opening import Opener
@@ -58,6 +59,7 @@ class StoreFile:
             LocalStoreError: The driver is unknown, or `data_dir` is not a path.
 
         """
+        check_platform()
         try:
             self.data_dir = os.path.abspath(os.fsdecode(data_dir))  # noqa: PTH100
         except TypeError as error:

@@ -12,6 +12,7 @@ import threading
 
 import attrs
 
+from alkstore_core.support.platforms import register_at_fork
 from alkstore_localstores.errors import BINDING_SETUP_FAILED, LocalStoreError
 
 Key = tuple[int, int]
@@ -98,4 +99,4 @@ def _after_fork() -> None:
     _open.clear()
 
 
-os.register_at_fork(after_in_child=_after_fork)
+register_at_fork(after_in_child=_after_fork)

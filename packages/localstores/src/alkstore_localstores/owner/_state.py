@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import os
 import re
 import secrets
@@ -11,6 +10,7 @@ import shutil
 from pathlib import Path
 from typing import Any, Final, Self
 
+from alkstore_localstores._platform import check_platform
 from alkstore_localstores._storage.opening import make_directory, sync_directory
 from alkstore_localstores.errors import (
     BINDING_SETUP_FAILED,
@@ -19,6 +19,9 @@ from alkstore_localstores.errors import (
     LocalStoreError,
     shown,
 )
+
+with contextlib.suppress(ImportError):  # `check_platform` reports it.
+    import fcntl
 
 OWNED: Final = "queue-owned"
 LEGACY: Final = "queue"
@@ -46,6 +49,7 @@ class StateDirectory:
 
     def __init__(self, path: str | os.PathLike[str]) -> None:
         """Store `path` as an absolute path. Raise `INVALID_INPUT` if it is not a valid path."""
+        check_platform()
         try:
             name = os.fsdecode(path)
         except TypeError as error:

@@ -47,6 +47,7 @@ def atomic_file(path: Path | None, urls: Sequence[str]) -> Generator[CheckedFile
         with written(what):
             file.flush()
             os.fsync(file.fileno())
+            file.close()  # Windows cannot rename an open file.
             if real.exists():
                 shutil.copymode(real, part)
             part.replace(real)

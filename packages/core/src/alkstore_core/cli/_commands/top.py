@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import importlib
-import os
 import sys
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 import click
 from rich.console import Group
@@ -23,10 +21,9 @@ from alkstore_core.cli._render.numbers import iso_time
 from alkstore_core.cli._render.output import new_console
 from alkstore_core.cli._shutdown import run_until_stopped
 from alkstore_core.cli._snapshots import Rates, Snapshot, take_snapshot
+from alkstore_core.support.platforms import on_keys
 
 if TYPE_CHECKING:
-    from collections.abc import Generator
-
     from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
 
     from alkstore_core import StopToken, Store
@@ -111,45 +108,8 @@ class Screen:
             yield Text(f" {rest} more lines: enlarge the window", style="dim", end="")
 
 
-@contextlib.contextmanager
-def _keys(stop: StopToken) -> Generator[None]:
+def _keys(stop: StopToken) -> contextlib.AbstractContextManager[None]:
     """Turn off key echo during the block, and trigger `stop` when q is pressed."""
-    # Windows lacks these modules, so only Ctrl-C quits there.
-    termios, tty = _module("termios"), _module("tty")
-    if termios is None or tty is None or not sys.stdin.isatty():
-        yield
-        return
-    number = sys.stdin.fileno()
-    before = termios.tcgetattr(number)
-
-    def pressed() -> None:
-        # Bypass `sys.stdin`, which would buffer keys. The event loop watches only the file
-        # descriptor, so it would not notice buffered input.
-        if _key(number) in {b"", b"q", b"Q"}:
-            stop.stop()
-
-    loop = asyncio.get_running_loop()
-    tty.setcbreak(number)
-    loop.add_reader(number, pressed)
-    try:
-        yield
-    finally:
-        loop.remove_reader(number)
-        # The terminal may have been closed.
-        with contextlib.suppress(termios.error):
-            termios.tcsetattr(number, termios.TCSADRAIN, before)
-
-
-def _key(number: int) -> bytes:
-    """Return the pressed keys, or `b""` if the terminal was closed."""
-    try:
-        return os.read(number, 64)
-    except OSError:
-        return b""
-
-
-def _module(name: str) -> Any:
-    try:
-        return importlib.import_module(name)
-    except ImportError:
-        return None
+    if not sys.stdin.isatty():
+        return contextlib.nullcontext()
+    return on_keys(lambda key: stop.stop() if key in {b"", b"q", b"Q"} else None)

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import base64
+import contextlib
+import io
 import json
 import re
+import sys
 from typing import Any
 
 from alkstore_core import CodecError, decode_payload
@@ -14,6 +17,15 @@ from alkstore_core._state.frameworks import shown_payload
 # Match up to the line's last @, because an unescaped password can contain any character.
 _PASSWORD = re.compile(r"(://[^:/@\s]*):.*@")
 _PASSWORD_FIELD = re.compile(r"(?i)(pass(?:word|wd|phrase|file)?=)[^&\s'\"]*")
+
+
+def escape_unencodable() -> None:
+    """Make stdout and stderr escape the characters that their encoding lacks instead of raising."""
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, io.TextIOWrapper):
+            # A file that has been read from cannot be reconfigured.
+            with contextlib.suppress(OSError):
+                stream.reconfigure(errors="backslashreplace")
 
 
 def shown(text: str) -> str:

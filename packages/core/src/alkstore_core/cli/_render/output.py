@@ -13,6 +13,7 @@ import click
 from rich.console import Console
 
 from alkstore_core.cli._errors import NotWritten, silence
+from alkstore_core.support.platforms import is_broken_pipe
 
 if TYPE_CHECKING:
     from collections.abc import Generator
@@ -37,6 +38,8 @@ def written(what: str) -> Generator[None]:
     except BrokenPipeError:
         raise
     except OSError as error:
+        if is_broken_pipe(error):
+            raise BrokenPipeError from error
         raise NotWritten(f"{what} cannot be written: {error.strerror or error}") from error
 
 

@@ -22,6 +22,7 @@ from typing import Final
 
 from alkstore_core.errors import DatabaseError
 from alkstore_core.sql.drivers.dbapi import retry_pause
+from alkstore_core.support.platforms import sqlite_uri
 
 CHECKPOINT_BYTES: Final = 4 * 1024 * 1024
 """Log size at which a checkpoint is due; about the same as SQLite's default."""
@@ -114,8 +115,8 @@ class Checkpointer:
             with open(self._log_name(), "rb", buffering=0) as file:  # noqa: PTH123
                 header = file.read(_WAL_HEADER)
                 frame = _FRAME_HEADER + int.from_bytes(header[8:12])
-                offset = _WAL_HEADER + size // frame * frame
-                salt = os.pread(file.fileno(), 8, offset + 8)
+                file.seek(_WAL_HEADER + size // frame * frame + 8)
+                salt = file.read(8)
         except OSError:
             return False
         return bool(salt) and salt == header[16:24]
@@ -186,7 +187,7 @@ class Checkpointer:
             executor.shutdown(wait=False)
 
     def _connect(self) -> sqlite3.Connection:
-        uri = f"{Path(self._path).as_uri()}?mode=rw"
+        uri = sqlite_uri(self._path, "rw")
         return sqlite3.connect(uri, uri=True, timeout=0, isolation_level=None)
 
     def _log_state(self) -> tuple[int, int] | None:
