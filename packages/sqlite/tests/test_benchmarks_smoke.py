@@ -1,5 +1,6 @@
 """The benchmarks run at a tiny size. Their speed is not checked."""
 
+import importlib.util
 import json
 import subprocess
 import sys
@@ -20,6 +21,8 @@ def _bench(*arguments):
 def test_every_workload_is_measured(tmp_path):
     """Each workload reports a figure. The conformance suite tests its own workloads."""
     names = {line.split()[0] for line in _bench("--list").splitlines()} - {"contract"}
+    if importlib.util.find_spec("alkstore_mem") is None:
+        names.remove("eager")
     output = tmp_path / "bench.json"
 
     printed = _bench(

@@ -11,6 +11,7 @@ from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.shards import in_shard
 from alkstore_core.tasks._definition.run_mode import RunMode
 from alkstore_core.tasks._refs.waiters import fail_waiters
+from alkstore_core.tasks._running.context import running_job
 from alkstore_core.tasks._stores.stores import call, call_sync
 from alkstore_core.worker._loop.handlers import Callee
 from alkstore_core.worker._loop.state import Route, Run
@@ -48,6 +49,7 @@ __all__ = [
     "loop_is_running",
     "parent_of",
     "ref_of",
+    "running_job",
     "tracking",
     "unstructure",
 ]

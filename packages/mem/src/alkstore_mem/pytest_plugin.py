@@ -6,6 +6,7 @@ fixtures are synchronous, so they work with any async plugin and with synchronou
 
 from __future__ import annotations
 
+import contextvars
 from typing import TYPE_CHECKING
 
 import pytest
@@ -16,6 +17,14 @@ if TYPE_CHECKING:
     from alkstore_core import ManualClock
     from alkstore_core.sync import SyncStore
     from alkstore_mem import MemStore
+
+_imported = contextvars.Context()
+
+
+def pytest_collection_finish() -> None:
+    """Save the context variables that imports have set, because a worker's jobs see those too."""
+    global _imported  # noqa: PLW0603 - `worker_context` reads it.
+    _imported = contextvars.copy_context()
 
 
 @pytest.fixture

@@ -151,7 +151,7 @@ class DjangoApp(App):
         self._middlewares = (job_middleware, *imported("MIDDLEWARES"))
         self._lifespan = imported("LIFESPAN")
         imported("AROUND"), imported("ON_ENQUEUE"), imported("ON_DEAD")
-        known = {*super().handled, *(("queue", name) for name in self._queues)}
+        known = {*super().handled, *(("queue", name) for name in self._queues)} if queues else ()
         unknown = [name for name in queues if ("queue", name) not in known]
         for alias in own_aliases():
             try:

@@ -5,8 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
-import types
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from asgiref.sync import SyncToAsync, ThreadSensitiveContext
 from django.db import close_old_connections, connections, reset_queries
@@ -18,6 +17,7 @@ from alkstore_core.django._tenants import (
     enter_call,
     watch_connections,
 )
+from alkstore_core.support.coroutines import in_context
 from alkstore_core.support.native_threads import AROUND_CALL, adopt_locals
 
 if TYPE_CHECKING:
@@ -106,21 +106,4 @@ async def job_middleware(_: object, call_next: CallNext) -> object:
 
 async def event_middleware(event: object, call_next: CallNext) -> object:
     """Call `job_middleware` in a copy of the context, because a consumer's events share a task."""
-    return await _in_context(contextvars.copy_context(), job_middleware(event, call_next))
-
-
-@types.coroutine
-def _in_context(context: contextvars.Context, work: Any) -> Generator[Any, Any, object]:
-    """Await a coroutine in another context. A new task would change cancellation and `sys.exit`."""
-    resume, value = work.send, None
-    while True:
-        try:
-            awaited = context.run(resume, value)
-        except StopIteration as stop:
-            return stop.value
-        finally:
-            del value  # An exception's traceback refers to this frame.
-        try:
-            resume, value = work.send, (yield awaited)
-        except BaseException as error:  # noqa: BLE001 - raised in the coroutine.
-            resume, value = work.throw, error
+    return await in_context(contextvars.copy_context(), job_middleware(event, call_next))

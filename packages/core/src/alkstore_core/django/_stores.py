@@ -16,7 +16,13 @@ from django.utils.connection import ConnectionProxy
 
 from alkstore_core._store.joined import JoinedStore, _HoppingTx, loop_is_running
 from alkstore_core.django._settings import IN_MEMORY, database_url, is_testing, job_aliases, setting
-from alkstore_core.django._tenants import check_tenant, is_tenant_elsewhere, track_connections
+from alkstore_core.django._tenants import (
+    _attributes,
+    _restore,
+    check_tenant,
+    is_tenant_elsewhere,
+    track_connections,
+)
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.registry import open_store
 from alkstore_core.sync import SyncStore
@@ -148,8 +154,12 @@ class DjangoSource(StoreSource):
 
     @contextlib.contextmanager
     def as_test_transaction(self) -> Generator[None]:
-        """Allow checkpoints and `atomic(durable=True)` in a job that runs in its caller's block."""
-        blocks = [b for each in connections.all(initialized_only=True) for b in each.atomic_blocks]
+        """Allow checkpoints and `atomic(durable=True)` in a job that runs in its caller's block.
+
+        Afterwards, give the connections their caller's tenant back.
+        """
+        tenants = {each: _attributes(each) for each in connections.all(initialized_only=True)}
+        blocks = [b for each in tenants for b in each.atomic_blocks]
         blocks = [block for block in blocks if not block._from_testcase]  # noqa: SLF001
         for block in blocks:
             block._from_testcase = True  # noqa: SLF001
@@ -158,6 +168,8 @@ class DjangoSource(StoreSource):
         finally:
             for block in blocks:
                 block._from_testcase = False  # noqa: SLF001
+            for connection, attributes in tenants.items():
+                _restore(connection, attributes)
 
     async def with_hooks(self, build: Callable[[], T]) -> T:
         """Call `build` in the thread of the caller's ORM calls, if that may have a tenant."""

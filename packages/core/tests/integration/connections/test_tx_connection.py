@@ -6,7 +6,7 @@ import pytest
 from server import sqlalchemy_url
 from sql_programs import ADD, MANY, PRICES, PROGRAMS, Model
 from sqlalchemy import event, text
-from sqlalchemy.ext.asyncio import create_async_engine
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
 from alkstore_core import App, DatabaseError, EnqueueOpts, open_store
 from alkstore_mem.testing import eager
@@ -127,7 +127,9 @@ async def test_a_commit_listener_can_prevent_the_commit(db, listener, error):
     assert [2] == [h.job.payload_as(int) for h in await db.store.queue("q").claim_batch("w", 5)]
 
 
-async def test_eager_job_runs_after_the_commit(db):
+@pytest.mark.parametrize("route", ["file", "direct", "application engine"])
+@pytest.mark.parametrize("joins", ["connection", "session", "committed session"])
+async def test_eager_job_runs_after_the_commit(db, joins):
     """A job that joins `tx.connection` sees the transaction's rows, as it would in a worker."""
     app, seen = App(db.store), []
 
@@ -138,7 +140,10 @@ async def test_eager_job_runs_after_the_commit(db):
 
     async with eager(app):
         async with db.begin() as connection:
-            await read.using(tx=connection).enqueue()
+            session = AsyncSession(connection)
+            await read.using(tx=connection if joins == "connection" else session).enqueue()
+            if joins == "committed session":
+                await session.commit()
             await connection.execute(ADD, {"price": 1})
         assert [1] == seen
 

@@ -2,16 +2,21 @@
 
 import asyncio
 import contextlib
+import contextvars
 import sqlite3
+import sys
 import threading
 
 import pytest
 from sqlalchemy import create_engine, event, orm, text
 
-from alkstore_core import CodecError
+from alkstore_core import CodecError, open_store
 from alkstore_core.worker import App, DeadJob, Fail, TaskFailed, current_job
 from alkstore_mem.testing import drain, eager
 from alkstore_sqlite import prepare_engine
+
+SETTING = contextvars.ContextVar("setting")
+SETTING.set("imported")
 
 
 class Recording:
@@ -124,6 +129,32 @@ class TestAsync(Recording):
             with pytest.raises(TaskFailed, match="fail"):
                 await ref.signal("go", "fail")
 
+    async def test_slow_job(self, clock):
+        """A job outlasts its visibility timeout, and costs an older job no attempt."""
+
+        @self.app.task
+        async def slow() -> None:
+            await clock.advance(3600)
+            await current_job().step("step", self.seen.append, "slow")
+            raise KeyError
+
+        await self.note.enqueue("older")
+        with eager(self.app), pytest.raises(KeyError):
+            await slow.enqueue()
+        assert [each.job.attempts for each in await drain(self.app)] == [1]
+        assert self.seen == ["slow", "older"]
+
+    async def test_wait_of_the_test(self, clock):
+        """A wait raises only its own job's error, and the end of the block raises the others."""
+        with pytest.raises(Fail), eager(self.app):  # noqa: PT012
+            calls = map(self.note.using(delay=5).bind, ["bad", "fail", "a"])
+            bad, _, good = await self.app.enqueue_many(calls)
+            await clock.advance(10)
+            self.seen.append(await good.result())
+            with pytest.raises(KeyError):
+                await bad.result()
+        assert self.seen[-1] == "A"
+
     async def test_concurrent_callers(self):
         """Each caller gets the exception of its own job."""
         with eager(self.app):
@@ -153,15 +184,15 @@ class TestSync(Recording):
         self.app.close_sync()
 
     def test_shards_and_threads(self):
-        """A plain function runs in the caller's thread, and its job on another shard runs too."""
+        """A plain function runs in another thread, and its job on another shard runs too."""
 
         @self.app.task
         def forward() -> None:
-            self.seen.append(threading.get_ident())
+            self.seen.append(threading.current_thread() is threading.main_thread())
             self.note.using(shard=None).enqueue_sync("main").result_sync(10)
 
         forward.using(shard="eu").enqueue_sync()
-        assert self.seen == [threading.get_ident(), "main"]
+        assert self.seen == [False, "main"]
 
     async def test_inside_an_event_loop(self):
         """A blocking enqueue does not wait for the event loop that it blocks."""
@@ -182,6 +213,22 @@ class TestSync(Recording):
             with pytest.raises(KeyError):
                 session.commit()
             assert (self.seen, session.scalar(text("SELECT 2"))) == ([1, "bad"], 2)
+        engine.dispose()
+
+    @pytest.mark.parametrize("commits", ["session", "connection"])
+    @pytest.mark.parametrize("joins", ["session", "connection"])
+    def test_session_and_its_connection(self, joins, commits):
+        """A job that has joined either one runs when either one commits."""
+        engine = prepare_engine(create_engine(f"sqlite:///{self.path}"))
+        with engine.connect() as connection:
+            connection.begin()
+            mode = "create_savepoint" if commits == "session" else "rollback_only"
+            with orm.Session(connection, join_transaction_mode=mode) as session:
+                both = {"session": session, "connection": session.connection()}
+                self.note.using(tx=both[joins]).enqueue_sync("a")
+                assert self.seen == []
+                both[commits].commit()
+                assert self.seen == ["a"]
         engine.dispose()
 
     def test_enqueue_during_the_commit(self):
@@ -228,6 +275,46 @@ class TestSync(Recording):
             connection.execute("BEGIN")
             ref = self.note.using(tx=connection).enqueue_sync("a")
         assert ref.result_sync(10) == "A"
+
+
+async def test_drain_has_a_workers_context_and_claim():
+    """Jobs see what imports have set, not what the test has, and their claims do not run out."""
+
+    async def read(_: int) -> str:
+        (job,) = await store.queue("read").jobs("processing")
+        assert job.claim_expires_at > job.created_at + 3600
+        return SETTING.set("job").old_value
+
+    SETTING.set("test")
+    async with open_store("mem:") as store:
+        app = App(store)
+        await app.task(read, name="read").enqueue(1)
+        handled = await drain(app)
+        await store.queue("read").enqueue(1)
+        handled += await drain(store, "read", read)
+    assert ([each.result for each in handled], SETTING.get()) == (["imported"] * 2, "test")
+
+
+async def test_cost_is_independent_of_idle_tasks(clock):
+    """Further tasks add no function calls to an enqueue."""
+
+    async def nothing() -> None: ...
+
+    async def calls_with(count):
+        async with open_store("mem:", clock=clock) as store:
+            app, calls, previous = App(store, queues=["urgent"]), [], sys.getprofile()
+            *_, task = (app.task(nothing, name=f"task{n}") for n in range(count))
+            with eager(app):
+                await task.enqueue()
+                # Ignore the event loop, whose work depends on the real time.
+                sys.setprofile(lambda frame, *_: calls.append(frame.f_globals.get("__name__", "")))
+                try:
+                    await task.enqueue()
+                finally:
+                    sys.setprofile(previous)
+        return sum(c.startswith("alkstore") and not c.endswith("_waiting") for c in calls)
+
+    assert await calls_with(300) < await calls_with(1) + 300
 
 
 def test_commit_methods_are_restored():

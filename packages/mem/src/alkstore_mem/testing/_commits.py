@@ -21,6 +21,8 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 from sqlalchemy.orm import SessionTransaction
 
 from alkstore_core import Store, TxHandle
+from alkstore_core.sql import SqlTxHandle
+from alkstore_core.sync import SyncTransaction, SyncTxHandle
 from alkstore_core.testing_support import JoinedStore, OpenTx
 
 # SQLAlchemy 2.1 has renamed the function.
@@ -29,6 +31,8 @@ _await: Final = vars(util).get("await_") or util.await_only
 _Callbacks = dict[object, Callable[[], Any]]
 _callbacks: Final[weakref.WeakKeyDictionary[object, _Callbacks]] = weakref.WeakKeyDictionary()
 _due: Final[ContextVar[_Callbacks | None]] = ContextVar("alkstore_after_commit", default=None)
+_of_stores: Final[weakref.WeakSet[AsyncConnection]] = weakref.WeakSet()
+"""The values of `tx.connection`, whose transactions are not those around a test."""
 _keys: Final[list[object]] = []
 _patches: Final = contextlib.ExitStack()
 _lock: Final = threading.Lock()
@@ -39,6 +43,9 @@ def watch_commits(key: object) -> None:
     with _lock:
         if not _keys:
             _wrap_async(OpenTx)
+            _wrap_connection(SqlTxHandle)
+            _wrap(SyncTxHandle, "commit")
+            _wrap(SyncTransaction, "__exit__")
             for cls in RootTransaction, SessionTransaction:
                 _wrap(cls, "commit")
                 _wrap(cls, "__exit__")
@@ -69,18 +76,28 @@ def after_commit(
     """
     handle = _unwrap(target)
     if isinstance(handle, TxHandle):
-        _callbacks.setdefault(handle._tx, {})[key] = lambda: awaited(None)
+
+        async def committed() -> None:
+            if (due := _due.get()) is None:
+                await awaited(None)
+            else:  # A thread waits for this commit, and the jobs need its Django connections.
+                due[key] = lambda: blocking(None)
+
+        _callbacks.setdefault(handle._tx, {})[key] = committed
         return True
     if (transaction := handle._owner.transaction) is None:
         return False
-    bind, store = getattr(_joined(handle), "bind", None), handle._store
+    bind, store = getattr(_joined(handle), "bind", _joined(handle)), handle._store
     call = (lambda outer: _await(awaited(outer))) if handle._owner.is_async else blocking
 
     def callback() -> None:
         is_open = isinstance(bind, Connection | AsyncConnection) and bind.in_transaction()
         call(JoinedStore(store.join(bind)) if is_open else None)
 
-    _callbacks.setdefault(transaction, {})[key] = callback
+    connection = handle._owner._connection
+    of_session = () if bind in _of_stores else (transaction, connection.get_nested_transaction())
+    for each in filter(None, (connection.get_transaction(), *of_session)):
+        _callbacks.setdefault(each, {})[key] = callback
     return True
 
 
@@ -103,20 +120,37 @@ def _joined(handle: object) -> object:
     return getattr(getattr(handle, "_owner", None), "_target", None)
 
 
+def _ended_by(transaction: object) -> list[object]:
+    """Return the transactions that a commit ends. Inside a test's, a session has a savepoint."""
+    if isinstance(transaction, SessionTransaction) and transaction.parent is None:
+        return [transaction, *(each[1] for each in transaction._connections.values() if each[2])]
+    return [transaction] if isinstance(transaction, RootTransaction) else []
+
+
+def _wrap_connection(cls: Any) -> None:
+    get = cls.connection.fget
+
+    def wrapper(self: object) -> object:
+        _of_stores.add(connection := get(self))
+        return connection
+
+    _patches.enter_context(mock.patch.object(cls, "connection", property(wrapper)))
+
+
 def _wrap(cls: Any, name: str) -> None:
     method = getattr(cls, name)
 
     @functools.wraps(method)
     def wrapper(self: object, *args: object, **kwargs: object) -> None:
         # These methods call each other. A session is usable again only after the outermost one.
-        outer = _due.get()
+        outer, ending = _due.get(), _ended_by(self) if name == "commit" else []
         token = _due.set(due := {} if outer is None else outer)
         try:
             method(self, *args, **kwargs)
         finally:
             _due.reset(token)
-        if name == "commit":
-            due.update(_callbacks.pop(self, {}))
+        for each in ending:
+            due.update(_callbacks.pop(each, {}))
         if outer is None:
             for callback in due.values():
                 callback()

@@ -8,10 +8,12 @@ import contextlib
 import functools
 import itertools
 import queue
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, Final, cast
+from collections.abc import Awaitable, Callable
+from contextvars import Context, copy_context
+from typing import TYPE_CHECKING, Any, cast
 
 from alkstore_core import ManualClock, Store, open_store
+from alkstore_core.support.coroutines import in_context
 from alkstore_core.support.native_threads import SPAWN
 from alkstore_core.support.spawning import as_future, start_task
 from alkstore_core.testing_support import (
@@ -31,16 +33,16 @@ from alkstore_core.testing_support import (
 )
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._draining import Draining, Handled, Options, Report, raised
+from alkstore_mem.testing._isolation import DRAINING, worker_context
 from alkstore_mem.testing._waiting import Waits
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Coroutine, Iterator
-    from contextlib import AbstractAsyncContextManager
+    from collections.abc import AsyncGenerator, Coroutine, Iterator
 
     from alkstore_core.testing_support import Route
 
-DRAINING: Final[ContextVar[dict[App, AppDrain]]] = ContextVar("alkstore_draining")
-"""The drains that have called the current code, by App."""
+FindRoutes = Callable[[list[str]], Awaitable["list[Route]"]]
+"""Returns the routes of those stored queues that hold the jobs of a drain's tasks."""
 
 
 class AppDrain:
@@ -50,9 +52,11 @@ class AppDrain:
 
     def __init__(self, subject: App | Task[..., Any, Any], options: Options) -> None:
         self._app = subject if isinstance(subject, App) else cast("App", subject._app)
-        handled = self._app.handled  # A Django project's App discovers its tasks here.
-        self._chosen = handled if isinstance(subject, App) else [("queue", subject.name)]
-        self._tasks = [t for name, t in self._app._tasks.items() if ("queue", name) in self._chosen]
+        getattr(self._app, "discover", bool)()  # A Django project's App imports its tasks here.
+        self._only = None if isinstance(subject, App) else [subject.name]
+        self._outer: AppDrain | None = DRAINING.get({}).get(self._app)
+        self._context: Context | None = None
+        """The context in which each job starts, with the variables that the lifespan has set."""
         self._options = options
         self._source = self._app._source.current()
         self._shards = self._source.shards
@@ -155,9 +159,15 @@ class AppDrain:
         """Return the definition with which a task's jobs run."""
         return task
 
-    def _jobs(self, store: Store, routes: list[Route]) -> AbstractAsyncContextManager[Drain]:
+    @contextlib.asynccontextmanager
+    async def _jobs(
+        self, store: Store, find: FindRoutes, handlers: list[Route]
+    ) -> AsyncGenerator[Drain]:
         """Provide the object that claims and completes jobs."""
-        return contextlib.nullcontext(Drain(store, routes))
+        routing = self._app._routing(self._only)
+        routing.served_tasks()  # Check their names.
+        names = dict.fromkeys([*routing.possible_names(), *await store.queues()])
+        yield Drain(store, [*await find(list(names)), *handlers])
 
     def _url(self, store: Store) -> str | None:
         found = None if isinstance(store, JoinedStore) else self._source.configured
@@ -182,6 +192,10 @@ class AppDrain:
         return report
 
     async def _run(self, store: Store, spawn: Any = None) -> Report:
+        context = worker_context(self._outer._context if self._outer else None)
+        return cast("Report", await in_context(context, self._serve(store, spawn)))
+
+    async def _serve(self, store: Store, spawn: Any) -> Report:
         app, threads, waits = self._app, Threads("alkstore-drain"), Waits()
         self._clocks[self._source] = store._runtime.engine.clock
         host = Host(store, threads, waits=waits.count)
@@ -189,25 +203,26 @@ class AppDrain:
         async with contextlib.AsyncExitStack() as stack:
             stack.enter_context(tracking(asyncio.get_running_loop()))
             stack.callback(threads.close)
-            stack.callback(SPAWN.reset, SPAWN.set(spawn))
-            is_nested = app in DRAINING.get({})
-            stack.callback(DRAINING.reset, DRAINING.set({**DRAINING.get({}), app: self}))
+            SPAWN.set(spawn)
+            DRAINING.set({**DRAINING.get({}), app: self})
             stack.enter_context(self._source.serving(store))
             executor_of = functools.cache(
                 lambda task: TaskExecutor(self._definition(task), host, app._middlewares)
             )
-            routing = app._routing([task.name for task in self._tasks])
-            routing.served_tasks()  # Check their names.
-            routes = routing.routes(store, executor_of, routing.possible_names())
-            routes += await routing.former_routes(store, executor_of, await store.queues())
+            routing, routes = app._routing(self._only), []
+
+            async def find(names: list[str]) -> list[Route]:
+                former = await routing.former_routes(store, executor_of, names)
+                return routing.routes(store, executor_of, names) + former
+
             for (kind, name, *_), make in app._makers.items():
-                if kind != "consumer" and (kind, name) in self._chosen:
+                if kind != "consumer" and self._only is None:
                     worker: Any = make(original, 1)
                     stack.callback(worker._threads.close)
                     source = store.queue(name) if kind == "queue" else store.outbox(name).backing
                     (own,) = worker._intake.routes.values()
                     routes.append(handler_route(source, own.executor.label, own.executor.call))
-            jobs = await stack.enter_async_context(self._jobs(store, routes))
+            jobs = await stack.enter_async_context(self._jobs(store, find, routes))
             draining = Draining(store, jobs, self._options, attempt=as_future)
             clock = store._runtime.engine.clock
             if self.fires_schedules and isinstance(clock, ManualClock):
@@ -223,6 +238,7 @@ class AppDrain:
 
                 await fire_due(clock._start)
                 draining.periodic = lambda: fire_due(clock.now())
-            if app._lifespan is not None and not is_nested:
+            if app._lifespan is not None and self._outer is None:
                 await stack.enter_async_context(app._lifespan(original))
+            self._context = copy_context()
             return await (draining.run() if store is not original else waits.drain(draining))

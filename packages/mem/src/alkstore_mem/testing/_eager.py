@@ -9,11 +9,11 @@ import weakref
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core.testing_support import RunMode, after_commits
+from alkstore_core.testing_support import RunMode, after_commits, running_job
 from alkstore_core.worker import App
 from alkstore_mem.testing._commits import after_commit, forget, is_visible, watch_commits
-from alkstore_mem.testing._drain_app import DRAINING
-from alkstore_mem.testing._eager_drain import EagerDrain, Scope
+from alkstore_mem.testing._eager_drain import EagerDrain, Failures, Scope
+from alkstore_mem.testing._isolation import DRAINING
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Generator
@@ -28,6 +28,8 @@ def eager(app: App) -> Eager:
     The jobs that this job enqueues run too, as in `drain`. An exception makes its job dead,
     without a retry, and is raised to the caller. Delayed jobs and jobs from before the block stay
     pending. A job that is enqueued in a transaction runs after the commit.
+
+    As in a worker, a job sees none of the context variables that its caller has set.
 
     Use it with `with` or `async with`. It applies to all threads.
 
@@ -48,9 +50,11 @@ class Eager(RunMode):
         self._scope = Scope()
         self._locks: weakref.WeakKeyDictionary[object, asyncio.Lock] = weakref.WeakKeyDictionary()
         self._runs_at_exit = False
+        self._postponed = Failures()
+        """The errors of the jobs that ran while the test waited for a result."""
 
     def __enter__(self) -> None:
-        self._scope, self._runs_at_exit = Scope(), False
+        self._scope, self._runs_at_exit, self._postponed = Scope(), False, Failures()
         self.install()
         self._app._modes.append(self)
 
@@ -58,6 +62,8 @@ class Eager(RunMode):
         try:
             if self._runs_at_exit and kind is None:
                 self._run_sync()
+            if kind is None:
+                self._postponed.check()
         finally:
             self._app._modes.remove(self)
             self.uninstall()
@@ -69,6 +75,8 @@ class Eager(RunMode):
         try:
             if self._runs_at_exit and kind is None:
                 await self._run()
+            if kind is None:
+                self._postponed.check()
         finally:
             self._app._modes.remove(self)
             self.uninstall()
@@ -104,8 +112,8 @@ class Eager(RunMode):
             yield
             self._scope.wanted.update(refs)
             if now:
-                with after_commits():
-                    await EagerDrain(self._app, self._scope).awaited(None)
+                with after_commits(), self._drain() as drain:
+                    await drain.awaited(None)
             elif not self._is_in_job:
                 self._defer(source, target)
 
@@ -113,15 +121,25 @@ class Eager(RunMode):
         """Run the job, because nothing else would while the caller waits for it."""
         if self._is_pending(ref.status_sync()):
             self._scope.wanted.add(ref._ref)
-            self._run_sync()
+            self._run_sync(is_wait=True)
             self._check_ran(ref, ref.status_sync())
+        self._note_wait(ref._ref)
 
     async def before_result(self, ref: TaskRef[object]) -> None:
         """Call `before_result_sync` from async code."""
         if self._is_pending(await ref.status()):
             self._scope.wanted.add(ref._ref)
-            await self._run()
+            await self._run(is_wait=True)
             self._check_ran(ref, await ref.status())
+        self._note_wait(ref._ref)
+
+    def _note_wait(self, ref: str) -> None:
+        drain = DRAINING.get({}).get(self._app)
+        if isinstance(drain, EagerDrain) and ref in drain.failures.errors:
+            drain.failures.waits.append((getattr(running_job.get(None), "ref", ""), ref))
+        elif ref in self._postponed.errors and ("", ref) not in self._postponed.waits and not drain:
+            self._postponed.waits.append(("", ref))
+            self._postponed.check(ref)
 
     def _is_pending(self, status: TaskStatus) -> bool:
         # The test's own `drain` can move the clock, so leave the waits of its jobs to it.
@@ -144,12 +162,29 @@ class Eager(RunMode):
         if not after_commit(handle, self, blocking, awaited):
             self._runs_at_exit = True
 
-    def _run_sync(self, source: Any = None, store: Store | None = None) -> None:
-        EagerDrain(self._app, self._scope, source).blocking(store)
+    def _run_sync(
+        self, source: Any = None, store: Store | None = None, *, is_wait: bool = False
+    ) -> None:
+        with self._drain(source, is_wait=is_wait) as drain:
+            drain.blocking(store)
 
-    async def _run(self, source: Any = None, store: Store | None = None) -> None:
+    async def _run(
+        self, source: Any = None, store: Store | None = None, *, is_wait: bool = False
+    ) -> None:
         async with contextlib.nullcontext() if self._is_in_job else self._lock():
-            await EagerDrain(self._app, self._scope, source).awaited(store)
+            with self._drain(source, is_wait=is_wait) as drain:
+                await drain.awaited(store)
+
+    @contextlib.contextmanager
+    def _drain(self, source: Any = None, *, is_wait: bool = False) -> Generator[EagerDrain]:
+        """Provide a drain. Then raise its error, unless that belongs to another call."""
+        if isinstance(outer := DRAINING.get({}).get(self._app), EagerDrain):
+            yield EagerDrain(self._app, self._scope, outer.failures, source)
+        elif is_wait and self in self._app._modes:  # Django's setting has no block that ends.
+            yield EagerDrain(self._app, self._scope, self._postponed, source)
+        else:
+            yield EagerDrain(self._app, self._scope, failures := Failures(), source)
+            failures.check()
 
     def _lock(self) -> asyncio.Lock:
         """Return the lock that keeps concurrent callers from running each other's jobs."""

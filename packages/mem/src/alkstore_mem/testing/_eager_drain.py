@@ -1,5 +1,6 @@
 """The drain of eager mode, which leaves older jobs alone and does not retry."""
 
+# ruff: noqa: SLF001 - the distributions are released together
 from __future__ import annotations
 
 import contextlib
@@ -7,6 +8,7 @@ import contextvars
 import copy
 import math
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from attrs import Factory, define
@@ -21,16 +23,18 @@ from alkstore_core.testing_support import (
     parent_of,
     ref_of,
 )
-from alkstore_core.worker import Outcome
+from alkstore_core.worker import Outcome, TaskFailed
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Handled, Options
+from alkstore_mem.testing._isolation import django_connections, in_new_threads
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator
+    from collections.abc import AsyncGenerator, Awaitable, Callable
 
     from alkstore_core import Job, Store
     from alkstore_core.testing_support import Route, Run
     from alkstore_core.worker import App
+    from alkstore_mem.testing._drain_app import FindRoutes
 
 LIMIT: Final = 10_000
 _NO_RETRY: Final = RetryPolicy(lambda _: False)
@@ -44,6 +48,8 @@ class Scope:
     """The refs of the jobs that were enqueued in the block."""
     wanted: set[str | None] = Factory(set)
     """The refs of the jobs that the block has signalled, awaited or found under a unique key."""
+    checked: int = 0
+    """The number of tasks that the App had when their names were last checked."""
     _first: dict[str | None, float] = Factory(dict)
 
     def includes(self, shard: str | None, job: Job) -> bool:
@@ -56,23 +62,37 @@ class Scope:
         return job.id >= first or ref in self.wanted
 
 
+@define
+class Failures:
+    """The errors of the jobs that one call of the test has run, by ref."""
+
+    errors: dict[str, BaseException] = Factory(dict)
+    waits: list[tuple[str, str]] = Factory(list)
+    """Each job that has received a `TaskFailed`, with the job whose result it asked for."""
+
+    def check(self, ref: str = "") -> None:
+        """Raise the error of one job, or else the first that no waiting job has received."""
+        received, causes = {ref for _, ref in self.waits}, dict(self.waits)
+        ref = ref or next((ref for ref in self.errors if ref not in received), "")
+        if ref in self.errors:
+            while isinstance(self.errors[ref], TaskFailed) and ref in causes:
+                ref = causes.pop(ref)
+            raise self.errors[ref]
+
+
 class EagerDrain(AppDrain):
-    """Runs the ready jobs of a scope, then raises the first error that made one of them dead."""
+    """Runs the ready jobs of a scope, and records the errors that made them dead."""
 
     fires_schedules = False
 
-    def __init__(self, app: App, scope: Scope, source: Any = None) -> None:
+    def __init__(self, app: App, scope: Scope, failures: Failures, source: Any = None) -> None:
         super().__init__(app, Options(advance=False, collect_errors=True, limit=LIMIT))
         self._scope, self._source = scope, source or self._source
-        self._errors: list[BaseException] = []
-
-    async def awaited(self, store: Store | None) -> list[Handled]:
-        """Run the jobs for an async caller."""
-        return self._checked(await super().awaited(store))
-
-    def blocking(self, store: Store | None) -> list[Handled]:
-        """Run the jobs for a synchronous caller."""
-        return self._checked(super().blocking(store))
+        self.failures = failures
+        self._connections = [] if loop_is_running() else django_connections()
+        if scope.checked != len(app._tasks):
+            app._routing(None).served_tasks()
+            scope.checked = len(app._tasks)
 
     def _blocking(self, store: Store | None) -> list[Handled]:
         found = store or self._source.open_sync()
@@ -82,21 +102,30 @@ class EagerDrain(AppDrain):
         with ThreadPoolExecutor(1) as thread:
             return thread.submit(contextvars.copy_context().run, super()._blocking, found).result()
 
-    def _checked(self, handled: list[Handled]) -> list[Handled]:
-        if self._errors:
-            raise self._errors[0]
-        return handled
-
     def _definition(self, task: Any) -> Any:
         task = copy.copy(task)
         task.policy = _NO_RETRY  # A workflow's steps follow it too.
         return task
 
     @contextlib.asynccontextmanager
-    async def _jobs(self, store: Store, routes: list[Route]) -> AsyncGenerator[Drain]:
-        for route in routes:
-            route.executor.policy = _NO_RETRY
-        jobs = _ScopedJobs(store, routes, self._scope, self._source.name, self._errors)
+    async def _jobs(
+        self, store: Store, find: FindRoutes, handlers: list[Route]
+    ) -> AsyncGenerator[Drain]:
+        prepared: set[object] = set()
+
+        async def routes() -> list[Route]:
+            # Look only at the queues that have jobs, so that idle tasks cost nothing.
+            found = await find(await store.queues())
+            if len(found) > 1:
+                declared = list(self._app._tasks)
+                found.sort(key=lambda route: declared.index(str(route.executor.task_name)))
+            for executor in {route.executor for route in found + handlers} - prepared:
+                prepared.add(executor)
+                executor.policy = _NO_RETRY
+                executor.call = partial(in_new_threads, store, self._connections, executor.call)
+            return found + handlers
+
+        jobs = _ScopedJobs(store, routes, self._scope, self._source.name, self.failures.errors)
         try:
             with contextlib.ExitStack() as stack:
                 if isinstance(store, JoinedStore):
@@ -113,18 +142,18 @@ class _ScopedJobs(Drain):
     def __init__(
         self,
         store: Store,
-        routes: list[Route],
+        routes: Callable[[], Awaitable[list[Route]]],
         scope: Scope,
         shard: str | None,
-        errors: list[BaseException],
+        errors: dict[str, BaseException],
     ) -> None:
-        super().__init__(store, routes)
+        super().__init__(store, ())
         self._scope, self._shard, self._errors = scope, shard, errors
         self.older: list[JobHandle] = []
         """An engine cannot claim a job by its id, so the jobs in the way are held until the end."""
         self.is_aborted = False
-        self._all_shares = self._shares
-        self._unchecked = {}  # No code is deployed between two enqueues.
+        self._find_routes = routes
+        self._has_tasks = self._extends_claims = True
 
     async def complete(self, run: Run, error: BaseException | None) -> Outcome:
         self.is_aborted = True
@@ -132,22 +161,16 @@ class _ScopedJobs(Drain):
         self.is_aborted = False
         if error is None or parent_of(run.job):  # A child's error goes to its workflow.
             return outcome
-        if outcome is Outcome.DEAD:
-            self._errors.append(error_of(error) or error)
+        ref = run.ref or f"{self._shard}:{run.job.id}"
+        if outcome is Outcome.DEAD or (outcome is Outcome.LOST and error_of(error)):
+            self._errors[ref] = error_of(error) or error
         elif isinstance(error.__cause__, CodecError):  # A worker would wait for a newer version.
-            self._errors.append(error.__cause__)
+            self._errors[ref] = error.__cause__
         return outcome
 
     async def _next(self) -> Job | None:
-        # One query instead of a claim for each task.
-        used = set(await self._records.store.queues())
-        self._shares = [
-            share
-            for share in self._all_shares
-            if any(
-                name in used or not self._routes[name].executor.task_name for name in share.queues
-            )
-        ]
+        self._serve(await self._find_routes())
         while (job := await super()._next()) and not self._scope.includes(self._shard, job):
             self.older.append(JobHandle(self._records.runtime, job))
+            await self._extend(self.older[-1])
         return job

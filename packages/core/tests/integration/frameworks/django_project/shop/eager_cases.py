@@ -1,17 +1,20 @@
 """`EAGER` runs each job as it is enqueued."""
 
-import asyncio
+import threading
 
 import pytest
-from asgiref.sync import sync_to_async
+from asgiref.sync import async_to_sync, sync_to_async
 from django.core import checks
-from django.db import IntegrityError, connection, connections, transaction
+from django.db import IntegrityError, connection, transaction
 from django.test import TestCase, TransactionTestCase, override_settings
+from django.test.utils import CaptureQueriesContext
+from django.urls import get_urlconf, set_urlconf
+from django.utils import timezone, translation
 from sqlalchemy import RootTransaction
 
 from alkstore_core.django import app
-from alkstore_core.worker import current_job
-from alkstore_mem.testing import assert_enqueued
+from alkstore_core.worker import App, current_job
+from alkstore_mem.testing import assert_enqueued, eager
 from shop import jobs, tasks
 from shop.api import signals
 from shop.models import Note, notes
@@ -37,6 +40,47 @@ def book() -> None:
     with transaction.atomic(durable=True):
         Note.objects.create(text="durable")
     current_job().step_sync("step", lambda: Note.objects.create(text="step").id)
+
+
+request = threading.local()
+
+
+def state() -> list:
+    """Return what a request's middleware sets."""
+    zone = timezone.get_current_timezone_name()
+    return [translation.get_language(), zone, get_urlconf(), getattr(request, "user", None)]
+
+
+def swap_state(language: str = "fr", zone: str = "Europe/Paris") -> list:
+    """Change that state. Return the earlier one, and the rows that this thread sees."""
+    before = state()
+    translation.activate(language)
+    timezone.activate(zone)
+    set_urlconf(language)
+    request.user = connection.schema_name = language
+    return [before, notes()]
+
+
+plain_swap = app.task(swap_state, keep_result=60)
+
+
+@app.task(keep_result=60)
+async def async_swap() -> list:
+    """Change the state in the thread of the async ORM."""
+    return await sync_to_async(swap_state)()
+
+
+@app.task(keep_result=60)
+async def step_swap() -> list:
+    """Change the state in a step."""
+    return await current_job().step("swap", swap_state)
+
+
+@app.task(keep_result=60)
+def nested_swap() -> list:
+    """Change the state, and ask another job what it sees."""
+    swap_state()
+    return async_swap.enqueue_sync().result_sync()
 
 
 class Cases:
@@ -83,6 +127,28 @@ class Cases:
                 book()
         assert notes() == ["durable", "step"]
 
+    @eagerly
+    def test_state_of_the_request(self):
+        """A job shares its caller's connection, but neither sees nor changes its other state."""
+        Note.objects.create(text="tea")
+        for undo in translation.deactivate, timezone.deactivate, vars(request).clear:
+            self.addCleanup(undo)
+        self.addCleanup(set_urlconf, None)
+        self.addCleanup(delattr, connection, "schema_name")
+        clean, own = swap_state("de", "Europe/Berlin"), state()
+        for task in plain_swap, async_swap, step_swap, nested_swap:
+            for enqueue in task.enqueue_sync, async_to_sync(task.enqueue):
+                assert enqueue().result_sync() == clean
+                assert (state(), connection.schema_name) == (own, "de")
+
+    def test_app_on_another_store(self):
+        """Its plain tasks use the test's connection too."""
+        Note.objects.create(text="tea")
+        other = App("mem:")
+        self.addCleanup(other.close_sync)
+        with eager(other):
+            assert other.task(notes, keep_result=60).enqueue_sync().result_sync() == ["tea"]
+
     def test_database_error(self):
         """An error that aborts the transaction is not hidden by alkstore's next statement."""
         violate.enqueue_sync()
@@ -120,13 +186,12 @@ class Committed(Cases, TransactionTestCase):
         """A job runs after a commit that is not Django's, which is watched only while set."""
         if connection.vendor == "sqlite" and connection.is_in_memory_db():
             self.skipTest("the store has no connection of its own")
-        # The job runs in asgiref's thread, whose connection would keep the database in use.
-        self.addCleanup(asyncio.run, sync_to_async(connections.close_all)())
         unpatched = RootTransaction.commit
-        with eagerly:
+        with eagerly, CaptureQueriesContext(connection) as queries:
             assert RootTransaction.commit is not unpatched
             with app.store.transaction() as tx:
                 tasks.write.using(tx=tx).enqueue_sync("tea")
                 assert notes() == []
             assert notes() == ["tea"]
         assert RootTransaction.commit is unpatched
+        assert "INSERT" in str(list(queries))  # The job has opened no connection of its own.
