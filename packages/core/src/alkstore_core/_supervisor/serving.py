@@ -5,11 +5,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import time
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core._app.activity import Activity
 from alkstore_core._process.shutdown import cancelled_at
-from alkstore_core._supervisor.activity import Activity
 from alkstore_core._supervisor.application import lifespan
+from alkstore_core.support.platforms import loop_factory
 from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._stores.stores import call
 from alkstore_core.worker._loop.service import run_together
@@ -49,37 +51,34 @@ async def serve(
                 await stack.enter_async_context(lifespan(app, store))
             if stop.stopped:
                 return
-            monitors = [start_task(_end_burst(activity, child))] if settings.burst else []
+            if settings.burst and settings.schedules:
+                activity.fire_once(store)
+            monitors = [_end_burst(activity, settings, child)] if settings.burst else []
             if child:
                 ids = activity.worker_ids()
                 child.report(ready=True, grace=activity.grace, lease=activity.lease, worker_ids=ids)
-                monitors.append(start_task(child.monitor(activity)))
-            for task in monitors:
-                task.add_done_callback(lambda _: stop.stop())
+                monitors.append(child.monitor(activity))
             try:
-                schedules = store if settings.schedules and not app.shards else None
+                firing = None if app.shards or settings.burst or not settings.schedules else store
                 with shutdown.running(runners):
-                    await run_together(runners, schedules, stop, stop, shutdown.abort)
+                    await run_together(runners, firing, stop, stop, shutdown.abort, monitors)
             finally:
-                ended = [task for task in monitors if not task.cancel()]
                 if child:
                     child.report(stopping=True, refunded=activity.refunded())
-            for task in ended:
-                task.result()
 
     if not stop.stopped:
         await (call(store, lambda _: work()) if store.is_open else work())
 
 
-async def _end_burst(activity: Activity, child: Child | None) -> None:
-    await activity.until_idle()
+async def _end_burst(activity: Activity, settings: Settings, child: Child | None) -> None:
+    await activity.until_idle(settings.wait_for_database, time.monotonic() - settings.began)
     if child:
         child.report(idle=True)
 
 
-def run_loop(work: Coroutine[Any, Any, T]) -> T:
+def run_loop(work: Coroutine[Any, Any, T], *, supervisor: bool = False) -> T:
     """Run a coroutine in an event loop that survives a `SystemExit` in any other task."""
-    with asyncio.Runner() as runner:
+    with asyncio.Runner(loop_factory=loop_factory(supervisor=supervisor)) as runner:
         loop = runner.get_loop()
         working = start_task(work, loop)
         while True:

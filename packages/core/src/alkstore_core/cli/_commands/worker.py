@@ -19,7 +19,6 @@ from click.core import ParameterSource
 from alkstore_core import AlkstoreError, open_store
 from alkstore_core._app.database_wait import close_soon, wait_limit, when_available
 from alkstore_core._app.shard_runner import ShardRunner, app_runners
-from alkstore_core._process.os_signals import ENDS
 from alkstore_core._process.shutdown import Shutdown, cancelled_at
 from alkstore_core._supervisor.application import describe, load, log_start
 from alkstore_core._supervisor.serving import run_loop, serve
@@ -27,9 +26,10 @@ from alkstore_core._supervisor.settings import Settings
 from alkstore_core.cli._errors import NotInstalled, Refused, status_of
 from alkstore_core.cli._open_store import checked_url, exists, file_of, opened
 from alkstore_core.cli._params import Integer, typed_options, worker_url_option
-from alkstore_core.cli._render.escaping import safe
+from alkstore_core.cli._render.escaping import escape_unencodable, safe
 from alkstore_core.cli._task_names import choose_task
 from alkstore_core.cli._worker_logging import configure_logging
+from alkstore_core.support.platforms import ENDS
 from alkstore_core.tasks._stores.stores import call
 
 if TYPE_CHECKING:
@@ -88,7 +88,11 @@ def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> in
     metavar="N",
     help="Override the App's concurrency in each process. A decorator's value still applies.",
 )
-@click.option("--no-schedules", is_flag=True, help="Do not fire schedules or periodic tasks.")
+@click.option(
+    "--no-schedules/--schedules",
+    default=None,
+    help="Whether to fire schedules and periodic tasks. Default: yes, except with --burst.",
+)
 @click.option(
     "--processes",
     type=Integer(1, 1024),
@@ -103,7 +107,7 @@ def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> in
     help="Replace a process that uses more memory than this, such as 512M or 2G. Default unit: M.",
 )
 @click.option("--reload", is_flag=True, help="Restart when a Python file changes. For development.")
-@click.option("--burst", is_flag=True, help="Exit when no job is ready. Implies --no-schedules.")
+@click.option("--burst", is_flag=True, help="Exit when no job is ready. See also --schedules.")
 @click.option(
     "--health-port",
     type=Integer(0, 65_535),
@@ -171,6 +175,7 @@ def run_child() -> None:
     """
     from alkstore_core._supervisor.child import Child  # noqa: PLC0415 - slow to import.
 
+    escape_unencodable()
     child = Child(int(sys.argv[1]))
     status = 1
     try:
@@ -186,7 +191,7 @@ def run_child() -> None:
 def _run(app: App, settings: Settings, child: Child | None) -> int:
     configure_logging(settings.log_level, supervised=settings.supervised)
     try:
-        return run_loop(_work(app, settings, child))
+        return run_loop(_work(app, settings, child), supervisor=settings.supervised and not child)
     except BaseExceptionGroup as errors:
         described = "; ".join(describe(error) for error in errors.exceptions)
         raise Refused(f"several workers failed: {described}") from None
