@@ -1,0 +1,55 @@
+"""The files of the production guide agree with each other, and their commands work."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from wheelhouse import ROOT
+
+FOLDER = ROOT / "docs/examples/production"
+
+
+def find(name, pattern):
+    """Return the pattern's group in one of the files."""
+    return re.search(pattern, (FOLDER / name).read_text(), flags=re.MULTILINE)[1]
+
+
+def test_the_files_agree():
+    """They run one command, probe its port, and allow `grace` plus 20 seconds to stop."""
+    command = " ".join(json.loads(find("Dockerfile", r"^CMD (.+)")))
+    assert command.startswith(find("shop-worker.service", r"^ExecStart=\S+/(.+)"))
+    assert "--health-port " + find("deployment.yaml", r"containerPort: (\d+)") in command
+    assert {
+        find("shop-worker.service", r"TimeoutStopSec=(\d+)"),
+        find("compose.yaml", r"stop_grace_period: (\d+)s"),
+        find("deployment.yaml", r"terminationGracePeriodSeconds: (\d+)"),
+    } == {str(int(find("jobs.py", r"grace=(\d+)")) + 20)}
+
+
+@pytest.mark.slow
+def test_the_containers_commands(tmp_path):
+    """The worker passes its health check, logs only JSON, and stops cleanly at SIGTERM."""
+    text = find("Dockerfile", r"^CMD (.+)").replace("8081", "0")
+    program, *arguments = json.loads(re.sub(r"0(\.0){3}", "127.0.0.1", text))
+    with subprocess.Popen(
+        [Path(sys.executable).with_name(program), *arguments],
+        cwd=FOLDER,
+        env=os.environ | {"ALKSTORE_URL": f"sqlite:///{tmp_path}/app.db"},
+        stderr=subprocess.PIPE,
+        text=True,
+    ) as worker:
+        try:
+            records = map(json.loads, worker.stderr)
+            serving = next(r for r in records if r.get("event_name") == "alkstore.health.serving")
+            port = re.findall(r"\d{4,5}", serving["message"])[-1]
+            check = find("Dockerfile", r"^HEALTHCHECK .* CMD (.+)").replace("8081", port)
+            subprocess.run([sys.executable, *json.loads(check)[1:]], check=True)
+        finally:
+            worker.terminate()
+        assert "alkstore.supervisor.stopping" in [each.get("event_name") for each in records]
+    assert worker.returncode == 0
