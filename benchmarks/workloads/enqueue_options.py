@@ -40,6 +40,7 @@ async def _costs(
                         plain,
                         {"unique_key": "held", "unique_until": "started"},
                     ),
+                    "replace": (plain, {"unique_key": "edited", "replace": True, "delay": 30}),
                     "lock": (plain, {"lock": number}),
                     "group": (plain, {"group": number}),
                     "rate_limit": (rated, {}),

@@ -278,6 +278,8 @@ _PATCHES = {
         lambda each: each._replace(deletions=[(key, "old") for key, _ in each.deletions])
     ),
     "spi.shortcuts.in_line": result("try_insert_in_line", lambda _: True),
+    "spi.replace_jobs": result("replace_jobs", lambda _: set()),
+    "spi.shortcuts.replace": result("try_replace_unique", lambda _: "0" * 32),
     "spi.shortcuts.unique": result("try_insert_unique", lambda _: "0" * 32),
     "spi.swap_records": primitive("swap_records", _creates_when_swapping),
     "spi.swap_records.race": primitive("swap_records", _read_then_swap),

@@ -13,6 +13,7 @@ from alkstore_core.sql.ops import (
     record_previews,
     record_pruning,
     records,
+    replacing,
     waits,
 )
 from alkstore_postgres._ops import (
@@ -23,6 +24,7 @@ from alkstore_postgres._ops import (
     prefixes,
     settling,
     shortcuts,
+    skipped_jobs,
 )
 
 pytestmark = pytest.mark.slow
@@ -40,7 +42,11 @@ ARGUMENTS = {
     **dict.fromkeys(("queue", "payload", "record_ttl"), "1"),
     "channels": "[]",
     "queues": '["other"]',
+    "unchecked": '["q", "other"]',
     "at": 0,
+    "id": 9,
+    "until": 0,
+    "unless": "k",
     "expected": "v",
     "keys": '["k7", "k8"]',
     "refs": f'["{REF}"]',
@@ -99,6 +105,9 @@ STATEMENTS = {
     **{f"{n}_FINISHED": vars(finished)[n] for n in ("GET", "SCAN", "FORGET", "PRUNE")},
     "UNIQUE": shortcuts.UNIQUE,
     "UNIQUE_LOCKING": shortcuts.UNIQUE_LOCKING,
+    "UNIQUE_REPLACING": shortcuts.UNIQUE_REPLACING,
+    "REPLACE": replacing.REPLACE_WAITING,
+    "SKIPPED": skipped_jobs.NEXT_DUE,
     "GET_NEWEST": hot_records.GET,
     "SWAP_NEWEST": hot_records.SWAP,
     "LOCATE_LATEST": latest_jobs.LOCATE,

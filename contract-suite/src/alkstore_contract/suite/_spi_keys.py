@@ -21,7 +21,7 @@ from alkstore_contract.suite._direct import (
     ref,
     with_ref,
 )
-from alkstore_core import DatabaseError
+from alkstore_core import DatabaseError, NotSupported
 from alkstore_core.spi import FollowUp, NewWait, RecordWrite, StoredRecord
 
 if TYPE_CHECKING:
@@ -283,6 +283,53 @@ async def insert_unique(case: Case, mode: str) -> None:
         expect_equal(await on.session.get_records([key]), wanted, f"record, holder {state}")
         stored = [(each.queue, each.payload) for each in await on.session.find_jobs([own])]
         expect_equal(stored, [job[:2]] if answer == own else [], f"job, holder {state}")
+
+
+@prop("spi.replace_jobs", decided="Queues/Job control", since="0.4", cases=EXTREME)
+async def replace_jobs(case: Case, mode: str) -> None:
+    """`replace_jobs`, if supported, overwrites only unattempted jobs that are as they were read."""
+    on = await direct(case, mode)
+    try:
+        await on.session.replace_jobs(())
+    except NotSupported:
+        return
+    _, retried = await on.running(2)
+    await on.session.requeue(on.name, claim_of(retried), 9, None)
+    await on.insert(expires=0)
+    promoted, _ = await on.insert(2, delay=9)
+    *others, old = await on.session.list_jobs(on.name, None, 9, 0)
+    await on.session.promote(on.name, promoted)
+    await case.advance(1)
+    before = await on.stored(*others)
+    spec = evolve(on.spec, headers=with_ref(1), priority=1, max_attempts=2, expires=WIDE)
+    new = FollowUp(on.other, b"2", spec)
+    async with _transaction(on) as tx:
+        ids = await tx.replace_jobs([(job, new) for job in (*others, old)])
+        await tx.commit()
+    expect_equal(ids, {old.id}, "replaced ids")
+    expect_equal(await on.stored(*others), before, "skipped jobs")
+    await on.session.insert_jobs(on.other, [new.payload], spec)
+    *replaced, fresh = await on.session.claim(on.other, on.worker, 2)
+    expect_equal(replaced, [evolve(fresh, id=old.id, created_at=old.created_at)], "replaced job")
+
+
+@prop("spi.shortcuts.replace", decided="Records", since="0.4", cases=EXTREME)
+async def replace_unique(case: Case, mode: str) -> None:
+    """`try_replace_unique` overwrites a holder only if nothing rules that out, or declines."""
+    on = await direct(case, mode)
+    await on.running(headers=with_ref(0))
+    for headers in (with_ref(1), with_ref(2)[:-1] + ',"a":"b"}', with_ref(3)):
+        await on.insert(headers=headers)
+    held = [RecordWrite(str(n), "0", ref(n), 9, ref(n)) for n in range(4)]
+    await on.session.put_records([*held, _write(f"no/{ref(1)}")])
+    job = FollowUp(on.name, b"2", evolve(on.spec, headers=with_ref(9)))
+    for number, state in enumerate(("claimed", "excluded", "different", "pending")):
+        key = RecordWrite(str(number), "1", ref(9), 60, ref(9))
+        answer = await on.session.try_replace_unique(job, key, "no/")
+        allowed = {None, ref(number) if state == "pending" else None}
+        expect(answer in allowed, f"the holder is {state}, but the answer is {answer!r}")
+        stored = [each.payload for each in await on.session.find_jobs([ref(number), ref(9)])]
+        expect_equal(stored, [job.payload if answer else on.payload], f"job, holder {state}")
 
 
 @prop("spi.shortcuts.in_line", decided="Records", since="0.4", cases=EXTREME)

@@ -31,6 +31,8 @@ def simulate(*arguments, **environment):
         pytest.param("mem", 240, 30, "", marks=pytest.mark.slow),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
         pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),
+        pytest.param("mem", 0, 6, "--replacing", marks=pytest.mark.slow),
+        pytest.param("postgres", 0, 2, "--replacing", marks=pytest.mark.slow),
         pytest.param("sqlite", 224, 8, "", marks=pytest.mark.slow),
         pytest.param("postgres", 236, 8, "", marks=pytest.mark.slow),
     ],

@@ -27,6 +27,7 @@ NOUNS = (
     "record_previews",
     "record_pruning",
     "records",
+    "replacing",
     "batching",
     "queues",
     "schedules",

@@ -15,7 +15,7 @@ from alkstore_core.sql.ops.claims import reaches, slots_left
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._notify.channels import channel_of
 from alkstore_postgres._notify.gate import ALREADY_COMMITTED
-from alkstore_postgres._ops import claim_shares
+from alkstore_postgres._ops import claim_shares, skipped_jobs
 from alkstore_postgres._ops import claims as my_claims
 
 if TYPE_CHECKING:
@@ -27,7 +27,11 @@ if TYPE_CHECKING:
     from alkstore_postgres._notify.gate import Defer
     from alkstore_postgres._ops.claim_cursor import ClaimCursors
 
-CLAIMING_OPS: tuple[Callable[..., Op[Any]], ...] = (my_claims.claim, claim_shares.claim_many)
+CLAIMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
+    my_claims.claim,
+    claim_shares.claim_many,
+    skipped_jobs.next_due,
+)
 """The database operations in this module that need no enclosing transaction."""
 
 # Use this logger name instead of `__name__`, because applications already configure it.
@@ -42,6 +46,8 @@ class ClaimingSession(SqlSession):
     _in_transaction: bool
     _fronts: ClaimCursors
     _on_claim: Callable[[str, int], None] | None
+    _checked: set[str]
+    """The queues that have been checked for skipped jobs since a claim last found them empty."""
     defer: Defer | None
 
     @cached_property
@@ -68,6 +74,18 @@ class ClaimingSession(SqlSession):
         slots: int = 0,
     ) -> Claimed:
         return await self._claim_shares(shares, worker_id, max_bytes, excluded, slots)
+
+    async def next_due(self, queues: Sequence[str]) -> dict[str, int]:
+        if not (unchecked := set(queues) - self._checked):
+            return await super().next_due(queues)
+        self._checked = set(queues)
+        try:
+            due, unchecked = await self._reads.run(
+                Mode.READ, skipped_jobs.next_due, queues, unchecked
+            )
+        finally:
+            self._checked -= unchecked
+        return due
 
     async def _claim_shares(
         self,
@@ -133,6 +151,7 @@ class ClaimingSession(SqlSession):
 
         Due jobs are made ready in batches, and concurrent claims may have taken a whole batch.
         """
+        self._checked.difference_update(empty)
         if cursors is not None and cursors.frontiers:
             self._wake_again([queue for queue in empty if cursors.frontiers.pop(queue, None)])
 

@@ -15,6 +15,7 @@ from alkstore_core.sql.ops import (
     queues,
     record_previews,
     record_pruning,
+    replacing,
     schedules,
     search,
     transfer,
@@ -50,7 +51,7 @@ if TYPE_CHECKING:
         Topic,
         WaitEnd,
     )
-    from alkstore_core.values import Schedule
+    from alkstore_core.values import Job, Schedule
     from alkstore_postgres._notify.gate import Defer
 
 T = TypeVar("T")
@@ -60,6 +61,7 @@ _promote = notifying(job_control.promote)
 _promote_to = notifying(job_control.promote_to)
 _promote_many = notifying(job_control.promote_many)
 _end_waits = notifying(waits.end_waits)
+_replace_jobs = notifying(replacing.replace_jobs)
 _put_schedule = notifying(schedules.put_schedule)
 _delete_schedule = notifying(schedules.delete_schedule)
 
@@ -166,6 +168,7 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         self._on_cut = on_cut
         self._on_claim = on_claim
         self._fronts = ClaimCursors()
+        self._checked = set()
         self.defer = defer
         """Queues a notification to be sent after the commit. If `None`, writes run NOTIFY."""
         self.on_delete: Callable[[int], None] | None = None
@@ -234,6 +237,19 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
             for topic in wake:
                 self._woke(topic, None)
         return holder
+
+    async def try_replace_unique(
+        self, job: FollowUp, key: RecordWrite, unless: str, *, wake: Sequence[Topic] = ()
+    ) -> str | None:
+        if not self._is_upgraded:
+            return None
+        arguments = (job, key, True, unless)
+        return await self._write(wake, shortcuts.add_record_and_job, *arguments)
+
+    async def replace_jobs(
+        self, pairs: Sequence[tuple[Job, FollowUp]], *, wake: Sequence[Topic] = ()
+    ) -> set[int]:
+        return await self._write(wake, _replace_jobs, pairs, self._is_upgraded) if pairs else set()
 
     async def try_insert_in_line(
         self, job: FollowUp, place: RecordWrite, other: RecordWrite, *, wake: Sequence[Topic] = ()

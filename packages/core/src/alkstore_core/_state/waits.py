@@ -112,7 +112,7 @@ def has_due_time(job: Job, now: int) -> bool:
     """Return false if a task's job expired or died while it had a placeholder as its `run_at`."""
     if not ref_of(job) or job.standing(now) == "delayed" or job.run_at <= (job.died_at or now):
         return True
-    is_held = len(_listings(job)) > 1 and job.run_at - job.created_at >= PLACEHOLDERS["lock"]
+    is_held = waiter_keys(job) and job.run_at - job.created_at >= PLACEHOLDERS["lock"]
     return not is_held and job.run_at - now <= layout.FOREVER_S // 2
 
 
@@ -147,11 +147,16 @@ async def read_waits(records: Records, found: Iterable[Located], now: int) -> di
 
 def _listings(job: Job) -> list[str]:
     """Return the keys of the records that may list a job as waiting."""
+    return [layout.wait(ref_of(job)), *waiter_keys(job)]
+
+
+def waiter_keys(job: Job) -> list[str]:
+    """Return the keys of the records that may list a job as waiting for its lock or unique key."""
     headers = job.headers or {}
     gates = [headers[keys.LOCK_HEADER]] if keys.LOCK_HEADER in headers else []
     if key := headers.get(keys.KEY_HEADER) or headers.get(keys.UNIQUE_HEADER):
         gates += [keys.unique(task, key) for task in (job.queue, split_task_queue(job.queue)[0])]
-    return [layout.wait(ref_of(job)), *(waiter_key(keys.digest(gate), job) for gate in gates)]
+    return [waiter_key(keys.digest(gate), job) for gate in gates]
 
 
 async def end_waits(records: Records, waiting: Sequence[tuple[Job, Wait]]) -> set[str]:

@@ -42,6 +42,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.jobspec import JobSpec
     from alkstore_core.spi import Entry, Settlement, Topic
+    from alkstore_core.values import Job
 
 
 def instrument(
@@ -239,6 +240,15 @@ def _traced(plain: type[Session]) -> type[Session]:  # noqa: C901 - it defines a
                 return ids
             with contextlib.ExitStack() as spans:
                 ids = await super().insert_many(self._trace(jobs, spans), wake=wake)
+                return ids
+
+        async def replace_jobs(
+            self, pairs: Sequence[tuple[Job, FollowUp]], *, wake: Sequence[Topic] = ()
+        ) -> set[int]:
+            with contextlib.ExitStack() as spans:
+                traced = self._trace([new for _, new in pairs], spans)
+                pairs = [(old, new) for (old, _), new in zip(pairs, traced, strict=True)]
+                ids: set[int] = await super().replace_jobs(pairs, wake=wake)
                 return ids
 
         async def settle(

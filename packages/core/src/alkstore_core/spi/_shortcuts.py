@@ -29,6 +29,16 @@ class ShortcutSession:
         """
         return None
 
+    async def try_replace_unique(
+        self, job: FollowUp, key: RecordWrite, unless: str, *, wake: Sequence[Topic] = ()
+    ) -> str | None:
+        """Like `try_insert_unique` with `lock`, but overwrite a live holder, which keeps its ref.
+
+        Decline if `replace_jobs` would skip the holder, if it may have a wait, if its other headers
+        differ from those of `job`, or if a record has the key `unless` followed by its ref.
+        """
+        return None
+
     async def try_insert_in_line(
         self, job: FollowUp, place: RecordWrite, other: RecordWrite, *, wake: Sequence[Topic] = ()
     ) -> bool:

@@ -39,6 +39,11 @@ def ref_in(table: FromClause) -> ColumnElement[str]:
     return _part(table, len(_START) + 1, 32)
 
 
+def after_ref(headers: ColumnElement[str]) -> ColumnElement[str]:
+    """Return the text that follows the ref in encoded headers."""
+    return func.substr(headers, literal_column(str(len(_START) + 33)))
+
+
 def starts_with_ref(table: Table) -> ColumnElement[bool]:
     """Return the condition that a job has a ref."""
     return _part(table, 1, len(_START)) == _literal(_START)

@@ -21,6 +21,7 @@ from alkstore_core.sql.ops import (
     queues,
     record_previews,
     record_pruning,
+    replacing,
     schedules,
     search,
     settling,
@@ -364,6 +365,13 @@ class SqlSession(SqlFinishedSession, Session):
 
     async def find_jobs(self, refs: Sequence[str]) -> list[Job]:
         return await self._reads.run(Mode.READ, job_control.find_jobs, refs)
+
+    async def replace_jobs(
+        self, pairs: Sequence[tuple[Job, FollowUp]], *, wake: Sequence[Topic] = ()
+    ) -> set[int]:
+        if not pairs:
+            return set()
+        return await self._change(wake, replacing.replace_jobs, pairs, self._is_upgraded)
 
     async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
         return await self._driver.run(Mode.WRITE, job_control.delete_unclaimed, queue, job_id)

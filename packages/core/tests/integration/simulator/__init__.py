@@ -11,6 +11,7 @@
 | `loop`, `threads`, `determinism` | Virtual time, and an order of execution that a seed fixes |
 | `engine`, `databases` | Inject faults between a worker and a real engine |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
+| `replacing` | Generates, runs and checks the scenarios for `replace=True` |
 | `shrinking` | Reduces a failing scenario |
 | `mutants` | Measures how many planted bugs the simulator catches |
 """

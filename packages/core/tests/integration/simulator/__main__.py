@@ -16,6 +16,7 @@ from pathlib import Path
 from .branching import generate_branching
 from .databases import DATABASES
 from .determinism import real_time
+from .replacing import generate_replacing
 from .scenarios import FEATURES, generate, generate_burst
 from .shrinking import shrink
 from .simulation import simulate
@@ -33,6 +34,7 @@ def _arguments():
     add("--without", nargs="+", default=[], choices=features, metavar="FEATURE")
     add("--branches", action="store_true", help="small workflows with branches; keeps going")
     add("--bursts", action="store_true", help="only backlogs of mixed quick jobs")
+    add("--replacing", action="store_true", help="only calls with replace=True")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
@@ -57,6 +59,7 @@ def _scenarios(options):
             return
         draw = generate_burst if options.bursts else generate
         draw = generate_branching if options.branches else draw
+        draw = generate_replacing if options.replacing else draw
         yield draw(seed, options.without, options.always)
 
 
@@ -74,6 +77,7 @@ def _report(scenario, promise, runner, options):
 
     arguments = f"--engine {options.engine} --seed {scenario['seed']}"
     arguments += " --branches" * options.branches + " --bursts" * options.bursts
+    arguments += " --replacing" * options.replacing
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"

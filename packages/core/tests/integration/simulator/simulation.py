@@ -26,6 +26,7 @@ from .determinism import deterministic
 from .ending import check_leftovers, finish
 from .events import Events
 from .loop import StuckError, VirtualLoop
+from .replacing import TASK, run_replacing
 from .world import World
 
 HANG_S = 120
@@ -41,7 +42,8 @@ def simulate(scenario, runner, *, cleans_up=True):
         world = World(loop, runner, Path(folder), scenario)
         history = world.history
         try:
-            loop.run_until_complete(_run(world, cleans_up))
+            run = run_replacing if TASK in scenario["tasks"] else _run
+            loop.run_until_complete(run(world, cleans_up))
         except StuckError as error:
             history.violate("progress", str(error))
         except Exception as error:  # noqa: BLE001 - reported with the scenario that caused it.

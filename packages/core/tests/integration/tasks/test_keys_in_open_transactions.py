@@ -447,3 +447,46 @@ async def test_once_after_the_marker_was_pruned(store, clock, begin, level):
     await old.rollback()
     with pytest.raises(ClaimLost):
         await job.once(await begin(level))
+
+
+@pytest.mark.parametrize("level", LEVELS)
+@pytest.mark.parametrize("timeout", [None, 9], ids=["at once", "in steps"])
+@pytest.mark.parametrize("rival", ["replace", "claim", "start"])
+async def test_replacing_a_job_that_changed(steps, begin, level, timeout, rival):
+    """The call is stored in a job that has yet to start, or it fails and can be retried."""
+    first = await steps.enqueue(replace=True)
+    tx, other = await begin(level), await begin()
+    if rival == "replace":
+        await steps.enqueue(replace=True, priority=1, tx=other)
+        assert await steps.claim() is None
+    elif (handle := await steps.claim()) and rival == "start":
+        await steps.free(handle)
+    options = {"replace": True, "priority": 2, "timeout": timeout, "tx": tx}
+    call = asyncio.create_task(steps.enqueue(**options))
+    await asyncio.wait([call], timeout=0.05)
+    await other.commit()
+    if level in SNAPSHOT_LEVELS and rival != "start":
+        with serialization_failure():
+            await call
+        await tx.rollback()
+        call = steps.enqueue(**options)
+    assert ((await call).id == first.id) == (rival == "replace")
+    if rival != "replace":
+        assert await asyncio.wait_for(handle.ack(), 20)
+    await tx.commit()
+    assert [job.priority for job in await steps.queue.jobs()] == [2]
+
+
+async def test_a_rollback_after_replacing_a_ready_job(steps, begin, clock):
+    """Nothing is notified, so the poll for due jobs must report the job that a claim skipped."""
+    session, tx = steps.records.reader(), await begin()
+    await steps.enqueue(replace=True)
+    assert await session.next_due(["reindex"]) == {}
+    await steps.enqueue(replace=True, tx=tx)
+    assert await steps.claim() is None
+    assert await session.next_due(["reindex"]) == {"reindex": 2}
+    await tx.rollback()
+    await clock.advance(2)
+    assert await session.next_due(["reindex"]) == {"reindex": 0}
+    await (await steps.claim()).ack()
+    assert await session.next_due(["reindex"]) == {}

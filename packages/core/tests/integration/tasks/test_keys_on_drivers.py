@@ -17,6 +17,7 @@ from sqlalchemy.ext import asyncio as sa_async
 from task_rig import running
 
 from alkstore_core import DatabaseError, InvalidArgument, ManualClock
+from alkstore_core._store.records import Records
 from alkstore_core.worker import App, current_job
 from alkstore_postgres import PostgresStore
 from alkstore_postgres._engine import PostgresEngine
@@ -340,3 +341,29 @@ async def test_repeated_calls_leave_nothing_behind(sites, level, committed):
                     await caller.are_new(client.subject)
             footprints.append(client.subject.execute(FOOTPRINT).fetchone())
         assert footprints[1] == footprints[2]
+
+
+@pytest.mark.parametrize("kind", KINDS)
+async def test_replacing(sites, kind):
+    """The last call that commits decides, at each level and after a rollback to a savepoint."""
+    caller, refs = Caller(sites, kind), set()
+
+    async def replace(tx, priority):
+        # A call with other headers cannot take the shortcut.
+        for timeout in (1, 2, 2):
+            task = caller.site.task.using(tx=tx, unique_key=caller.name, replace=True)
+            task = task.using(priority=priority, timeout=timeout, delay=9)
+            refs.add(await done(task.enqueue_sync() if caller.blocks(tx) else task.enqueue()))
+
+    async with caller.connect() as client:
+        for priority, level in enumerate(LEVELS[1:] if kind in POSTGRES else [None] * 2):
+            async with client.transaction():
+                if level:
+                    await client.execute(f"SET TRANSACTION ISOLATION LEVEL {level}")
+                await replace(client.subject, priority)
+                with contextlib.suppress(AbortError):
+                    async with client.savepoint():
+                        await replace(client.subject, -1)
+                        raise AbortError
+            [ref] = refs
+            assert (await Records(caller.site.store).locate_job(ref.id)).priority == priority

@@ -22,8 +22,9 @@ from sqlalchemy import (
 
 from alkstore_core.sql.dialect import FOREVER, NOW, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json
+from alkstore_core.sql.ops.replacing import overwrite
 from alkstore_core.sql.ops.waits import as_waiting
-from alkstore_core.sql.refs import has_ref
+from alkstore_core.sql.refs import after_ref, has_ref, ref_in
 from alkstore_core.sql.tables import READY, dead_jobs, jobs, records, waiting_jobs
 from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
 from alkstore_postgres._ops.expressions import materialized
@@ -71,21 +72,41 @@ _is_live = _count(jobs, func.coalesce(jobs.c.expires_at, FOREVER) > NOW, ~maybe_
 _live = select(_found).where(_is_live).scalar_subquery()
 _locked = select(_c.version).where(_c.key == _key["key"], _c.version == _live).with_for_update()
 
+# The key is locked before the job, as in a transaction that makes separate calls.
+_holder = select(materialized(_locked, "holder")).scalar_subquery()
+_overwritten = (
+    overwrite(
+        waiting_jobs,
+        {name: value for name, value in _timed.items() if name != "headers"},
+        has_ref(waiting_jobs, _holder),
+        after_ref(waiting_jobs.c.headers) == after_ref(_timed["headers"]),
+        waiting_jobs.c.wait_reason.is_(None),
+        ~exists().where(_c.key == bindparam("unless", type_=Text).concat(_holder)),
+    )
+    .returning(ref_in(waiting_jobs).label("ref"))
+    .cte("overwritten")
+)
+
 
 @functools.cache
-def _unique(notify: Select[Any], *, lock: bool, timed: bool) -> Select[Any]:
+def _unique(notify: Select[Any], *, lock: bool, timed: bool, replace: bool = False) -> Select[Any]:
     values = _timed if timed else _at_once
     row = select(*values.values()).where(_is_ours)
     job = insert(jobs).from_select(list(values), row).returning(ONE).cte("job")
     stored, holder = exists().select_from(job), _locked.scalar_subquery() if lock else _live
+    changed: ColumnElement[bool] = stored
+    if replace:
+        holder = select(_overwritten).scalar_subquery()
+        changed |= holder.is_not(None)
     return select(
-        case((stored, _key["version"]), else_=holder), case((stored, notify.scalar_subquery()))
+        case((stored, _key["version"]), else_=holder), case((changed, notify.scalar_subquery()))
     )
 
 
 # Named for the golden SQL file and the query plan tests.
 UNIQUE = _unique(TRY_NOTIFY_ALL, lock=False, timed=False)
 UNIQUE_LOCKING = _unique(NOTIFY_ALL, lock=True, timed=True)
+UNIQUE_REPLACING = _unique(TRY_NOTIFY_ALL, lock=True, timed=True, replace=True)
 
 _wait = as_waiting(argument("delay"), bindparam("reason", type_=Text), argument("since"))
 _waiting = insert(waiting_jobs).values(_timed | _wait).returning(waiting_jobs.c.id).cte("job")
@@ -98,11 +119,14 @@ IN_LINE = (
 )
 
 
-def add_record_and_job(wake: Wake, job: FollowUp, key: RecordWrite, lock: bool) -> Op[str | None]:
-    """Implement `Session.try_insert_unique`."""
+def add_record_and_job(
+    wake: Wake, job: FollowUp, key: RecordWrite, lock: bool, unless: str = ""
+) -> Op[str | None]:
+    """Implement `Session.try_insert_unique`, or with `unless`, `Session.try_replace_unique`."""
     timed = (job.spec.delay, job.spec.run_at, job.spec.expires) != (None, None, None)
     notify = NOTIFY_ALL if wake.defer is None else TRY_NOTIFY_ALL
-    result = yield _unique(notify, lock=lock, timed=timed), _given(wake, job, record=key)
+    statement = _unique(notify, lock=lock, timed=timed, replace=bool(unless))
+    result = yield statement, _given(wake, job, record=key) | {"unless": unless}
     holder: str | None
     ((holder, xid),) = result.rows
     if xid and wake.defer is not None:

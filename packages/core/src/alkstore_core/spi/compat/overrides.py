@@ -11,6 +11,8 @@ _BUILT_ON: Final = {
     ),
     "insert_many": ("insert_jobs",),
     "try_insert_unique": ("insert_jobs", "add_records", "swap_record", "lock_record"),
+    "replace_jobs": ("insert_jobs",),
+    "try_replace_unique": ("insert_jobs", "add_records", "lock_record", "replace_jobs"),
     "try_insert_in_line": ("insert_jobs", "insert_many", "put_records", "signal"),
     "extend_many": ("extend",),
     "promote_to": ("promote",),
@@ -32,7 +34,7 @@ _BUILT_ON: Final = {
     "get_previews": ("get_records",),
     "scan_previews": ("scan_records",),
 }
-"""Maps each newer `Session` method to the older ones that its default implementation calls."""
+"""Maps each newer `Session` method to the older ones that its shared SQL would bypass."""
 
 
 def respect_overrides(cls: type[Session]) -> None:

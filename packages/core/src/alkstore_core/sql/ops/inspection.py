@@ -283,7 +283,11 @@ def _containing(text: str) -> str:
 
 def next_due(queues: Sequence[str]) -> Op[dict[str, int]]:
     """Return, by queue, the seconds until a delayed job is due or a claim expires."""
-    rows = (yield NEXT_DUE, {"queues": as_json(queues)}).rows
+    return seconds_until_due((yield NEXT_DUE, {"queues": as_json(queues)}).rows)
+
+
+def seconds_until_due(rows: Sequence[tuple[Any, ...]]) -> dict[str, int]:
+    """Convert the rows of `NEXT_DUE` to the result of `next_due`."""
     due: dict[str, int] = {}
     for queue, now, run_at, claim_expires_at in rows:
         times = [] if run_at is None else [run_at]

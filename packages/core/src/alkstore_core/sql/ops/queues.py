@@ -41,7 +41,7 @@ if TYPE_CHECKING:
 _delay = bindparam("delay", type_=BigInteger)
 _run_at = bindparam("run_at", type_=BigInteger)
 
-_values: dict[str, Any] = {
+new_job: dict[str, Any] = {
     "queue": argument("queue"),
     "payload": argument("payload"),
     "headers": argument("headers"),
@@ -56,10 +56,11 @@ _values: dict[str, Any] = {
     "backoff_base_s": argument("backoff_base_s"),
     "dead_letter_retention_s": argument("dead_letter_retention_s"),
 }
+"""The column values of a new job, from its queue, its payload and the fields of its `JobSpec`."""
 
-INSERT_JOB = insert(jobs).values(_values).returning(jobs.c.id)
+INSERT_JOB = insert(jobs).values(new_job).returning(jobs.c.id)
 
-_at_once: dict[str, Any] = {**_values, "state": READY, "run_at": NOW}
+_at_once: dict[str, Any] = {**new_job, "state": READY, "run_at": NOW}
 del _at_once["expires_at"]
 
 # A shorter INSERT for jobs without a delay or expiry, as most are. It saves a sixth of the time.
@@ -70,8 +71,8 @@ _payloads = Elements("payloads")
 INSERT_JOBS = (
     insert(jobs)
     .from_select(
-        list(_values),
-        select(*({**_values, "payload": _payloads.blob}).values()).order_by(_payloads.ordinal),
+        list(new_job),
+        select(*({**new_job, "payload": _payloads.blob}).values()).order_by(_payloads.ordinal),
     )
     .returning(jobs.c.id)
 )

@@ -41,8 +41,23 @@ def check_option_values(task: str, options: Mapping[str, object]) -> None:
             raise _too_long(name, text, f"{MAX_KEY_LENGTH:,} characters")
         elif name in {"lock", "group"} and not _fits(text := str(value)):
             raise _too_long(name, text, f"{MAX_NAME_BYTES:,} bytes")
+        elif name == "replace" and not isinstance(value, bool):
+            raise InvalidArgument(f"replace must be True or False, not {quoted(value)}")
         elif name == "run_at" and _looks_like_milliseconds(value):
             _warn_once(task)
+
+
+def check_replace(task: str, options: Mapping[str, object]) -> None:
+    """Raise `InvalidArgument` if a call's other options rule out `replace=True`."""
+    if options.get("unique_key") is None:
+        problem = "needs a unique_key that names the job to replace"
+    elif options.get("unique_until") == "finished":
+        problem = "frees the key when the job starts; remove unique_until='finished'"
+    elif options.get("group") is not None:
+        problem = "would break the order of a group; use lock instead of group"
+    else:
+        return
+    raise InvalidArgument(f"task {task!r}: replace=True {problem}")
 
 
 def _fits(name: str) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from typing import TYPE_CHECKING, Final, Literal, TypedDict
 
 from attrs import evolve
@@ -11,6 +12,7 @@ from alkstore_core._job_records.finished import KEEP_HEADER
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
+from alkstore_core._state.replacing import replace_holders, with_ref
 from alkstore_core._state.timing import for_clock
 from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
@@ -20,6 +22,7 @@ from alkstore_core.headers import REF_HEADER, encode_ref
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
+from alkstore_core.tasks._enqueuing.option_values import check_replace
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import EnqueueOpts
 
@@ -89,7 +92,12 @@ class CallOptions(TypedDict, total=False):
     unique_key: str | int | UUID | None
     """If a pending or running job of this task has this key, return it instead of enqueuing."""
     unique_until: Literal["finished", "started"]
-    """When the job frees its `unique_key`. Default: `"finished"`."""
+    """When the job frees its `unique_key`. Default: `"finished"`, or `"started"` with `replace`."""
+    replace: bool
+    """Give this call's arguments and options to the job with this `unique_key`.
+
+    If a worker has already claimed or started that job, enqueue a new one.
+    """
     lock: str | int | UUID | None
     """Run at most one job with this lock name at a time, across all tasks and processes."""
     group: str | int | UUID | None
@@ -121,7 +129,16 @@ class NewJob:
     `parent` is the ref of the workflow that starts this job as its child.
     """
 
-    __slots__ = ("_group", "_payload", "_queue", "_spec", "_unique", "_until_started", "ref")
+    __slots__ = (
+        "_group",
+        "_payload",
+        "_queue",
+        "_replace",
+        "_spec",
+        "_unique",
+        "_until_started",
+        "ref",
+    )
 
     def __init__(
         self,
@@ -142,7 +159,7 @@ class NewJob:
         self._queue = task.engine_queue(options.get("queue"))
         self._payload = payload
         self._unique: str | None = None
-        self._until_started = False
+        self._until_started = self._replace = False
         if parent is None and _WITHOUT_SPEC.issuperset(options):
             text = encode_ref(self.ref)
             if task.keep_finished is not None:
@@ -154,7 +171,10 @@ class NewJob:
     def _resolve(
         self, task: Definition, options: CallOptions, clock: Clock | None, parent: str | None
     ) -> JobSpec:
-        until = options.get("unique_until", "finished")
+        if options.get("replace"):
+            check_replace(task.name, options)
+            self._replace = True
+        until = options.get("unique_until", "started" if self._replace else "finished")
         if until not in {"finished", "started"}:
             raise InvalidArgument(f"unique_until must be 'finished' or 'started', not {until!r}")
         self._until_started = until == "started"
@@ -203,6 +223,11 @@ class NewJob:
         spec = evolve(self._spec, delay=PLACEHOLDERS["group"], run_at=None)
         return FollowUp(self._queue, self._payload, spec, wait=_IN_GROUP)
 
+    def _with_ref(self, ref: str) -> NewJob:
+        job = copy.copy(self)
+        job.ref, job._spec = ref, with_ref(self.follow_up(), ref).spec
+        return job
+
     async def reserve_key(self, session: Session) -> bool:
         """Lock the job's unique key, if any. Return false if another transaction holds it."""
         return self._unique is None or await reserve_key(session, self._unique, self.ref)
@@ -239,6 +264,8 @@ class NewJob:
         """Write a job that has either a unique key or a group in one call, if the engine can."""
         if self._unique and not self._group:
             key, wake = held_by(self._unique, self.ref), (Topic("queue", self._queue),)
+            if self._replace:
+                return await session.try_replace_unique(self._row(), key, keys.CANCELS, wake=wake)
             lock = self._until_started
             return await session.try_insert_unique(self._row(), key, lock=lock, wake=wake)
         if self._group and not self._unique:
@@ -249,7 +276,7 @@ class NewJob:
         return None
 
     async def _write_in_steps(self, session: Session) -> str:
-        if self._group is not None:
+        if self._group is not None or self._replace:
             return (await write_many(session, (self,)))[0]
         holder = self.ref
         if self._unique is not None:
@@ -265,12 +292,23 @@ async def write_many(session: Session, jobs: Sequence[NewJob]) -> list[str]:
     """Write jobs in the session's transaction, and return a ref for each.
 
     If another job already holds a job's unique key, write nothing for it and return the other job's
-    ref. If several of these jobs have the same key, only the first is written.
+    ref. If several of these jobs have the same key, only the first is written. With `replace`, the
+    job of a key gets the arguments and options of the last call that has that option.
     """
     # ruff: noqa: SLF001 - this is the bulk form of `NewJob.write`.
     refs = [job.ref for job in jobs]
     if unique := [(job._unique, job.ref, job._until_started) for job in jobs if job._unique]:
+        if latest := {job._unique: job for job in jobs if job._replace and job._unique}:
+            # An engine that lacks the method raises now, before anything is written.
+            await session.replace_jobs(())
         holders = await take_keys(session, unique)
+        if latest:
+            first = {key: ref for key, ref, _ in reversed(unique)}
+            latest = {key: job._with_ref(first[key]) for key, job in latest.items()}
+            calls = {key: (job.ref, job._row()) for key, job in latest.items()}
+            holders |= await replace_holders(session, calls, holders)
+            by_ref = {job.ref: job for job in latest.values()}
+            jobs = [by_ref.get(job.ref, job) for job in jobs]
         refs = [holders[job._unique] if job._unique else job.ref for job in jobs]
         jobs = [job for job, holder in zip(jobs, refs, strict=True) if holder == job.ref]
     if jobs:

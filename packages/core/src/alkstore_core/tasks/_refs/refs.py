@@ -52,7 +52,7 @@ class TaskRef(Generic[R_co]):
     id: str = field()
     """The job's id, including its shard. Retries, redrive and `alkstore copy` do not change it."""
     duplicate: bool = field(default=False, eq=False)
-    """Whether the enqueue found this job under its `unique_key` instead of creating one."""
+    """Whether the enqueue found or replaced this job by its `unique_key`, and created none."""
 
     async def status(self) -> TaskStatus:
         """Return the job's state, attempts, progress and errors."""

@@ -87,6 +87,8 @@ class NewSchedule:
             raise InvalidArgument(
                 f"schedule {name!r} cannot use run_at={quoted(run_at)}; remove it"
             )
+        if options.get("replace"):
+            raise InvalidArgument(f"schedule {name!r} cannot use replace=True; remove it")
         if len(payload) > MAX_ARGUMENT_BYTES:
             raise InvalidArgument(
                 f"schedule {name!r}: the arguments are {len(payload):,} bytes of JSON and the "

@@ -1,0 +1,72 @@
+"""Give a new call to the job that holds its unique key, if that job has not started.
+
+A worker deletes the key's record before it starts a job with `unique_until="started"`, and such a
+job never takes the key again. So the record proves that its job has not started. The number of
+attempts does not: it is also zero after a snooze, a workflow's sleep or a redrive.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from attrs import evolve
+
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.unique import held_by
+from alkstore_core._state.waits import waiter_keys
+from alkstore_core._store.records import ref_of
+from alkstore_core.headers import encode_ref
+from alkstore_core.spi import FollowUp, Topic
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from alkstore_core.spi import Session
+
+_TRACKED: Final = layout.HEADERS | {keys.SCHEDULED_HEADER}
+"""The headers of jobs whose end a group or a schedule waits for. They must keep these headers."""
+
+
+async def replace_holders(
+    session: Session, calls: Mapping[str, tuple[str, FollowUp]], holders: Mapping[str, str]
+) -> dict[str, str]:
+    """Replace the jobs that hold unique keys. Return, by key, the refs of the jobs to insert.
+
+    Args:
+        session: The transaction in which `take_keys` has locked the keys.
+        calls: For each key, the ref and the row of the new job.
+        holders: The result of `take_keys`.
+
+    """
+    held = {holders[key]: key for key, (ref, _) in calls.items() if holders[key] != ref}
+    if not held:
+        return {}
+    jobs = {ref_of(job): job for job in await session.locate_jobs(list(held))}
+    # A job that holds its key until it finishes may have started, and would die without the key.
+    keepers = {ref for ref, job in jobs.items() if keys.UNIQUE_HEADER not in (job.headers or ())}
+    wanted = [key for ref, job in jobs.items() for key in (keys.CANCELS + ref, *waiter_keys(job))]
+    stored = await session.get_records(sorted(set(wanted))) if wanted else []
+    # A job that was cancelled while it was claimed can be pending again, but will never run.
+    excluded = keepers | {each.owner for each in stored if each.key.startswith(keys.CANCELS)}
+    pairs = [
+        (job, with_ref(calls[held[ref]][1], ref))
+        for ref, job in jobs.items()
+        if not job.attempts and ref not in excluded and _TRACKED.isdisjoint(job.headers or ())
+    ]
+    wake = [Topic("queue", queue) for queue in sorted({new.queue for _, new in pairs})]
+    ids = await session.replace_jobs(pairs, wake=wake)
+    replaced = {ref for ref, job in jobs.items() if job.id in ids}
+    if waiters := [(each.key, each.version) for each in stored if each.owner in replaced]:
+        await session.discard_records(waiters)
+    new = {key: calls[key][0] for ref, key in held.items() if ref not in replaced}
+    if taken := [held_by(key, ref) for key, ref in new.items() if holders[key] not in keepers]:
+        await session.put_records(taken)
+    return new
+
+
+def with_ref(job: FollowUp, ref: str) -> FollowUp:
+    """Return a new job with another ref, which is the first of its encoded headers."""
+    start = encode_ref(ref)[:-1]
+    headers = start + (job.spec.headers or "")[len(start) :]
+    return FollowUp(job.queue, job.payload, evolve(job.spec, headers=headers))

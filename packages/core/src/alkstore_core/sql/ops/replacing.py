@@ -1,0 +1,60 @@
+"""Give pending jobs new payloads and options, keeping their ids."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from attrs import asdict
+from sqlalchemy import func, null, select, update
+
+from alkstore_core.sql.dialect import FOREVER, NOW, unindexed
+from alkstore_core.sql.expressions import ZERO, argument
+from alkstore_core.sql.ops.queues import new_job
+from alkstore_core.sql.tables import DELAYED, READY, jobs, waiting_jobs
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from sqlalchemy import Table, Update
+    from sqlalchemy.sql.elements import ColumnElement
+
+    from alkstore_core.spi import FollowUp
+    from alkstore_core.sql.op import Op
+    from alkstore_core.values import Job
+
+
+def overwrite(table: Table, values: dict[str, Any], *conditions: ColumnElement[bool]) -> Update:
+    """Build the UPDATE that gives one unattempted job the column values of a new job."""
+    c = table.c
+    chosen = select(c.id).where(
+        *conditions,
+        unindexed(c.state).in_((READY, DELAYED)),
+        c.attempts == ZERO,
+        func.coalesce(c.expires_at, FOREVER) > NOW,
+    )
+    # Waiting for a claim would leave the running job locked until the caller's transaction ends.
+    unlocked = chosen.correlate(None).with_for_update(skip_locked=True).scalar_subquery()
+    # Searches rely on `created_at` rising with the id.
+    changes = {name: value for name, value in values.items() if name != "created_at"}
+    return update(table).where(c.id == unlocked).values(changes)
+
+
+def _replace(table: Table) -> Update:
+    as_read = (table.c.id == argument("id"), table.c.run_at == argument("until"))
+    return overwrite(table, new_job, *as_read)
+
+
+REPLACE = _replace(jobs)
+REPLACE_WAITING = _replace(waiting_jobs).values(
+    wait_reason=null(), wait_since=null(), wait_until=null()
+)
+
+
+def replace_jobs(pairs: Sequence[tuple[Job, FollowUp]], stores_waits: bool) -> Op[set[int]]:
+    """Overwrite the jobs that are still as they were read, and return their ids."""
+    replaced = set()
+    for old, (queue, payload, spec) in pairs:
+        row = {"id": old.id, "until": old.run_at, "queue": queue, "payload": payload}
+        if (yield REPLACE_WAITING if stores_waits else REPLACE, row | asdict(spec)).count:
+            replaced.add(old.id)
+    return replaced

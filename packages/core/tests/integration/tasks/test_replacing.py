@@ -1,0 +1,200 @@
+"""`replace=True` gives a job that has not started the latest call, and never loses that call."""
+
+import asyncio
+import contextlib
+
+import pytest
+from opentelemetry.sdk.trace import TracerProvider
+from task_rig import OnEveryEngine, counts, reaches, running
+from waiting import until
+
+from alkstore_core import App, Fail, InvalidArgument, NotSupported, Snooze, current_job, otel
+from alkstore_core._state.exclusion import lock_of, parked, promote_waiters
+from alkstore_core._store.records import Records
+from alkstore_core.spi import Session
+from alkstore_core.sql.session import SqlSession
+from alkstore_mem import MemStore
+
+DAY = 86_400
+
+
+class Rig:
+    """A task whose calls replace each other."""
+
+    def __init__(self, store):
+        async def reindex(version: int) -> int:
+            return version
+
+        self.app = App(store, grace=0, queues=["bulk"])
+        self.plain = self.app.task(name="reindex", keep_result=60)(reindex)
+        self.task = self.plain.using(unique_key="doc", replace=True)
+        self.queue = store.queue("reindex")
+
+    async def versions(self):
+        """Return the argument of each live job, oldest first."""
+        return [job.payload_as(dict)["version"] for job in await self.queue.jobs()]
+
+
+@pytest.fixture
+def rig(store):
+    """The task on the test's store."""
+    return Rig(store)
+
+
+class TestReplacing(OnEveryEngine):
+    """The tests take most of the worker's steps themselves, so that each race has one order."""
+
+    @pytest.mark.parametrize("headers", [{"a": "1"}, {"b": 'é"'}], ids=["same", "other"])
+    async def test_the_job_takes_the_new_call(self, rig, clock, headers):
+        """It keeps its ref and id. An option that the new call lacks returns to its default."""
+        first = await rig.task.using(delay=30, expires=40, headers={"a": "1"}).enqueue(1)
+        [old] = await rig.queue.jobs()
+        await clock.advance(20)
+        task = rig.task.using(headers=headers)
+        second = await task.using(delay=30, expires=50, priority=4, max_attempts=9).enqueue(2)
+        assert (first.duplicate, second.duplicate, second.id) == (False, True, first.id)
+        [job], now = await rig.queue.jobs(), clock.now()
+        assert (job.id, job.priority, job.max_attempts) == (old.id, 4, 9)
+        assert (job.run_at, job.expires_at) == (now + 30, now + 50)
+        assert {k: v for k, v in job.headers.items() if len(k) == 1} == headers
+        await task.enqueue(3)
+        [job] = await rig.queue.jobs()
+        assert (job.run_at, job.expires_at, job.priority) == (now, None, 0)
+        assert await rig.versions() == [3]
+
+    @pytest.mark.parametrize("options", [{}, {"queue": "bulk", "lock": "a"}], ids=["same", "other"])
+    async def test_an_earlier_time_wakes_a_worker(self, rig, options):
+        """A caller that waits on the first ref gets the result of the last call."""
+        async with running(rig.app):
+            first = await rig.task.using(delay=DAY).enqueue(1)
+            result = asyncio.create_task(first.result())
+            await (await rig.plain.enqueue(0)).result()
+            await rig.task.using(**options).enqueue(2)
+            assert await result == 2
+
+    async def test_a_rollback_restores_the_job(self, rig, store):
+        """Others see the old job until the commit. In memory, their read forces a replay."""
+        await rig.task.enqueue(1)
+        for commits in (False, True):
+            with contextlib.suppress(KeyError):
+                async with store.transaction() as tx:
+                    for version in (2, 3):
+                        assert (await rig.task.using(tx=tx).enqueue(version)).duplicate
+                        assert await rig.versions() == [1]
+                    if not commits:
+                        raise KeyError
+            assert await rig.versions() == [3 if commits else 1]
+
+    @pytest.mark.parametrize("then", ["held", "lost", "dead", "expired", "cancelled"])
+    async def test_a_job_that_may_not_run_the_call(self, rig, clock, then):
+        """The call gets a new job, which later calls replace."""
+        first = await rig.task.using(expires=2 * DAY).enqueue(1)
+        handle = await rig.queue.claim_one("worker")
+        if then == "cancelled":
+            await first.cancel()
+        if then in {"cancelled", "expired"}:
+            await handle.release()
+        elif then == "dead":
+            await handle.fail("failed")
+        await clock.advance({"lost": DAY, "expired": 2 * DAY}.get(then, 0))
+        second, third = await rig.task.enqueue(2), await rig.task.enqueue(3)
+        assert first.id != second.id == third.id
+        assert await rig.versions() == ([3] if then == "dead" else [1, 3])
+
+    async def test_a_job_that_went_back_unstarted(self, rig, store, clock):
+        """It is replaced after a prefetch or behind a lock, which then cannot end its delay."""
+        task, records = rig.task.using(lock="a"), Records(store)
+        await task.enqueue(1)
+        await (await rig.queue.claim_one("worker")).release()
+        await task.enqueue(2)
+        handle = await rig.queue.claim_one("worker")
+        await (await records.writer()).settle([parked(handle, lock_of(handle.job))])
+        await task.using(delay=DAY).enqueue(3)
+        await promote_waiters(records)
+        assert await rig.versions() == [3]
+        assert (await rig.queue.jobs())[0].run_at == clock.now() + DAY
+
+    @pytest.mark.parametrize("way", ["retry", "snooze", "sleep", "redrive"])
+    async def test_a_job_that_has_begun(self, app, store, way):
+        """It keeps its arguments, even if it is pending again with no attempts."""
+        started, queue = [], store.queue("flow")
+
+        @app.task(name="flow", backoff=100)
+        async def flow(version: int):
+            started.append(version)
+            if way == "sleep":
+                await current_job().sleep("nap", DAY)
+            raise {"snooze": Snooze(DAY), "redrive": Fail("no")}.get(way, ValueError())
+
+        task = flow.using(unique_key="doc", replace=True)
+        async with running(app):
+            first = await task.enqueue(1)
+            await until(lambda: started)
+            await counts(queue, **{"dead" if way == "redrive" else "delayed": 1})
+        for dead in await queue.dead_jobs():
+            await queue.redrive(dead.id)
+        assert (await first.status()).attempts == (way == "retry")
+        assert (await task.enqueue(2)).id != first.id
+        assert [job.payload_as(dict)["version"] for job in await queue.jobs()] == [1, 2]
+
+    @pytest.mark.parametrize("options", [{}, {"unique_until": "started", "group": "g"}], ids=str)
+    async def test_a_holder_that_cannot_be_replaced(self, rig, options):
+        """Both jobs run."""
+        first = await rig.plain.using(unique_key="doc", **options).enqueue(1)
+        second = await rig.task.enqueue(2)
+        async with running(rig.app):
+            assert [await first.result(), await second.result()] == [1, 2]
+
+    async def test_a_batch(self, rig):
+        """Each key gets its last replacing call. Calls without `replace` change nothing."""
+        await rig.plain.using(unique_key="doc", unique_until="started").enqueue(0)
+        new = rig.task.using(unique_key="new")
+        keeps = new.using(replace=False, group="g")
+        tasks = [keeps, rig.task, new, rig.plain, new, rig.task, keeps]
+        refs = await rig.app.enqueue_many(task.bind(n) for n, task in enumerate(tasks, 1))
+        assert [ref.duplicate for ref in refs] == [False, True, True, False, True, True, True]
+        assert (await keeps.enqueue(8)).id == refs[0].id == refs[4].id
+        assert await rig.versions() == [6, 5, 4]
+        await reaches(refs[0], state="pending")
+
+    async def test_concurrent_calls(self, rig):
+        """Batches in opposite orders do not deadlock, and each key has one job."""
+        calls = [rig.task.using(unique_key=n).bind(n) for n in range(4)]
+        batches = [rig.app.enqueue_many(each) for each in (calls, calls[::-1]) * 2]
+        await asyncio.gather(*batches, *(call.enqueue() for call in calls * 3))
+        assert sorted(await rig.versions()) == [0, 1, 2, 3]
+
+    async def test_tracing(self, rig, store):
+        """The run belongs to the trace of the call whose arguments it gets."""
+        otel.instrument(store, tracer_provider=TracerProvider(shutdown_on_exit=False))
+        contexts = set()
+        for version in (1, 2):
+            await rig.task.enqueue(version)
+            [job] = await rig.queue.jobs()
+            contexts.add(job.headers["traceparent"])
+        assert len(contexts) == 2
+
+    async def test_send(self, rig, store):
+        """A process that does not have the task can replace its job."""
+        send, options = App(store).send, {"unique_key": "doc", "replace": True}
+        refs = [await send("reindex", {"version": n}, **options) for n in (1, 2)]
+        async with running(rig.app):
+            assert await rig.plain.ref(refs[0].id).result() == 2
+
+
+async def test_rejected_calls(monkeypatch):
+    """Each raises an error that says what to change, and leaves the pending job as it is."""
+    async with MemStore() as store:
+        rig = Rig(store)
+        await rig.task.enqueue(1)
+        bad = {"unique_key": None, "unique_until": "finished", "group": "g", "replace": "no"}
+        for name, value in bad.items():
+            with pytest.raises(InvalidArgument, match=name):
+                await rig.task.using(**{name: value}).enqueue(2)
+        with pytest.raises(InvalidArgument, match="replace"):
+            await rig.task.bind(2).schedule("nightly", every=DAY)
+        monkeypatch.setattr(SqlSession, "replace_jobs", Session.replace_jobs)
+        for key in ("doc", "new"):
+            with pytest.raises(NotSupported, match="upgrade the engine"):
+                await rig.task.using(unique_key=key).enqueue(2)
+        assert await rig.versions() == [1]
