@@ -30,6 +30,10 @@ UNDO = {
         ALTER TABLE __alkstore_jobs DROP COLUMN wait_until;
         UPDATE __alkstore_meta SET value = '2' WHERE key = 'schema_revision';
     """,
+    4: """
+        DROP VIEW __alkstore_enqueue;
+        UPDATE __alkstore_meta SET value = '3' WHERE key = 'schema_revision';
+    """,
 }
 
 

@@ -37,16 +37,16 @@ def run(postgres_url, monkeypatch, capsys):
 def test_upgrade_current_check(run):
     """The schema is missing, is made, and is at the newest revision; exit statuses follow."""
     before = run("check")
-    assert (1, "schema 'alkstore' is at no revision, the newest is 0003\n") == (
+    assert (1, "schema 'alkstore' is at no revision, the newest is 0004\n") == (
         before.returncode,
         before.stdout,
     )
     assert "schema 'alkstore' does not exist\n" == run("current").stdout
-    assert "schema 'alkstore' went from nothing to revision 0003\n" == run("upgrade").stdout
-    assert "schema 'alkstore' is at revision 0003\n" == run("upgrade").stdout
-    assert "0003\n" == run("current").stdout
+    assert "schema 'alkstore' went from nothing to revision 0004\n" == run("upgrade").stdout
+    assert "schema 'alkstore' is at revision 0004\n" == run("upgrade").stdout
+    assert "0004\n" == run("current").stdout
     after = run("check")
-    assert (0, "schema 'alkstore' is at the newest revision, 0003\n") == (
+    assert (0, "schema 'alkstore' is at the newest revision, 0004\n") == (
         after.returncode,
         after.stdout,
     )
@@ -100,15 +100,15 @@ async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeyp
 
 async def test_sql_is_the_upgrade(run, postgres_url):
     """What `sql` prints makes the schema when a person runs it, without a connection of ours."""
-    printed = run("sql", "--schema", "Printed", url=None)
+    printed = run("sql", "--schema", "Printed 100%", url=None)
     assert 0 == printed.returncode, printed.stderr
 
     connection = await asyncpg.connect(postgres_url)
     await connection.execute(printed.stdout)
     await connection.close()
 
-    assert 0 == run("check", "--schema", "Printed").returncode
-    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0003", url=None).stdout
+    assert 0 == run("check", "--schema", "Printed 100%").returncode
+    assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0004", url=None).stdout
 
 
 @pytest.mark.parametrize(
@@ -122,7 +122,7 @@ async def test_sql_is_the_upgrade(run, postgres_url):
         (
             ["sql", "--since", "9999"],
             None,
-            "there is no revision '9999'; there are 0003, 0002",
+            "there is no revision '9999'; there are 0004, 0003",
         ),
         (["check", "--schema", ""], "postgresql://x/y", "must be a name of 1 to 63 bytes"),
     ],

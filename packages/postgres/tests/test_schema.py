@@ -35,12 +35,19 @@ from alkstore_core.sql.tables import (
 from alkstore_core.sql.tables import metadata as tables
 from alkstore_postgres._schema import ensure_schema, revision_of
 from alkstore_postgres.cli import main
-from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE, head, leave_out, scripts
+from alkstore_postgres.migrations import (
+    REVISION_TABLE,
+    VERSION_TABLE,
+    head,
+    leave_out,
+    qualified,
+    scripts,
+)
 
 pytestmark = pytest.mark.slow
 
 
-HEAD = "0003"
+HEAD = "0004"
 NAMES = ("alkstore", 'Quoted "name"', "select", "ünïcode", "it's 100%")
 
 OPEN = """
@@ -86,7 +93,7 @@ async def migrating(engine):
         await asyncio.sleep(0.05)
 
 
-def later_versions(path, body, revision="0004", down=HEAD):
+def later_versions(path, body, revision="0005", down=HEAD):
     """A directory with our revisions and one more."""
     path.mkdir()
     for script in scripts().walk_revisions():
@@ -118,6 +125,8 @@ async def test_made_and_kept(engine, name):
     await ensure_schema(engine, name, migrate=False)
 
     assert HEAD == await revision_of(engine, name)
+    view = qualified(name, "__alkstore_enqueue")
+    assert await execute(engine, f"INSERT INTO {view} (task) VALUES ('t') RETURNING ref")
 
 
 @pytest.mark.timeout(300)
@@ -203,14 +212,14 @@ async def test_newer_is_refused_only_if_incompatible(engine, postgres_url, tmp_p
     """A later revision opens unless it declares that older releases cannot use it."""
     newer = later_versions(tmp_path / "versions", "pass")
     await ensure_schema(engine, "alkstore", migrate=True, known=newer)
-    assert "0004" == await ensure_schema(engine, "alkstore", migrate=True)
+    assert "0005" == await ensure_schema(engine, "alkstore", migrate=True)
     assert 0 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
-    await execute(engine, f"UPDATE alkstore.{VERSION_TABLE} SET version_num = '0004'")
+    await execute(engine, f"UPDATE alkstore.{VERSION_TABLE} SET version_num = '0005'")
     assert 1 == await asyncio.to_thread(main, ["check", "--url", postgres_url])
     for migrate in (True, False):
-        with pytest.raises(DatabaseError, match=r"revision 0004, which is newer.*upgrade the"):
+        with pytest.raises(DatabaseError, match=r"revision 0005, which is newer.*upgrade the"):
             await ensure_schema(engine, "alkstore", migrate=migrate)
-    assert "0004" == await revision_of(engine, "alkstore")
+    assert "0005" == await revision_of(engine, "alkstore")
 
 
 async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_path):
@@ -228,7 +237,7 @@ async def test_a_killed_migration_has_not_happened(engine, postgres_url, tmp_pat
     )
     await ensure_schema(engine, "alkstore", migrate=True, known=known)
 
-    assert "0004" == await revision_of(engine, "alkstore")
+    assert "0005" == await revision_of(engine, "alkstore")
 
 
 def tables_in(schema):

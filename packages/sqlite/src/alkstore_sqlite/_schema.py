@@ -17,11 +17,12 @@ from sqlalchemy.dialects import sqlite
 
 from alkstore_core import DatabaseError
 from alkstore_core.sql.older_schemas import RecordsGate
-from alkstore_core.sql.tables import PREFIX, SCHEMA_VERSION, ddl, meta, records
+from alkstore_core.sql.tables import PREFIX, SCHEMA_REVISION, SCHEMA_VERSION, ddl, meta, records
+from alkstore_sqlite import _enqueue_view
 from alkstore_sqlite._connections import open_plain, retry_while_busy
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
 
     from alkstore_core.sql.op import Op
 
@@ -84,6 +85,7 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
             )
         ),
     ),
+    4: _enqueue_view.STATEMENTS,
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""
 
@@ -146,14 +148,21 @@ def records_gate(revision: int) -> RecordsGate | None:
     return RecordsGate(_has_records, _REMEDY) if revision == 1 else None
 
 
+def statements_since(revision: int) -> Iterator[str]:
+    """Yield the statements that upgrade a database from a revision. At 0, it has no tables yet."""
+    if not revision:
+        yield from ddl(sqlite.dialect())
+    for step in range(revision or SCHEMA_REVISION, REVISION):
+        yield from UPGRADES[step + 1]
+
+
 def _update(connection: sqlite3.Connection, path: str, *, migrate: bool) -> int:
     if _has_statistics(connection):
         connection.execute(f"DELETE {_STATISTICS}")
     revision = _revision(connection, path)
     if revision >= REVISION or not migrate:
         return revision
-    missing = (sql for step in range(revision + 1, REVISION + 1) for sql in UPGRADES[step])
-    for statement in missing if revision else ddl(sqlite.dialect()):
+    for statement in statements_since(revision):
         connection.execute(statement)
     connection.executemany(
         f'REPLACE INTO "{meta.name}" VALUES (?, ?)',  # noqa: S608 - our own name

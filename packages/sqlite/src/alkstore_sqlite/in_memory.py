@@ -6,14 +6,13 @@ import sqlite3
 import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
 
-from sqlalchemy.dialects import sqlite
-
 from alkstore_core import DatabaseError
 from alkstore_core.sql.engine import SqlEngine
 from alkstore_core.sql.session import SqlSession
 from alkstore_core.sql.store import SqlStore
-from alkstore_core.sql.tables import SCHEMA_REVISION, ddl, meta
+from alkstore_core.sql.tables import meta
 from alkstore_sqlite._joining import _Sqlite3
+from alkstore_sqlite._schema import REVISION, statements_since
 
 if TYPE_CHECKING:
     from alkstore_core import Clock
@@ -30,7 +29,7 @@ def create_tables(connection: sqlite3.Connection) -> None:
     """Create alkstore's tables unless they exist."""
     query = "SELECT 1 FROM sqlite_master WHERE name = ?"
     if not connection.execute(query, (meta.name,)).fetchall():
-        for statement in ddl(sqlite.dialect()):
+        for statement in statements_since(0):
             connection.execute(statement)
 
 
@@ -90,5 +89,5 @@ class _JoinOnlyEngine(SqlEngine):
 
     def joined_session(self, driver: Driver) -> SqlSession:
         session = SqlSession(driver, lambda *_: None)
-        session.schema_revision = SCHEMA_REVISION
+        session.schema_revision = REVISION
         return session

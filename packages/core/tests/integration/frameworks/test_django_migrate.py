@@ -12,7 +12,7 @@ from alkstore_postgres.migrations import head, scripts
 from alkstore_sqlite._schema import REVISION
 
 DEPLOY = """
-import json, sys
+import io, json, sys
 
 import django, pytest
 from django.conf import settings
@@ -57,6 +57,25 @@ _schema.LOCK_TIMEOUT = 60
 call_command("migrate")
 call_command("migrate", "--check")
 request.execute(proof)
+
+# The application's own schema changes, which rebuild a table on SQLite, ignore the enqueue view.
+from django.db import models
+
+class Order(models.Model):
+    class Meta:
+        app_label = "shop"
+
+field = models.IntegerField(default=1)
+field.set_attributes_from_name("total")
+with connections["default"].schema_editor() as editor:
+    editor.create_model(Order)
+    editor.add_field(Order, field)
+call_command("flush", "--no-input")
+call_command("makemigrations", "--check", "--dry-run")
+call_command("inspectdb", stdout=(found := io.StringIO()))
+assert "shop_order" in found.getvalue() and "__alkstore_enqueue" not in found.getvalue()
+prefix = "" if request.db.vendor == "sqlite" else "alkstore."
+request.execute(f"INSERT INTO {prefix}__alkstore_enqueue (task) VALUES ('t')")
 
 keys = ["pool_sise", "LISTEN_URL", "pool_size", "pool_timeout", "sslcert", "app.pool_size"]
 if request.db.vendor != "sqlite":

@@ -8,6 +8,7 @@
 | `history`, `facts` | What happened, and which jobs a fault has touched |
 | `simulation`, `world`, `process` | Run one scenario, on workers and a client |
 | `events`, `faults`, `searches`, `serverless`, `ending` | Apply the events, then finish all jobs |
+| `sql_view` | Stores a job as an `INSERT` into the enqueue view does |
 | `loop`, `threads`, `determinism` | Virtual time, and an order of execution that a seed fixes |
 | `engine`, `databases` | Inject faults between a worker and a real engine |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |

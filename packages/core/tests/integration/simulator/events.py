@@ -10,6 +10,7 @@ from alkstore_core._store.tx_methods import TxOps
 from alkstore_core.fleet import Fleet
 from alkstore_core.worker import ResultUnavailable, TaskCancelled, TaskFailed
 
+from . import sql_view
 from .facts import Job, Request
 from .faults import Faults
 from .searches import Searches
@@ -122,6 +123,9 @@ class Events(Faults, Searches, Serverless):
         options = options | {"headers": {"from": "app"}}
 
         async def work(tx):
+            if event.get("via") == "sql":
+                ref = await sql_view.insert(client.store, name, {"key": key}, tx, **options)
+                return client.app.ref(ref)
             if event.get("via") == "send":
                 return await client.app.send(name, {"key": key}, tx=tx, **options)
             if event.get("via") == "many":

@@ -211,6 +211,8 @@ class Generator(Bursts):
             options |= self.maybe("delays", 0.5, delay=rng.choice([2, 5, LONG_S]))
         event = {"do": "enqueue", "job": key, "task": task, "options": options}
         via = "send" if self.has("send", 0.4) else rng.choice(["enqueue"] * 4 + ["many"])
+        if via == "send" and len(self.jobs) % 2 and options.keys() <= {"queue", "priority"}:
+            via = "sql"
         return event | {"via": via} | self.maybe("results", 0.5, awaits=True) | self._transaction()
 
     def _job(self):

@@ -198,6 +198,7 @@ def _context(
     return MigrationContext.configure(
         connection,
         dialect_name=dialect_name,
+        dialect_opts={"paramstyle": "named"},  # Otherwise a script has "%%" for each "%".
         opts={
             **options,
             "fn": steps,

@@ -386,7 +386,8 @@ def _adopted(run: Run) -> Settlement:
     options = EnqueueOpts(
         priority=job.priority if "priority" in given else _task_of(run).priority,
         max_attempts=job.max_attempts if "max_attempts" in given else None,
-        run_at=job.run_at,
+        # The enqueue view reads the real time, which may be ahead of a test's manual clock.
+        run_at=min(job.run_at, job.claimed_at or job.run_at),
         expires=job.expires_at and job.expires_at - (job.claimed_at or job.run_at),
         headers=headers,
     )

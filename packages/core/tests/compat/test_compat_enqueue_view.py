@@ -1,0 +1,40 @@
+"""Release 0.4 works on the schema that has the enqueue view, and runs the view's jobs."""
+
+import contextlib
+import sqlite3
+import subprocess
+import sys
+from pathlib import Path
+
+import psycopg
+import pytest
+from peer_processes import Calls, Peer, until
+from releases import RELEASES
+
+from alkstore_core import open_store
+from alkstore_core.sync import SyncStore
+
+INSERT = """INSERT INTO __alkstore_enqueue (task, arguments) VALUES ('t', '{"label": "sql"}')"""
+
+
+@pytest.mark.slow
+def test_upgrade_and_rollback(engine, environment_of, request, tmp_path):
+    """One 0.4 worker runs during the upgrade, and another starts after it."""
+    (directory := tmp_path / "calls").mkdir()
+    calls = Calls(directory)
+    if engine == "postgres":
+        url = request.getfixturevalue("postgres_url")
+        client = psycopg.connect(url, options="-c search_path=alkstore")
+    else:
+        url, client = f"sqlite:///{tmp_path}/a.db", sqlite3.connect(tmp_path / "a.db", timeout=60)
+    command = [sys.executable, Path(__file__).with_name("peer.py"), url, directory]
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
+    with contextlib.closing(client):
+        for count in 1, 2:
+            with subprocess.Popen(command, env=environment_of(RELEASES["0.4"]), **pipes) as process:
+                (old := Peer(process)).serve("t")
+                with SyncStore(open_store(url)):
+                    client.execute(INSERT)
+                    client.commit()
+                until(lambda count=count: calls.labels().count("sql") >= count)
+                assert "0.4.0" == old.result("t", old.put("t", "own"))

@@ -1,0 +1,28 @@
+"""Enqueue as the view `__alkstore_enqueue` does.
+
+The real trigger reads the real time and random numbers, so a run could not be repeated.
+`test_enqueue_view.py` checks that this module stores the same row.
+"""
+
+from alkstore_core import EnqueueOpts, QueueOpts
+from alkstore_core._policy.options import OptionResolver
+from alkstore_core._store.records import Records, new_id
+from alkstore_core.payload import encode_payload
+from alkstore_core.spi import Topic
+from alkstore_core.support.names import task_queue
+from alkstore_core.tasks._enqueuing.sending import FIRST
+
+_RESOLVER = OptionResolver(QueueOpts(visibility_timeout_s=60, dead_letter_retention_s=30 * 86_400))
+
+
+async def insert(store, task, arguments, tx=None, **columns):
+    """Store a job without its task's options, and return its ref."""
+    ref, sent = new_id(), "hooks,priority" if "priority" in columns else "hooks"
+    headers = {"alkstore-ref": ref, "alkstore-sent": sent, **columns.get("headers", {})}
+    spec = _RESOLVER.resolve(EnqueueOpts(priority=columns.get("priority", FIRST), headers=headers))
+    queue = task_queue(task, columns.get("queue"))
+    # The wake stands for the engine's poll.
+    wake = [Topic("queue", queue)]
+    async with tx._use_session() if tx else Records(store).transaction() as session:
+        await session.insert_jobs(queue, [encode_payload(arguments)], spec, wake=wake)
+    return ref

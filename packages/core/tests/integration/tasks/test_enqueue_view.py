@@ -1,0 +1,227 @@
+"""The view `__alkstore_enqueue` behaves the same on SQLite and Postgres."""
+
+import asyncio
+import contextlib
+import json
+import sqlite3
+
+import attrs
+import psycopg
+import pytest
+from click.testing import CliRunner
+from simulator import sql_view
+from task_rig import running, url_for
+from waiting import until
+
+from alkstore_core import App, current_job
+from alkstore_core.cli._root import root
+from alkstore_core.fleet import Fleet
+from alkstore_core.headers import is_ref
+from alkstore_mem.testing import drain
+
+BLANKS = "".join(filter(str.isspace, map(chr, range(0x3001))))
+REJECTED = [
+    *(({"task": name}, "task must be a name") for name in (None, "", BLANKS)),
+    *(({"queue": name}, "queue must be NULL, or a name") for name in ("", BLANKS, "a@b")),
+    *(({column: "__alkstore_x"}, "__alkstore_ are reserved") for column in ("task", "queue")),
+    ({"task": "é" * 128}, "longer than 255 bytes"),
+    ({"queue": "q" * 254}, "longer than 255 bytes"),
+    *(
+        ({"arguments": text}, "arguments must be a JSON object")
+        for text in ("", "[]", "null", "1", '"{}"', "{", "{a: 1}", '{"a": NaN}', "{} {}")
+    ),
+    ({"arguments": json.dumps({"a": "x" * (2**20 - 8)})}, "larger than 1 MiB"),
+    *(
+        ({"headers": text}, "headers must be")
+        for text in ("", "[]", "null", "{", '{"a": 1}', '{"a": null}', '{"a": {}}')
+    ),
+    *(({"headers": json.dumps({"a": text})}, "headers must be") for text in ("\0", "\ud800")),
+    ({"headers": '{"a": "b", "alkstore-lock": "x"}'}, "alkstore- are reserved"),
+    ({"headers": r'{"\u0061lkstore-ref": "x"}'}, "alkstore- are reserved"),
+    ({"headers": json.dumps({"a": "x" * 3993})}, "larger than 4000 bytes"),
+    *(({"run_at": text}, "run_at must be") for text in ("infinity", "0001-01-01")),
+]
+
+
+@pytest.fixture(params=["sqlite", "postgres"])
+def url(request):
+    """The URL of a database that other programs can reach."""
+    return url_for(request.param, request)
+
+
+@pytest.fixture
+def client(url, store):
+    """Another program's connection, in autocommit mode."""
+    if url.startswith("sqlite"):
+        path = url.removeprefix("sqlite:///")
+        connection = sqlite3.connect(
+            path, timeout=60, isolation_level=None, check_same_thread=False
+        )
+    else:
+        connection = psycopg.connect(url, autocommit=True, options="-c search_path=alkstore")
+    with contextlib.closing(connection):
+        yield connection
+
+
+def insert(client, **columns):
+    """Insert one row into the view."""
+    columns = {"task": "t"} | columns
+    marks = ", ".join("?" if isinstance(client, sqlite3.Connection) else "%s" for _ in columns)
+    statement = f"INSERT INTO __alkstore_enqueue ({', '.join(columns)}) VALUES ({marks})"
+    client.execute(statement, list(columns.values()))
+
+
+def comparable(job, **cleared):
+    """Return a job without its ids and times."""
+    times = dict.fromkeys(("run_at", "created_at", "claimed_at", "claim_expires_at"), 0)
+    headers = job.headers | {"alkstore-ref": ""}
+    return attrs.evolve(job, id=0, worker_id=None, headers=headers, **times, **cleared)
+
+
+async def test_invalid_rows_fail_the_statement(client, store):
+    """The message names the column and the rule, and nothing is stored."""
+    for columns, message in REJECTED:
+        with pytest.raises((sqlite3.IntegrityError, psycopg.DataError), match=message):
+            insert(client, **columns)
+    with pytest.raises((sqlite3.IntegrityError, psycopg.DataError)):
+        client.execute("INSERT INTO __alkstore_enqueue (task) VALUES ('t'), ('')")
+    assert [] == await store.queues()
+
+
+async def test_values_at_the_limits_run(client, store):
+    """The worker can add its own headers to the largest that the view accepts."""
+    app, name, ran = App(store), "é" * 127 + "x", []
+
+    @app.task(name=name)
+    async def task(a: str) -> None:
+        ran.append((len(a), len(current_job().job.headers["a"])))
+
+    arguments, headers = (json.dumps({"a": "x" * size}) for size in (2**20 - 9, 3992))
+    insert(client, task=name, arguments=arguments, headers=headers, priority=-(2**63))
+    await drain(app)
+    assert [(2**20 - 9, 3992)] == ran
+
+
+async def test_the_simulator_stores_the_same_rows(client, store):
+    """NULL is the same as an omitted column, and headers keep every character."""
+    insert(client)
+    insert(client, arguments=None, queue=None, priority=None, run_at=None, headers=None)
+    insert(client, arguments="{}", headers="{ }")
+    await sql_view.insert(store, "t", {})
+    headers = {"": "", 'é"\n': "😀%s\\u0000", "Alkstore-x": '{"a": 1}'}
+    for text in json.dumps(headers), json.dumps(headers, ensure_ascii=False):
+        insert(client, arguments='{"a":"é"}', queue="q", priority=0, headers=text)
+    await sql_view.insert(store, "t", {"a": "é"}, queue="q", priority=0, headers=headers)
+    for queue, count in ("t", 4), ("t@q", 3):
+        jobs = [comparable(job) for job in await store.queue(queue).jobs()]
+        assert [jobs[-1]] * count == jobs
+
+
+async def test_many_rows_in_a_transaction(client, store):
+    """Each row has its own values and ref, ids follow the order, and a rollback stores nothing."""
+    for end in "ROLLBACK", "COMMIT":
+        client.execute("BEGIN")
+        client.execute("""
+            INSERT INTO __alkstore_enqueue (task, headers)
+            SELECT 't', '{"n": "é' || column1 || '"}' FROM (VALUES (1), (2), (3)) AS numbers
+        """)
+        client.execute(end)
+    jobs = sorted(await store.queue("t").jobs(), key=lambda job: job.id)
+    assert ["é1", "é2", "é3"] == [job.headers["n"] for job in jobs]
+    refs = {job.headers["alkstore-ref"] for job in jobs}
+    assert 3 == len(list(filter(is_ref, refs)))
+    assert await App(store).ref(refs.pop()).cancel()
+    assert await store.queue("t").enqueue({}) > jobs[-1].id
+    assert [] == client.execute("SELECT * FROM __alkstore_enqueue").fetchall()
+
+
+async def test_run_at_is_never_early(client):
+    """A future time is rounded up, and a job whose time has come is ready at once."""
+    for text in "2100-01-01T01:00:00+01:00", "2100-01-01 00:00:00.25Z", "2001-09-09 01:46:40.5Z":
+        insert(client, run_at=text)
+    rows = client.execute("SELECT state, run_at FROM __alkstore_jobs ORDER BY id").fetchall()
+    assert [("delayed", 4102444800), ("delayed", 4102444801), ("ready", 10**9)] == rows
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("clock", [None])
+async def test_same_job_as_from_the_command(client, store, url):
+    """Both jobs get the task's options and hooks, and run as a workflow with a retry."""
+    seen = []
+    app = App(store, on_enqueue=[lambda _, headers: headers.update(hook="yes", own="hook's")])
+    options = {"max_attempts": 2, "backoff": 0, "visibility_timeout": 90, "keep_dead": 77}
+    options |= {"rate_limit": "100/s", "global_concurrency": 1, "keep_finished": 600}
+
+    @app.task(name="t", queue="q", priority=7, keep_result=600, **options)
+    async def task(n: int) -> int:
+        seen.append(job := current_job().job)
+        doubled = await current_job().step("double", lambda: 2 * n * job.attempts)
+        if job.attempts == 1:
+            raise ValueError("once")
+        return doubled
+
+    command = ["enqueue", "--url", url, "--priority", "7", "--header", "own=1", "t@q", '{"n":2}']
+    done = await asyncio.to_thread(CliRunner().invoke, root, command)
+    assert 0 == done.exit_code, done.output
+    insert(client, arguments='{"n":2}', headers='{"own": "1"}')
+    insert(client, arguments='{"n":2}', headers='{"own": "1"}', queue="q")
+    async with running(app):
+        await until(lambda: len(seen) == 6)
+        retried = [job for job in seen if job.attempts == 2]
+        for job in retried:
+            assert 4 == await task.ref(job.headers["alkstore-ref"]).result()
+    first, *others = (comparable(job, queue="") for job in retried)
+    assert [first, first] == others
+    assert {"alkstore-ref": "", "own": "1", "hook": "yes"} == first.headers
+    kept = client.execute("SELECT task, queue, priority FROM __alkstore_finished_jobs").fetchall()
+    assert [("t", "q", 7)] * 3 == kept
+
+
+async def test_unusual_json_blocks_nothing(client, store, clock):
+    """Arguments that do not fit make their job dead, and the other jobs run and are kept."""
+    app, ran = App(store, keep_finished="1d"), []
+
+    @app.task(name="t", max_attempts=1)
+    async def task(n: int, extra=None) -> None:
+        ran.append(n)
+
+    unfit = ["{}", '{"n": "x"}', '{"n": 1, "m": 1}', '{"n": ' + "9" * 5000 + "}"]
+    odd = [r'"\u0000"', r'"\ud800"', "1e999", "[" * 900 + "]" * 900]
+    for text in *unfit, *(f'{{"n": 0, "extra": {each}}}' for each in odd), ' {"n": 1, "n": 2}\n':
+        insert(client, arguments=text)
+
+    await app.run(burst=True, signals=False)
+    await clock.advance(3600)  # Until then, the jobs wait for a newer worker.
+    await app.run(burst=True, signals=False)
+    dead = await store.queue("t").dead_jobs()
+    assert "task 't': missing argument 'n'" in [job.last_error for job in dead]
+    assert [2] == [n for n in ran if n]
+    assert len(unfit) + len(odd) + 1 == len(dead) + len(ran)
+    assert len(dead) + len(ran) == len(await Fleet(store).search(task="t"))
+
+
+@pytest.mark.parametrize("clock", [None])
+async def test_search_finds_indented_json(client, store):
+    """Whitespace between tokens does not hide a job."""
+    insert(client, arguments='{"n" :\t1\r\n}')
+    assert 1 == len(await Fleet(store).search(arguments={"n": 1}))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("clock", [None])
+async def test_an_idle_worker_finds_the_job(client, store):
+    """No notification is needed, even for a job that is not due yet."""
+    app, ran = App(store), asyncio.Queue()
+
+    @app.task(name="t", queue="q")
+    async def task() -> None:
+        ran.put_nowait(None)
+
+    soon = "now() + '1 s'"
+    if isinstance(client, sqlite3.Connection):
+        soon = "datetime('now', '+1 second')"
+    async with running(app):
+        for run_at in "NULL", "NULL", soon:
+            statement = f"INSERT INTO __alkstore_enqueue (task, run_at) VALUES ('t', {run_at})"
+            await asyncio.to_thread(client.execute, statement)
+            await ran.get()

@@ -1,0 +1,98 @@
+"""What is particular to SQLite about the view `__alkstore_enqueue`."""
+
+import contextlib
+import os
+import sqlite3
+import subprocess
+
+import pytest
+
+from alkstore_core.sync import SyncStore
+from alkstore_sqlite import SqliteStore
+from alkstore_sqlite.in_memory import create_tables
+
+SHELL = os.environ.get("ALKSTORE_TEST_SQLITE3", "sqlite3")
+
+ORDERS = """
+    CREATE TABLE orders (id INTEGER PRIMARY KEY, note);
+    CREATE TRIGGER invoice AFTER INSERT ON orders BEGIN
+        INSERT INTO __alkstore_enqueue (task, arguments) VALUES ('t', json_object('order', new.id));
+    END;
+"""
+
+
+@pytest.fixture
+def client():
+    """A connection to a database like that of Django's test runner."""
+    with contextlib.closing(sqlite3.connect(":memory:", isolation_level=None)) as connection:
+        create_tables(connection)
+        yield connection
+
+
+def stored(client, column):
+    """Return a column of every job."""
+    return [value for (value,) in client.execute(f"SELECT {column} FROM __alkstore_jobs")]
+
+
+@pytest.mark.skipif(SHELL == "off", reason="ALKSTORE_TEST_SQLITE3 is off")
+def test_shell(tmp_path):
+    """The shell enqueues through a trigger, and into an attached file."""
+    attached = "ATTACH 'a.db' AS jobs; INSERT INTO jobs.__alkstore_enqueue (task) VALUES ('t')"
+    # The shell needs its own library, also when Python runs on the oldest one.
+    environment = os.environ | {"LD_PRELOAD": ""}
+    with SyncStore(SqliteStore(tmp_path / "a.db")) as store:
+        for arguments in ("a.db", f"{ORDERS} INSERT INTO orders VALUES (7, 0)"), ("b.db", attached):
+            command = [SHELL, "-cmd", ".timeout 60000", *arguments]
+            subprocess.run(command, cwd=tmp_path, env=environment, check=True)
+        assert [b'{"order":7}', b"{}"] == [job.payload for job in store.queue("t").jobs()]
+
+
+@pytest.mark.parametrize(
+    ("column", "value", "expected"),
+    [
+        *(("priority", value, 5) for value in (5, 5.0, "5")),
+        *(("run_at", value, 4102444800) for value in (4102444799.5, "4102444800", "2100-01-01")),
+        ("arguments", b'{"a": 1}', b'{"a":1}'),
+    ],
+)
+def test_values_as_drivers_bind_them(client, column, value, expected):
+    """Numbers may be text or floats, and JSON may be bytes."""
+    client.execute(f"INSERT INTO __alkstore_enqueue (task, {column}) VALUES ('t', ?)", [value])
+    assert [expected] == stored(client, column.replace("arguments", "payload"))
+
+
+@pytest.mark.parametrize("conflict", ["ABORT", "IGNORE", "REPLACE", "FAIL"])
+def test_invalid_values(client, conflict):
+    """No conflict clause hides an error, or keeps the statement's earlier rows."""
+    not_text = [f"CAST(x'{each}' AS TEXT)" for each in ("61e9", "80", "c080", "eda080", "610062")]
+    client.execute("BEGIN")
+    for column, values in {
+        "priority": ["'high'", "''", "1.5", "1e19", "x'31'"],
+        "run_at": ["'tomorrow'", "''", "'12:00'", "'2030-13-01'", "1800000000000", "-1"],
+        "queue": ["1", "x'61'", *not_text],
+        "headers": [f"""'{{"a": "' || {each} || '"}}'""" for each in not_text],
+    }.items():
+        for value in values:
+            with pytest.raises(sqlite3.IntegrityError, match=f"alkstore: .*{column}"):
+                client.execute(
+                    f"INSERT OR {conflict} INTO __alkstore_enqueue (task, {column}) "
+                    f"VALUES ('t', NULL), ('t', {value})"
+                )
+    client.execute(f"INSERT OR {conflict} INTO __alkstore_enqueue (task) VALUES ('a'), ('a')")
+    assert ["a", "a"] == stored(client, "queue")
+
+
+def test_application_changes_its_tables(client):
+    """SQLite checks every trigger during these changes, even in a schema that is not trusted."""
+    client.executescript(f"""{ORDERS}
+        PRAGMA trusted_schema = OFF;
+        ALTER TABLE orders RENAME note TO text;
+        ALTER TABLE orders DROP text;
+        ALTER TABLE orders RENAME TO sales;
+        VACUUM;
+    """)
+    # These versions do not mark their JSON functions as harmless.
+    if (3, 38) <= sqlite3.sqlite_version_info < (3, 42):
+        client.execute("PRAGMA trusted_schema = ON")
+    assert 7 == client.execute("INSERT INTO sales VALUES (7)").lastrowid
+    assert [b'{"order":7}'] == stored(client, "payload")
