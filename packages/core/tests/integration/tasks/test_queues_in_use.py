@@ -78,7 +78,7 @@ class TestPairsInUse(OnEveryEngine):
             assert subscribed(store) == set()
             other, ref = await tasks[1].enqueue(), await tasks[1].using(queue="urgent").enqueue()
             if burst:
-                await Activity(runners, None).until_idle()
+                await Activity(runners[:1], None).until_idle()
                 assert (await ref.status()).state == "succeeded"
             await reaches(ref, state="succeeded")
             assert (await other.status()).state == "pending"
