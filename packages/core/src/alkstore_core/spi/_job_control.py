@@ -13,7 +13,6 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.spi._settlements import FollowUp
     from alkstore_core.values import Job
 
 
@@ -136,21 +135,6 @@ class JobControlSession:
     async def delete_unclaimed(self, queue: str, job_id: int) -> bool:
         """Delete a job unless it is dead or has an unexpired claim. Return true if deleted."""
         raise self._lacks("delete_unclaimed")
-
-    async def replace_jobs(
-        self, pairs: Sequence[tuple[Job, FollowUp]], *, wake: Sequence[Topic] = ()
-    ) -> set[int]:
-        """Overwrite each job as if the new one were inserted now. Return the ids that changed.
-
-        A job keeps only its id and `created_at`, and loses its stored wait. Skip it unless it is
-        pending and unexpired, has no attempts and still has the given `run_at`. Do not wait: also
-        skip a job that another open transaction has changed or locked. Core calls this only in a
-        transaction, and first with no pairs, to learn whether the engine supports it.
-        """
-        raise NotSupported(
-            f"replace=True needs Session.replace_jobs(), which {type(self).__name__} does not "
-            "implement; upgrade the engine, or use unique_until='started' without replace"
-        )
 
     def _lacks(self, method: str) -> NotSupported:
         return NotSupported(

@@ -1,10 +1,12 @@
 """The engine interface that stores, lists and deletes jobs."""
 
+# ruff: noqa: ARG002 - a default ignores its arguments.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING
 
+from alkstore_core.errors import NotSupported
 from alkstore_core.values import (
     Job,
     JobState,
@@ -45,6 +47,21 @@ class JobSession(ABC):
             topics = wake if position == len(jobs) else ()
             ids += await self.insert_jobs(queue, (payload,), spec, wake=topics)
         return ids
+
+    async def replace_jobs(
+        self, pairs: Sequence[tuple[Job, FollowUp]], *, wake: Sequence[Topic] = ()
+    ) -> set[int]:
+        """Overwrite each job as if the new one were inserted now. Return the ids that changed.
+
+        A job keeps only its id and `created_at`, and loses its stored wait. Skip it unless it is
+        pending and unexpired, has no attempts and still has the given `run_at`. Do not wait: also
+        skip a job that another open transaction has changed or locked. Core calls this only in a
+        transaction, and first with no pairs, to learn whether the engine supports it.
+        """
+        raise NotSupported(
+            f"replace=True needs Session.replace_jobs(), which {type(self).__name__} does not "
+            "implement; upgrade the engine, or use unique_until='started' without replace"
+        )
 
     @abstractmethod
     async def delete_job(self, queue: str, job_id: int) -> bool:

@@ -450,9 +450,9 @@ async def test_once_after_the_marker_was_pruned(store, clock, begin, level):
 
 
 @pytest.mark.parametrize("level", LEVELS)
-@pytest.mark.parametrize("timeout", [None, 9], ids=["at once", "in steps"])
+@pytest.mark.parametrize("lock", [None, "a"], ids=["at once", "in steps"])
 @pytest.mark.parametrize("rival", ["replace", "claim", "start"])
-async def test_replacing_a_job_that_changed(steps, begin, level, timeout, rival):
+async def test_replacing_a_job_that_changed(steps, begin, level, lock, rival):
     """The call is stored in a job that has yet to start, or it fails and can be retried."""
     first = await steps.enqueue(replace=True)
     tx, other = await begin(level), await begin()
@@ -461,7 +461,7 @@ async def test_replacing_a_job_that_changed(steps, begin, level, timeout, rival)
         assert await steps.claim() is None
     elif (handle := await steps.claim()) and rival == "start":
         await steps.free(handle)
-    options = {"replace": True, "priority": 2, "timeout": timeout, "tx": tx}
+    options = {"replace": True, "priority": 2, "lock": lock, "tx": tx}
     call = asyncio.create_task(steps.enqueue(**options))
     await asyncio.wait([call], timeout=0.05)
     await other.commit()
