@@ -69,6 +69,39 @@ jobs:
         if: runner.os == 'Linux'
         run: make test LEGS=localstores,compat,integration-slow,alone
 
+  windows:
+    runs-on: windows-latest
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.11", "3.14"]
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+      - run: python -m pip install uv
+      - run: python -m venv .venv
+      - name: Install the packages
+        run: >-
+          uv pip install --no-sources --constraints requirements.lock ./packages/* ./contract-suite
+          --requirements packages/core/tests/windows/requirements.txt
+      - name: Test them beside the runner's Postgres
+        env:
+          ALKSTORE_TEST_POSTGRES: postgresql://postgres@127.0.0.1:5433/postgres
+          PGDATA: ${{ runner.temp }}/postgres
+        run: |
+          "$PGBIN/initdb" --username postgres --auth trust --encoding UTF8 --no-locale
+          "$PGBIN/pg_ctl" start --options "-p 5433" --log "$PGDATA/server.log"
+          trap '"$PGBIN/pg_ctl" stop' EXIT
+          .venv/Scripts/python -m pytest packages/core/tests/windows
+
   lowest:
     runs-on: ubuntu-latest
     timeout-minutes: 40

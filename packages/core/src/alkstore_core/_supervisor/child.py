@@ -13,7 +13,6 @@ import contextlib
 import importlib
 import json
 import logging
-import socket
 import sys
 import threading
 import time
@@ -27,7 +26,12 @@ from alkstore_core._supervisor.process import ORPHAN_S
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.stop import StopToken
 from alkstore_core.support.logs import event
-from alkstore_core.support.platforms import DONT_WAIT, prepare_child, signal_main_thread
+from alkstore_core.support.platforms import (
+    DONT_WAIT,
+    passed_socket,
+    prepare_child,
+    signal_main_thread,
+)
 
 if TYPE_CHECKING:
     from alkstore_core._app.activity import Activity
@@ -42,7 +46,7 @@ class Child:
 
     def __init__(self, descriptor: int) -> None:
         self.stop, self.abort = StopToken(), StopToken()
-        self._socket = socket.socket(fileno=descriptor)
+        self._socket = passed_socket(descriptor)
         self._socket.set_inheritable(False)
         # Read without buffering, so that any later line stays in the socket for `_listen` to read.
         with self._socket.makefile("rb", buffering=0) as lines:

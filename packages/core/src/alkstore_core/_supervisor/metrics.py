@@ -19,6 +19,7 @@ from http import HTTPStatus
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._metrics_page import MetricsPage
+from alkstore_core.support.platforms import passed_socket
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -36,7 +37,7 @@ class Exporter:
     """Sends this process's metrics to its supervisor, even while the event loop is blocked."""
 
     def __init__(self, descriptor: int) -> None:
-        self._socket = socket.socket(fileno=descriptor)
+        self._socket = passed_socket(descriptor)
         self._socket.set_inheritable(False)
         self._sending = threading.Lock()
         threading.Thread(target=self._listen, name="alkstore-metrics", daemon=True).start()

@@ -126,6 +126,10 @@ if sys.platform == "win32":
     def prepare_child() -> None:
         """Do nothing. Here, `faulthandler` would also report exceptions that libraries handle."""
 
+    def passed_socket(_descriptor: int, /) -> socket.socket:
+        """In a child, return the next of the sockets that `process_tree` passed."""
+        return socket.fromshare(bytes.fromhex(sys.stdin.buffer.readline().decode()))
+
     class _Process:
         """Replaces asyncio's `Process`, which the selector loop lacks."""
 
@@ -152,22 +156,15 @@ if sys.platform == "win32":
     ) -> AsyncGenerator[Any]:
         """Start Python in a job object, which Windows kills when the block or this process ends."""
         async with contextlib.AsyncExitStack() as stack:
-            for handle in sockets:
-                os.set_handle_inheritable(handle, True)
-                # Keep the child's end open. Otherwise its exit would reset the connection, which
-                # discards the last reports.
-                end = stack.enter_context(socket.socket(fileno=socket.dup(handle)))
-                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             # In a virtual environment, python.exe only launches the interpreter as another process.
             # Bypass it, as `multiprocessing` does.
             python = getattr(sys, "_base_executable", command[0])
             launcher = {} if python == command[0] else {"__PYVENV_LAUNCHER__": command[0]}
             child: Any = subprocess.Popen(  # noqa: ASYNC220, S603 - it does not wait.
                 [python, *command[1:]],
-                stdin=subprocess.DEVNULL,
+                stdin=subprocess.PIPE,
                 env=os.environ | launcher,
                 creationflags=subprocess.CREATE_NEW_PROCESS_GROUP,
-                startupinfo=subprocess.STARTUPINFO(lpAttributeList={"handle_list": [*sockets]}),
             )
             stack.push_async_callback((process := _Process(child)).wait)
             stack.callback(child.kill)
@@ -176,6 +173,13 @@ if sys.platform == "win32":
             limits = (ctypes.c_uint32 * (36 if sys.maxsize > 2**32 else 28))(0, 0, 0, 0, 0x2000)
             _kernel("SetInformationJobObject", job, 9, limits, ctypes.sizeof(limits))
             _kernel("AssignProcessToJobObject", job, ctypes.c_void_p(child._handle))  # noqa: SLF001
+            with child.stdin:
+                for handle in sockets:
+                    # Keep the child's end open. Otherwise its exit would reset the connection,
+                    # which discards the last reports.
+                    end = stack.enter_context(socket.socket(fileno=socket.dup(handle)))
+                    end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    child.stdin.write(end.share(child.pid).hex().encode() + b"\n")
             yield process
 
 else:
@@ -240,6 +244,10 @@ else:
         # This process group runs in the background. Ignore SIGTTOU, which could stop the process
         # when it logs to the terminal.
         signal.signal(signal.SIGTTOU, signal.SIG_IGN)
+
+    def passed_socket(descriptor: int, /) -> socket.socket:
+        """In a child, return one of the sockets that `process_tree` passed."""
+        return socket.socket(fileno=descriptor)
 
     @contextlib.asynccontextmanager
     async def process_tree(

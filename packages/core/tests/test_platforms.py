@@ -1,0 +1,40 @@
+"""Calls that fail or do harm on Windows stay in the platform module."""
+
+import re
+import sqlite3
+from contextlib import closing
+from pathlib import Path
+
+from alkstore_core.support.platforms import path_of_uri, sqlite_uri
+
+PACKAGES = Path(__file__).parents[2]
+POSIX_ONLY = re.compile(
+    r"\b(?:(?:import|from) (?:fcntl|grp|pty|pwd|resource|termios|tty)\b(?=\n|  #| import)"
+    r"|os\.(?:fork|kill|killpg|register_at_fork|pread|pwrite|gete?uid|setsid|uname|sched_\w+"
+    r"|O_CLOEXEC|O_DIRECTORY|O_NONBLOCK)\b"
+    r"|signal\.(?:SIG(?!INT|TERM|_)[A-Z]+|pthread_\w+|alarm|setitimer)"
+    r"|socket\.(?:AF_UNIX|MSG_DONTWAIT|SO_REUSE\w+)|select\.e?poll|faulthandler\.register"
+    r"|add_signal_handler|create_subprocess_\w+|sys\.platform|os\.name\b)"
+)
+LINUX_ONLY = {"process_one.py", "_log_monitor.py"}
+
+
+def test_only_the_platform_module_makes_posix_calls():
+    """The exceptions are two features that check for Linux, and the handlers of a fork."""
+    found = {
+        (path.name, call)
+        for package in ("celery", "core", "mem", "postgres", "sqlite")
+        for path in (PACKAGES / package / "src").rglob("*.py")
+        if path.name not in {"platforms.py", *LINUX_ONLY}
+        for call in POSIX_ONLY.findall(path.read_text(encoding="utf-8"))
+    }
+    assert found == {("os_signals.py", "signal.pthread_sigmask")}
+
+
+def test_a_uri_names_any_file(tmp_path):
+    """Two leading slashes, as in a UNC path, do not become a host."""
+    file = tmp_path / "50%25 é#?.db"
+    uri = sqlite_uri(f"/{file}", "rwc")
+    with closing(sqlite3.connect(uri, uri=True)):
+        assert file.exists()
+    assert path_of_uri(uri) == f"/{file}"

@@ -1,0 +1,243 @@
+"""Stores, transactions, test helpers and short commands work on Windows."""
+
+import asyncio
+import contextlib
+import io
+import json
+import sqlite3
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import aiosqlite
+import asyncpg
+import psycopg
+import psycopg2
+import pytest
+from sqlalchemy import URL, create_engine
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
+from sqlalchemy.orm import Session
+
+from alkstore_contract import cli as contract_cli
+from alkstore_core import App, ManualClock, StopToken, current_job, open_store
+from alkstore_core.cli._root import root
+from alkstore_core.sql.drivers.sqlite_wal import Checkpointer
+from alkstore_core.web._filters import calendar
+from alkstore_localstores import LocalKv, LocalQueue, LocalStoreError
+from alkstore_localstores import cli as localstores_cli
+from alkstore_mem import MemStore
+from alkstore_mem.testing import assert_enqueued, drain, eager
+from alkstore_postgres import cli as postgres_cli
+
+LOOPS = {"proactor": asyncio.new_event_loop, "selector": asyncio.SelectorEventLoop}
+
+
+def application(url):
+    """Return an App, its task, and the list of the task's calls."""
+    app, calls = App(url), []
+
+    @app.task(name="note", keep_result=600)
+    def note(text: str) -> str:
+        calls.append(text)
+        return text
+
+    return app, note, calls
+
+
+def run(loop, work):
+    """Run a coroutine on this kind of event loop."""
+    with asyncio.Runner(loop_factory=LOOPS[loop]) as runner:
+        runner.run(work)
+
+
+def with_driver(url, driver):
+    """Return SQLAlchemy's URL for a driver."""
+    return url.replace(":", f"+{driver}:", 1)
+
+
+@pytest.mark.parametrize("loop", LOOPS)
+@pytest.mark.parametrize("url", ["mem", "sqlite", "postgres"], indirect=True)
+def test_a_worker_runs_on_either_loop(url, loop, project):
+    """Afterwards, no file is left open."""
+
+    async def main():
+        async with open_store(url) as store:
+            app, note, _ = application(store)
+            stop, texts = StopToken(), [*map(str, range(50))]
+            working = asyncio.create_task(app.run(stop=stop))
+            async with store.transaction() as tx:
+                refs = [await note.using(tx=tx).enqueue(text) for text in texts]
+            assert [await ref.result() for ref in refs] == texts
+            stop.stop()
+            await working
+
+    run(loop, main())
+    for file in project.glob("shop.db*"):
+        file.unlink()
+
+
+@pytest.mark.parametrize(
+    ("url", "driver", "connect"),
+    [
+        ("sqlite", "pysqlite", lambda _: sqlite3.connect("shop.db")),
+        ("postgres", "psycopg", psycopg.connect),
+        ("postgres", "psycopg2", psycopg2.connect),
+    ],
+    indirect=["url"],
+)
+def test_synchronous_transactions(url, driver, connect):
+    """A job follows the commit or rollback of a driver's connection, and of SQLAlchemy's."""
+    app, note, calls = application(url)
+    app.open_sync()
+    engine = create_engine(with_driver(url, driver))
+    for tx in (connect(url), engine.connect(), Session(engine)):
+        for end in ("rollback", "commit"):
+            note.using(tx=tx).enqueue_sync(end)
+            getattr(tx, end)()
+        tx.close()
+    engine.dispose()
+    drain(app)
+    app.close_sync()
+    assert calls == ["commit"] * 3
+    Path("shop.db").unlink(missing_ok=True)
+
+
+@pytest.mark.parametrize(
+    ("url", "driver", "loop", "connect"),
+    [
+        ("sqlite", "aiosqlite", "proactor", lambda _: aiosqlite.connect("shop.db")),
+        ("postgres", "asyncpg", "proactor", asyncpg.connect),
+        ("postgres", "psycopg", "selector", psycopg.AsyncConnection.connect),
+    ],
+    indirect=["url"],
+)
+def test_asynchronous_transactions(url, driver, loop, connect):
+    """The same holds for the async drivers."""
+    app, note, calls = application(url)
+
+    async def main():
+        await app.open()
+        engine = create_async_engine(with_driver(url, driver))
+        for tx in (await connect(url), await engine.connect(), AsyncSession(engine)):
+            for end in ("rollback", "commit"):
+                owner = tx
+                if isinstance(tx, asyncpg.Connection):
+                    await (owner := tx.transaction()).start()
+                await note.using(tx=tx).enqueue(end)
+                await getattr(owner, end)()
+            await tx.close()
+        await engine.dispose()
+        await drain(app)
+        await app.close()
+
+    run(loop, main())
+    assert calls == ["commit"] * 3
+    Path("shop.db").unlink(missing_ok=True)
+
+
+async def test_paths_in_urls(project):
+    """Each spelling opens the same file, which can be checkpointed and then deleted."""
+    file = project / "shop.db"
+    for url in (
+        f"sqlite:///{file}",
+        f"sqlite:///{file.as_posix()}",
+        r"sqlite:///.\shop.db",
+        rf"sqlite:///\\?\{file}",
+        rf"sqlite:///\\localhost\{str(file).replace(':', '$')}",
+        f"sqlite+aiosqlite:///{file}?timeout=5",
+        f"sqlite:///{file.as_uri()}?uri=true",
+        str(URL.create("sqlite", database=str(file))),
+    ):
+        async with open_store(url) as store:
+            await store.queue("q").enqueue(1)
+            checkpointer = Checkpointer(store._runtime.engine.path)
+            assert checkpointer.log_exceeds(0), url
+            assert checkpointer.run() is not None, url
+        file.unlink()
+
+
+async def test_a_schedule_follows_daylight_saving_time():
+    """Windows has no time zone database of its own."""
+    start = int(datetime(2030, 3, 30, tzinfo=UTC).timestamp())
+    async with MemStore(clock=ManualClock(start=start)) as store:
+        app, hours = App(store), []
+
+        @app.task(name="report", cron="0 9 * * *", timezone="Europe/Berlin")
+        def report() -> None:
+            hours.append(current_job().scheduled_at.hour)
+
+        await drain(app, advance=timedelta(days=2))
+    assert hours == [8, 7]
+
+
+def test_the_status_page_formats_distant_times():
+    """Windows' C library stops at the year 3000."""
+    assert calendar(253_402_300_799) == "9999-12-31 23:59:59"
+
+
+def test_the_fixtures_and_helpers(alk_sync_store, alk_store):
+    """They work without an event loop."""
+    app, note, calls = application(alk_store)
+    note.enqueue_sync("tea")
+    assert_enqueued(note, {"text": "tea"})
+    drain(app)
+    assert calls == ["tea"]
+
+
+@pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
+def test_eager_mode(url):
+    """A job runs as it is enqueued."""
+    app, note, calls = application(url)
+    with eager(app):
+        note.enqueue_sync("tea")
+    app.close_sync()
+    assert calls == ["tea"]
+    Path("shop.db").unlink(missing_ok=True)
+
+
+def alkstore(*arguments, encoding="cp1252", status=0):
+    """Run a command in this process, and return its output."""
+    output = io.TextIOWrapper(io.BytesIO(), encoding, write_through=True)
+    with contextlib.redirect_stdout(output), pytest.raises(SystemExit) as ended:
+        root.main(arguments)
+    text = output.buffer.getvalue().decode(encoding)
+    assert ended.value.code == status, (arguments, text)
+    return text
+
+
+@pytest.mark.parametrize(
+    ("url", "encoding"), [("sqlite", "cp1252"), ("postgres", "cp437")], indirect=["url"]
+)
+def test_commands_with_a_legacy_encoding(url, encoding):
+    """Tables escape what the encoding lacks, and JSON loses nothing."""
+    alkstore("enqueue", "--create", "茶", '"é€🍵"')
+    assert "\\u8336" in alkstore("status", encoding=encoding)
+    (job,) = json.loads(alkstore("jobs", "茶", "--json", encoding=encoding))["jobs"]
+    assert job["payload"] == "é€🍵"
+    for command in (
+        *("doctor", "jobs 茶", "search", "tasks", "workers", "locks", "schedules list"),
+        *("pause 茶", "resume 茶", "dead list 茶", "sweep 茶", "completion bash", "--help"),
+    ):
+        alkstore(*command.split(), encoding=encoding)
+    Path("map.json").touch()
+    alkstore("copy", url, "sqlite:///copy.db", "--map", "map.json", encoding=encoding)
+    assert "茶" in Path("map.json").read_text(encoding="utf-8")
+    Path("copy.db").unlink()
+    if url.startswith("postgres"):
+        assert postgres_cli.main(["check", "--url", url]) == 0
+
+
+def test_a_file_in_place_of_a_module(project, capsys):
+    """The drive's colon is not taken for the one before the App's name."""
+    alkstore("worker", f"{project / 'shop.py'}:app", status=2)
+    assert "write its module, as shop:app" in capsys.readouterr().err
+
+
+def test_unsupported_parts_refuse_in_one_sentence(project, capsys):
+    """These are the local stores and the conformance runner."""
+    for store in (LocalKv, LocalQueue):
+        with pytest.raises(LocalStoreError, match="not run on Windows"):
+            store(project)
+    assert localstores_cli.main(["inspect", "x"]) == 1
+    assert contract_cli.main(["run", "mem"]) == 2
+    lines = capsys.readouterr().err.splitlines()
+    assert ["not run on Windows" in line for line in lines] == [True, True]

@@ -1,0 +1,162 @@
+"""Workers, servers and frameworks run and stop on Windows."""
+
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import time
+from contextlib import closing
+from http.client import HTTPConnection
+from pathlib import Path
+
+import pytest
+from consoles import ALKSTORE, TIMEOUT
+
+from alkstore_core import App
+from alkstore_core._process.os_signals import DUPLICATE_S
+
+WORKER = (*ALKSTORE, "worker", "shop:app")
+
+
+@pytest.fixture
+def send(url):
+    """Provide a function that enqueues a task of the sample project."""
+    app, tasks = App(url), {}
+
+    def send(name, **arguments):
+        if name not in tasks:
+            tasks[name] = app.task(name=name)((lambda text: text) if arguments else lambda: None)
+        tasks[name].enqueue_sync(**arguments)
+
+    yield send
+    app.close_sync()
+
+
+def get(port, path):
+    """Return the text of a local page."""
+    with closing(HTTPConnection("127.0.0.1", int(port), timeout=TIMEOUT)) as connection:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        assert response.status == 200
+        return response.read().decode()
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+def test_ctrl_c_lets_a_job_finish(start, send):
+    """Before that, jobs use psycopg's async mode, and a subprocess as the guide describes."""
+    for name in ("use_psycopg", "program_in_thread", "hold"):
+        send(name)
+    worker = start(*WORKER)
+    for text in ("said psycopg", r"ran\b", "holding"):
+        worker.expect(text)
+    worker.ctrl_c()
+    worker.expect("SIGINT: shutting down")
+    Path("release").touch()
+    assert worker.finish() == 0
+    assert "released" in worker.output
+
+
+def test_ctrl_break_stops_and_a_second_key_cancels(start, send):
+    """This worker lacks psycopg, so its async jobs can start subprocesses."""
+    worker = start("-c", f"import sys; sys.modules['psycopg'] = None; {WORKER[1]}", *WORKER[2:])
+    for name, text in [("program", r"ran\b"), ("hold", "holding"), ("ctrl_break", "SIGBREAK: sh")]:
+        send(name)
+        worker.expect(text)
+    time.sleep(DUPLICATE_S)
+    worker.ctrl_c()
+    assert worker.finish() == 0
+    assert "cancelling and releasing" in worker.output
+
+
+def test_reload_is_graceful(start, send):
+    """The old process finishes its job, and the new one runs the new code."""
+    send("hold")
+    worker = start(*WORKER, "--reload")
+    worker.expect("holding")
+    Path("edited").write_bytes(Path("shop.py").read_bytes().replace(b'"said"', b'"sang"'))
+    Path("edited").replace("shop.py")
+    worker.expect("changed; reloading")
+    Path("release").touch()
+    worker.expect("(?s)released.*started worker process")
+    send("say", text="茶")
+    worker.expect(r"sang \\u8336")
+    worker.ctrl_c()
+    assert worker.finish() == 0
+    assert "ERROR" not in worker.output
+
+
+def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
+    """A process that outlived the killed supervisor would keep the output's pipe open."""
+    send("crash_once")
+    worker = start(*WORKER, "--processes", "2", "--health-port", "0")
+    worker.expect("exit status 7")
+    supervisor = worker.expect(rf"recovered under (\d+) in {re.escape(ascii(sys.prefix))}")[1]
+    assert "alkstore_" in get(worker.expect(r"health checks on .*:(\d+)")[1], "/metrics")
+    os.kill(int(supervisor), signal.SIGTERM)
+    worker.finish()
+
+
+def test_the_status_page(start, send):
+    """It serves until Ctrl+C."""
+    send("茶")
+    server = start(*ALKSTORE, "web", "--port", "0")
+    assert "茶" in get(server.expect(r"http://127.0.0.1:(\d+)")[1], "/")
+    server.ctrl_c()
+    assert server.finish() == 0
+
+
+def test_ctrl_c_interrupts_a_blocking_call(start):
+    """A plain wait for a lock would ignore it."""
+    program = start("-m", "waiting")
+    program.expect("waiting")
+    program.ctrl_c()
+    assert program.finish() == 0
+    assert "interrupted" in program.output
+
+
+def test_top_quits_on_q(start, send):
+    """It runs on the console itself, whose code page is not UTF-8."""
+    send("茶")
+    assert start("-m", "top_on_console").finish() == 0
+
+
+def test_arguments_are_not_expanded(start, send):
+    """Click would replace variables and wildcards."""
+    send("say")
+    assert start(*ALKSTORE, "enqueue", "*.py", '"%PATH% 茶"').finish() == 0
+    jobs = start(*ALKSTORE, "jobs", "*.py", "--json")
+    assert jobs.finish() == 0
+    assert json.dumps("%PATH% 茶") in jobs.output
+
+
+def test_a_closed_pipe_ends_a_command_quietly(send):
+    """Windows reports it as an invalid argument."""
+    send("say")
+    reader, writer = os.pipe()
+    os.close(reader)
+    with os.fdopen(writer, "wb") as pipe:
+        command = [sys.executable, *ALKSTORE, "status"]
+        done = subprocess.run(command, stdout=pipe, stderr=subprocess.PIPE, check=False)
+    assert (done.returncode, done.stderr) == (141, b"")
+
+
+@pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
+def test_django(start):
+    """Jobs follow `atomic()`, and the management command escapes what its pipe cannot encode."""
+    program = start("django_shop.py")
+    assert program.finish() == 0
+    assert re.findall(r"said (\w+)", program.output) == ["committed"]
+
+
+@pytest.mark.parametrize(
+    ("url", "pool"), [("sqlite", "threads"), ("postgres", "solo")], indirect=["url"]
+)
+def test_celery(start, pool):
+    """A worker runs a chain, and stops on Ctrl+C."""
+    worker = start("-m", "celery", "-A", "celery_shop", "worker", "-P", pool, "--without-mingle")
+    start("celery_shop.py").expect("result 7")
+    worker.ctrl_c()
+    worker.finish()
+    assert "Warm shutdown" in worker.output
