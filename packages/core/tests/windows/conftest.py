@@ -43,7 +43,8 @@ def url(request, project, monkeypatch):
 
 
 @pytest.fixture
-def start(url):
-    """Provide a function that starts Python in a new console."""
+def start(url, monkeypatch):
+    """Provide a function that starts Python in a new console, with cp1252 output."""
+    monkeypatch.setenv("PYTHONIOENCODING", "cp1252")
     with contextlib.ExitStack() as stack:
         yield lambda *arguments: stack.enter_context(contextlib.closing(Program(*arguments)))

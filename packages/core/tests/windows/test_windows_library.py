@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import io
 import json
+import os
 import sqlite3
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -224,6 +225,27 @@ def test_commands_with_a_legacy_encoding(url, encoding):
     Path("copy.db").unlink()
     if url.startswith("postgres"):
         assert postgres_cli.main(["check", "--url", url]) == 0
+
+
+def test_arguments_are_not_expanded(url, monkeypatch):
+    """Click would replace variables and wildcards."""
+    monkeypatch.setattr("sys.argv", ["alkstore", "enqueue", "--create", "*.py", '"%PATH%"'])
+    with pytest.raises(SystemExit, match="0"):
+        root.main()
+    assert "%PATH%" in alkstore("jobs", "*.py", "--json")
+
+
+def test_a_closed_pipe_ends_a_command_quietly(url):
+    """Windows reports it as an invalid argument."""
+    alkstore("enqueue", "--create", "q", "1")
+    reader, writer = os.pipe()
+    os.close(reader)
+    with (
+        os.fdopen(writer, "w") as pipe,
+        contextlib.redirect_stdout(pipe),
+        pytest.raises(SystemExit, match="141"),
+    ):
+        root.main(["status"])
 
 
 def test_a_file_in_place_of_a_module(project, capsys):

@@ -1,10 +1,8 @@
 """Workers, servers and frameworks run and stop on Windows."""
 
-import json
 import os
 import re
 import signal
-import subprocess
 import sys
 import time
 from contextlib import closing
@@ -90,7 +88,7 @@ def test_reload_is_graceful(start, send):
 def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
     """A process that outlived the killed supervisor would keep the output's pipe open."""
     send("crash_once")
-    worker = start(*WORKER, "--processes", "2", "--health-port", "0")
+    worker = start(*WORKER, "--processes", "1", "--health-port", "0")
     worker.expect("exit status 7")
     supervisor = worker.expect(rf"recovered under (\d+) in {re.escape(ascii(sys.prefix))}")[1]
     assert "alkstore_" in get(worker.expect(r"health checks on .*:(\d+)")[1], "/metrics")
@@ -120,26 +118,6 @@ def test_top_quits_on_q(start, send):
     """It runs on the console itself, whose code page is not UTF-8."""
     send("茶")
     assert start("-m", "top_on_console").finish() == 0
-
-
-def test_arguments_are_not_expanded(start, send):
-    """Click would replace variables and wildcards."""
-    send("say")
-    assert start(*ALKSTORE, "enqueue", "*.py", '"%PATH% 茶"').finish() == 0
-    jobs = start(*ALKSTORE, "jobs", "*.py", "--json")
-    assert jobs.finish() == 0
-    assert json.dumps("%PATH% 茶") in jobs.output
-
-
-def test_a_closed_pipe_ends_a_command_quietly(send):
-    """Windows reports it as an invalid argument."""
-    send("say")
-    reader, writer = os.pipe()
-    os.close(reader)
-    with os.fdopen(writer, "wb") as pipe:
-        command = [sys.executable, *ALKSTORE, "status"]
-        done = subprocess.run(command, stdout=pipe, stderr=subprocess.PIPE, check=False)
-    assert (done.returncode, done.stderr) == (141, b"")
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)

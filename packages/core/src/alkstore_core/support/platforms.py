@@ -87,6 +87,8 @@ if sys.platform == "win32":
 
     @contextlib.contextmanager
     def _polling(poll: Callable[[], object]) -> Generator[None]:
+        timer: asyncio.TimerHandle
+
         def tick() -> None:
             nonlocal timer
             timer = loop.call_later(_POLL_S, tick)
