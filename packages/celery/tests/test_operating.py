@@ -530,6 +530,7 @@ def test_an_operator_controls_the_tasks_of_a_real_worker(url, rigs, command):
 
     last = (sig("note", "folder/first") | sig("echo")).delay()
     failed = found("dead", task="note")
+    until(lambda: not rig.queue.get_job(failed.id))  # The acknowledgement is a separate write.
     assert "Traceback" in command(rig, f"jobs celery --id {failed.id}")
     assert 1 == fleet.redrive_matching(task="note").done
     assert failed.id < found("dead", task="note").id

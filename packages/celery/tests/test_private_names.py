@@ -3,6 +3,7 @@
 import inspect
 from pkgutil import resolve_name
 
+from celery import version_info
 from celery.backends.base import Backend
 from celery.concurrency.base import BasePool
 from celery.worker import WorkController
@@ -21,7 +22,7 @@ NAMES = {
     "celery.concurrency.gevent": ["Timeout"],
     "celery.result:AsyncResult": ["_maybe_set_cache"],
     "celery.utils.functional": ["_regen"],
-    "celery.worker:WorkController": ["wait_for_soft_shutdown"],
+    "celery.worker:WorkController": ["wait_for_soft_shutdown"] if version_info >= (5, 5) else [],
     "celery.worker.consumer:Gossip": ["compatible_transports"],
     "celery.worker.consumer:Mingle": ["compatible_transports"],
     "celery.worker.request:Request": ["acknowledged", "revoked", "send_event"],

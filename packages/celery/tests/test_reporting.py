@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from celery import version_info
 from celery_rig import PATIENCE, until
 
 from alkstore_celery._calls import ref_of_task
@@ -53,11 +54,13 @@ def test_tasks_are_reported(postgres_url, rigs, pool):  # noqa: PLR0915 - worker
     until(lambda: running(rig) == {"late"})
     rig.let_finish("late")
 
-    if pool in {"prefork", "gevent"}:
+    # Celery can terminate a greenlet from 5.5 on.
+    if pool == "prefork" or (pool == "gevent" and version_info >= (5, 5)):
         send("terminated", ("cancelled", "terminated"), "occupy", "terminated")
         until(lambda: rig.runs("terminated") and running(rig) == {"terminated"})
         rig.app.control.revoke("terminated", terminate=True)
         until(lambda: not running(rig))
+    if pool in {"prefork", "gevent"}:
         send("slow", ("failed", "TimeLimitExceeded"), "hold", "slow", time_limit=0.2)
     if pool == "prefork":
         send("lost", ("failed", "WorkerLostError"), "end", "kill")

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
+from functools import partialmethod
+from importlib.metadata import distributions
 
 import pytest
 from dict_engine import DictEngine
@@ -16,6 +18,13 @@ from alkstore_core.worker import Worker
 
 # These suites need the engines, a browser or Windows, so they run only when their path is given.
 collect_ignore = ["browser", "compat", "integration", "windows"]
+
+if any(found.version.startswith("8.1.") for found in distributions(name="click")):
+    from click.testing import CliRunner, Result
+
+    # From click 8.2 on, a result has each stream separately, and `output` has both.
+    CliRunner.__init__ = partialmethod(CliRunner.__init__, mix_stderr=False)
+    Result.output = property(lambda result: result.stdout + result.stderr)
 
 
 @pytest.fixture

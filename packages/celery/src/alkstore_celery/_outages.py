@@ -12,7 +12,7 @@ import traceback
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from billiard.pool import SIG_SOFT_TIMEOUT, soft_timeout_sighandler  # type: ignore[import-untyped]
-from celery import current_app
+from celery import current_app, version_info
 from celery.exceptions import SoftTimeLimitExceeded, WorkerTerminate
 from celery.platforms import EX_FAILURE
 
@@ -48,6 +48,8 @@ def watch_shutdown(worker: Any) -> None:
     Celery sets its own flag too late: its signal handler first stores the states of the cancelled
     tasks, and waits for the pool.
     """
+    if version_info < (5, 5):
+        return  # It has no soft shutdown, and sets the flag at once.
     wait_for_tasks = worker.wait_for_soft_shutdown
 
     def wait_then_give_up() -> None:

@@ -55,7 +55,7 @@ def prepare_worker(sender: Any, **_: object) -> None:
             raise SystemExit(
                 f"{SCHEME}{database.url} is a SQLite database, whose locks do not survive the "
                 "forks of Celery's prefork pool. Start the worker with --pool=threads or "
-                "--pool=solo, or use Postgres."
+                "--pool=solo, which enforce no time limits, or use Postgres."
             )
         if database.is_django:
             signals.task_prerun.connect(_open_before_task)
