@@ -46,8 +46,9 @@ $(error tox does not work in a directory with a space in its path, and this is "
 endif
 endif
 
+WINDOWS = $(if $(wildcard .tox/.python-windows),windows,$(warning Left out: the Windows tests, which need `.ci/windows install`))
 # The tox environments that `make test-all` adds, longest first.
-EXTENDED := integration-slow conformance-postgres postgres-slow postgres-lowest celery-slow \
+EXTENDED = integration-slow conformance-postgres $(WINDOWS) postgres-slow postgres-lowest celery-slow \
     conformance-sqlite docs-examples contract-suite-slow lowest sqlalchemy20 localstores-slow \
     sqlite-slow compat-slow django6 browser newest celery-lowest wheels mem-py313 mem-slow runner
 # One tox run for everything, so that the cores stay busy until the `alone` environments begin.

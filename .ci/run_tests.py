@@ -23,7 +23,7 @@ from wheelhouse import ROOT
 NONE_SELECTED = 5
 MOST_RETRIES = 3
 # Folders of core's tests that run only when they are named.
-SEPARATE_SUITES = {"browser", "compat", "integration"}
+SEPARATE_SUITES = {"browser", "compat", "integration", "windows"}
 
 
 def select(path: Path, pattern: str | None) -> list[Path]:

@@ -67,7 +67,7 @@ def load(spec: str) -> App:
             raise click.ClickException(f"module {module!r} has no {name!r}{instead}") from None
     if not isinstance(found, App):
         raise click.ClickException(
-            f"{spec} is of type {type(found).__name__}, not alkstore_core.worker.App"
+            f"{spec} is of type {type(found).__name__}, not alkstore_core.App"
         )
     found._import_path = None if module == "__main__" else spec  # noqa: SLF001 - internal to core.
     return found

@@ -140,7 +140,7 @@ def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> in
 def worker(ctx: click.Context, /, **options: Any) -> None:
     """Run an App's tasks, handlers and schedules until SIGTERM or Ctrl-C.
 
-    APP is an alkstore_core.worker.App in MODULE, which may be in the working directory. The
+    APP is an alkstore_core.App in MODULE, which may be in the working directory. The
     database is --url, or else the App's own store, or else ALKSTORE_URL.
 
     The first signal lets running jobs finish, and another one after 1 s cancels them. --max-jobs,
