@@ -33,7 +33,8 @@ def demo(tmp_path, *options, directory=CENSUS):
     )
 
 
-@pytest.mark.parametrize("engine", ["sqlite", "postgres"])
+# CI also runs `make demo`, which uses SQLite.
+@pytest.mark.parametrize("engine", [pytest.param("sqlite", marks=pytest.mark.repeat), "postgres"])
 async def test_demo(engine, tmp_path, request):
     """The totals are right despite the kill, and the printed command and links show the run."""
     options = ["--url", request.getfixturevalue("postgres_url")] if engine == "postgres" else []

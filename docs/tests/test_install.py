@@ -14,8 +14,11 @@ README = ROOT / "README.md"
 COMMIT = "git init -q && git add . && git -c user.name=test -c user.email= commit -qm test"
 
 
+# The tutorial's test also installs from a checkout.
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("source", ["./packages/core", "git+"])
+@pytest.mark.parametrize(
+    "source", [pytest.param("./packages/core", marks=pytest.mark.repeat), "git+"]
+)
 def test_install(source, tmp_path):
     """A fresh environment gets core and an engine from a checkout or a git URL."""
     if source == "git+" and shutil.which("git") is None:

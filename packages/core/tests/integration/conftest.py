@@ -38,6 +38,12 @@ REPEATS = re.compile(
     r"|test_django_(admin|shards)\.py::\w+\[sqlite"
     # A second seed, which also runs on Postgres without the pooler.
     r"|test_claims_match_a_model\[.*pgbouncer-1"
+    # `test_transfers` and `test_orders_under_kills_and_freezes` kill workers behind the pooler.
+    r"|test_keys_and_limits\[pgbouncer"
+    # Each of these ways to start gevent also runs on the other database.
+    r"|test_django_under_gunicorn\[(sqlite-gevent-post_fork|postgres-gevent-patched)"
+    # These run on SQLite and Postgres.
+    r"|test_large_results_are_read_in_batches\[mem"
 )
 
 
