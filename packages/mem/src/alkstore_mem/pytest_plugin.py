@@ -18,12 +18,12 @@ if TYPE_CHECKING:
     from alkstore_core.sync import SyncStore
     from alkstore_mem import MemStore
 
-_imported = contextvars.Context()
+_imported: contextvars.Context | None = None
 
 
 def pytest_collection_finish() -> None:
     """Save the context variables that imports have set, because a worker's jobs see those too."""
-    global _imported  # noqa: PLW0603 - `worker_context` reads it.
+    global _imported  # noqa: PLW0603 - `imported_context` reads it.
     _imported = contextvars.copy_context()
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import functools
 import importlib
 import logging
@@ -82,6 +83,8 @@ class DjangoApp(App):
             DjangoShards(self._source, shards)
         self._sources: list[DjangoSource] = [self._source, *shards.values()]
         self._eager: RunMode | None = None
+        self._imported: dict[str, contextvars.Context] = {}
+        """The context variables after each stage of start-up. Eager jobs start with the last."""
         setting_changed.connect(self._setting_changed)
 
     @property
@@ -136,6 +139,9 @@ class DjangoApp(App):
         autodiscover_modules("tasks")
         for module in setting("IMPORTS"):
             importlib.import_module(module)
+
+    def _note_imports(self, stage: str) -> None:
+        self._imported.setdefault(stage, contextvars.copy_context())
 
     def discover(self, queues: Iterable[str] = ()) -> None:
         """Import the tasks and everything that `ALKSTORE` names, and declare the `TASKS` queues.

@@ -38,6 +38,7 @@ _COMMON_OPTIONS: Final = (
 def check_settings(**_: object) -> list[Any]:
     """Return the problems in the `ALKSTORE` setting and the databases and functions it names."""
     try:
+        project_app()._note_imports("checks")  # noqa: SLF001 - the runner has loaded the tests.
         project_app()._mode  # noqa: B018, SLF001 - this validates `EAGER`.
         return [*_check_databases(), *_check_paths(), *_check_backends(), *_check_time_zone()]
     except ImproperlyConfigured as error:

@@ -72,7 +72,7 @@ class AlkstoreConfig(AppConfig):
 
     def ready(self) -> None:
         """Connect signal receivers and checks. Open no store, because a server may fork later."""
-        project_app()
+        project_app()._note_imports("ready")  # noqa: SLF001 - internal to core.
         pre_migrate.connect(_before_migrate, sender=self)
         post_migrate.connect(_after_migrate, sender=self)
         connection_created.connect(_testing.empty_on_flush)

@@ -79,7 +79,7 @@ def test_keep_finished(run):
 
 def test_eager(run):
     """The setting runs the App's tasks and those of `django.tasks` as they are enqueued."""
-    assert "Ran 21 tests" in run("django", "test", "shop.eager_cases")
+    assert "Ran 23 tests" in run("django", "test", "shop.eager_cases")
 
 
 def test_settings(run):

@@ -4,8 +4,10 @@ import asyncio
 import contextlib
 import contextvars
 import sqlite3
+import subprocess
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from sqlalchemy import create_engine, event, orm, text
@@ -17,6 +19,19 @@ from alkstore_sqlite import prepare_engine
 
 SETTING = contextvars.ContextVar("setting")
 SETTING.set("imported")
+
+
+class Stack(threading.local):
+    """A thread local with an initial value."""
+
+    def __init__(self, first):
+        self.items = [first]
+
+
+class Request:
+    """Holds thread locals as class attributes."""
+
+    stack, database = Stack("initial"), threading.local()
 
 
 class Recording:
@@ -136,6 +151,8 @@ class TestAsync(Recording):
         async def slow() -> None:
             await clock.advance(3600)
             await current_job().step("step", self.seen.append, "slow")
+            await clock.advance(3600)
+            await current_job().step("next", bool)
             raise KeyError
 
         await self.note.enqueue("older")
@@ -184,15 +201,72 @@ class TestSync(Recording):
         self.app.close_sync()
 
     def test_shards_and_threads(self):
-        """A plain function runs in another thread, and its job on another shard runs too."""
+        """A plain function runs in the caller's thread, and its job on another shard runs too."""
 
         @self.app.task
         def forward() -> None:
-            self.seen.append(threading.current_thread() is threading.main_thread())
+            self.seen.append(threading.get_ident())
             self.note.using(shard=None).enqueue_sync("main").result_sync(10)
 
         forward.using(shard="eu").enqueue_sync()
-        assert self.seen == [False, "main"]
+        assert self.seen == [threading.get_ident(), "main"]
+
+    def test_connections_of_the_tests_thread(self):
+        """A plain task can use the connections that work in only one thread."""
+        engine = create_engine("sqlite://")
+        session = orm.scoped_session(orm.sessionmaker(engine))
+        session.execute(text("CREATE TABLE t AS SELECT 1"))
+
+        @self.app.task
+        def read() -> None:
+            self.seen += [session(), *Request.database.connection.execute("SELECT 2")]
+            with engine.connect() as connection:
+                self.seen += connection.scalars(text("SELECT * FROM t"))
+
+        with contextlib.closing(sqlite3.connect(":memory:")) as Request.database.connection:
+            read.enqueue_sync()
+        assert self.seen == [session(), (2,), 1]
+        session.remove()
+        engine.dispose()
+
+    @pytest.mark.parametrize("joins", [False, True])
+    def test_thread_locals(self, joins):
+        """Each job starts with a new thread's values, also on the test's connection."""
+        pop = self.app.task(lambda: self.seen.append(Request.stack.items.pop()), name="pop")
+        Request.stack.items = ["caller"]
+        with contextlib.closing(sqlite3.connect(self.path)) as connection:
+            connection.execute("BEGIN")
+            with self.app.use_store(self.app.store.join(connection) if joins else self.app.store):
+                self.app.enqueue_many_sync([pop.bind(), pop.bind()])
+        assert (self.seen, Request.stack.items) == (["initial"] * 2, ["caller"])
+
+    @pytest.mark.parametrize("joins", [False, True])
+    def test_job_that_another_thread_runs(self, joins):
+        """Its error goes to the thread that enqueued it. A job may wait for that other thread."""
+
+        @self.app.task
+        def delegate() -> None:
+            self.note.enqueue_sync("bad")
+            with ThreadPoolExecutor(1) as thread:
+                self.seen.append(thread.submit(self.note.enqueue_sync, "a").exception())
+
+        engine = create_engine(f"sqlite:///{self.path}")
+        with pytest.raises(KeyError), orm.Session(engine) as session, session.begin():
+            delegate.using(tx=session if joins else None).enqueue_sync()
+        engine.dispose()
+        assert self.seen == ["bad", "a", None]
+
+    def test_ctrl_c(self):
+        """Ctrl+C in a plain task stops the test run, instead of failing one test."""
+
+        @self.app.task
+        def interrupted() -> None:
+            self.seen.append("started")
+            raise KeyboardInterrupt
+
+        with pytest.raises(KeyboardInterrupt):
+            self.app.enqueue_many_sync([interrupted.bind(), interrupted.bind()])
+        assert self.seen == ["started"]
 
     async def test_inside_an_event_loop(self):
         """A blocking enqueue does not wait for the event loop that it blocks."""
@@ -277,22 +351,20 @@ class TestSync(Recording):
         assert ref.result_sync(10) == "A"
 
 
-async def test_drain_has_a_workers_context_and_claim():
-    """Jobs see what imports have set, not what the test has, and their claims do not run out."""
-
-    async def read(_: int) -> str:
-        (job,) = await store.queue("read").jobs("processing")
-        assert job.claim_expires_at > job.created_at + 3600
-        return SETTING.set("job").old_value
-
-    SETTING.set("test")
+@pytest.mark.parametrize("has_plugin", [True, False])
+async def test_variables_that_imports_have_set(has_plugin, monkeypatch):
+    """Eager jobs see them under any test runner. The jobs of `drain` see the test's values."""
+    if not has_plugin:
+        monkeypatch.delitem(sys.modules, "alkstore_mem.pytest_plugin")
     async with open_store("mem:") as store:
-        app = App(store)
-        await app.task(read, name="read").enqueue(1)
-        handled = await drain(app)
-        await store.queue("read").enqueue(1)
-        handled += await drain(store, "read", read)
-    assert ([each.result for each in handled], SETTING.get()) == (["imported"] * 2, "test")
+        app, seen = App(store), []
+        read = app.task(lambda: seen.append(SETTING.set("job").old_value), name="read")
+        with eager(app):
+            SETTING.set("test")
+            await read.enqueue()
+        await read.enqueue()
+        await drain(app)
+    assert (seen, SETTING.get()) == (["imported", "test"], "test")
 
 
 async def test_cost_is_independent_of_idle_tasks(clock):
@@ -315,6 +387,28 @@ async def test_cost_is_independent_of_idle_tasks(clock):
         return sum(c.startswith("alkstore") and not c.endswith("_waiting") for c in calls)
 
     assert await calls_with(300) < await calls_with(1) + 300
+
+
+ON_GEVENT = """
+from gevent import monkey; monkey.patch_all()
+import threading
+from alkstore_core import App
+from alkstore_mem.testing import eager
+
+app, local = App("mem:"), threading.local()
+local.user = "caller"
+with eager(app):
+    app.task(lambda: print(vars(local)), name="show").enqueue_sync()
+print(local.user)
+"""
+
+
+@pytest.mark.slow
+def test_gevent():
+    """The caller's greenlet runs a plain task, without its own locals."""
+    pytest.importorskip("gevent")
+    output = subprocess.check_output([sys.executable, "-c", ON_GEVENT], text=True, timeout=120)
+    assert output.split() == ["{}", "caller"]
 
 
 def test_commit_methods_are_restored():

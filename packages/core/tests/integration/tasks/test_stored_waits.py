@@ -252,7 +252,7 @@ async def test_views_show_no_placeholder(tmp_path):
     async with open_store(url) as store:
         app = App(store)
         work = declare(app, [])
-        await (await hold_lock(app, work, store)).handle.heartbeat(60)
+        await hold_lock(app, work, store)
         ref = await work.using(lock="a").enqueue("lock")
         await drain(app)
         job = await stored_job(store, ref)

@@ -30,6 +30,7 @@ _await: Final = vars(util).get("await_") or util.await_only
 
 _Callbacks = dict[object, Callable[[], Any]]
 _callbacks: Final[weakref.WeakKeyDictionary[object, _Callbacks]] = weakref.WeakKeyDictionary()
+_before: Final[weakref.WeakKeyDictionary[object, list[Any]]] = weakref.WeakKeyDictionary()
 _due: Final[ContextVar[_Callbacks | None]] = ContextVar("alkstore_after_commit", default=None)
 _of_stores: Final[weakref.WeakSet[AsyncConnection]] = weakref.WeakSet()
 """The values of `tx.connection`, whose transactions are not those around a test."""
@@ -66,11 +67,12 @@ def after_commit(
     key: object,
     blocking: Callable[[Store | None], None],
     awaited: Callable[[Store | None], Awaitable[None]],
+    before: Callable[[], None],
 ) -> bool:
     """Make the commit of a handle's transaction call `blocking`, or `awaited` if it is async.
 
     A session may commit inside the transaction of a test. The function then gets a store that
-    joins that one. Each `key` is called once.
+    joins that one. Each `key` is called once. A synchronous SQLAlchemy commit first calls `before`.
 
     Return false for a driver's own connection, whose commit cannot be observed.
     """
@@ -98,6 +100,8 @@ def after_commit(
     of_session = () if bind in _of_stores else (transaction, connection.get_nested_transaction())
     for each in filter(None, (connection.get_transaction(), *of_session)):
         _callbacks.setdefault(each, {})[key] = callback
+        if call is blocking:
+            _before.setdefault(each, []).append(before)
     return True
 
 
@@ -144,6 +148,9 @@ def _wrap(cls: Any, name: str) -> None:
     def wrapper(self: object, *args: object, **kwargs: object) -> None:
         # These methods call each other. A session is usable again only after the outermost one.
         outer, ending = _due.get(), _ended_by(self) if name == "commit" else []
+        for each in ending:
+            for before in _before.pop(each, ()):
+                before()
         token = _due.set(due := {} if outer is None else outer)
         try:
             method(self, *args, **kwargs)

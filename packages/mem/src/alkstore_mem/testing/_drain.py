@@ -8,14 +8,13 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from alkstore_core import Job, JobHandle, Store
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
-from alkstore_core.support.coroutines import in_context, run_blocking
+from alkstore_core.support.coroutines import run_blocking
 from alkstore_core.support.durations import whole_seconds
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import (
     Callee,
     Drain,
     JoinedStore,
-    Run,
     Threads,
     call_sync,
     handler_route,
@@ -24,7 +23,6 @@ from alkstore_core.testing_support import (
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Draining, Handled, Options, raised
-from alkstore_mem.testing._isolation import worker_context
 from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, store_of
 from alkstore_mem.testing._validation import check_number
 
@@ -124,10 +122,9 @@ def drain(
 
     `drain(app)` and `drain(task)` use the App's current store. Await them in async code;
     elsewhere they block. With a store as the first argument, the call blocks if the store does.
-    A call that blocks runs plain functions in the calling thread. Jobs do not see the caller's
-    context variables.
+    A call that blocks runs plain functions in the calling thread.
 
-    Jobs start and end as by a worker, but without timeouts, or rate and
+    Jobs start and end as by a worker, but without heartbeats, timeouts, or rate and
     concurrency limits. Periodic tasks are enqueued only on a `ManualClock`. A task of
     `django.tasks` stands for its whole queue.
 
@@ -185,17 +182,13 @@ def drain(
     options.clock(inner)
     threads: Any = _InThisThread() if blocks else Threads("alkstore-drain")
     call = callee.call(threads)
-    route = handler_route(source, where, lambda r: in_context(worker_context(), _attempt(call, r)))
+    route = handler_route(source, where, lambda run: call(run.handle))
     draining = Draining(inner, Drain(inner, [route]), options)
     if isinstance(store, SyncStore):
         return _drain_sync_store(draining, store, callee)
     if isinstance(inner, JoinedStore) and blocks:
         return _drain_connection(draining, inner, callee)
     return _drain_async(draining, threads)
-
-
-async def _attempt(call: Callable[[JobHandle], Awaitable[object]], run: Run) -> object:
-    return await call(run.handle)
 
 
 def _drain_sync_store(draining: Draining, store: SyncStore[Any], callee: Callee) -> list[Handled]:

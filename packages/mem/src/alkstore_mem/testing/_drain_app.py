@@ -7,6 +7,7 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import operator
 import queue
 from collections.abc import Awaitable, Callable
 from contextvars import Context, copy_context
@@ -14,7 +15,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from alkstore_core import ManualClock, Store, open_store
 from alkstore_core.support.coroutines import in_context
-from alkstore_core.support.native_threads import SPAWN
+from alkstore_core.support.native_threads import SPAWN, spawner
 from alkstore_core.support.spawning import as_future, start_task
 from alkstore_core.testing_support import (
     Drain,
@@ -33,7 +34,7 @@ from alkstore_core.testing_support import (
 )
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._draining import Draining, Handled, Options, Report, raised
-from alkstore_mem.testing._isolation import DRAINING, worker_context
+from alkstore_mem.testing._isolation import DRAINING
 from alkstore_mem.testing._waiting import Waits
 
 if TYPE_CHECKING:
@@ -129,22 +130,31 @@ class AppDrain:
                 )
             return raised(store.run_loop(functools.partial(self._run_joined, store)))
         calls: queue.SimpleQueue[Callable[[], object] | None] = queue.SimpleQueue()
+        in_this_thread = spawner() or operator.call  # gevent's queues are not thread-safe.
+
+        def put(function: Callable[[], object] | None) -> None:
+            in_this_thread(lambda: calls.put(function))
+
+        def get() -> Callable[[], object] | None:
+            while True:  # Without a timeout, gevent would take this wait for a deadlock.
+                with contextlib.suppress(queue.Empty):
+                    return calls.get(timeout=1)
 
         async def start(work: Callable[[], Coroutine[Any, Any, Report]]) -> asyncio.Task[Report]:
             task = start_task(work())
-            task.add_done_callback(lambda _: calls.put(None))
+            task.add_done_callback(lambda _: put(None))
             return task
 
         if url is not None and (loop := self._application_loop()) is not None:
             # Drain on the application's event loop: async tasks may share connection pools with its
             # web routes, and such a pool works only on the loop that created it.
-            here = functools.partial(self._run_here, url, calls.put)
+            here = functools.partial(self._run_here, url, put)
             running = asyncio.run_coroutine_threadsafe(start(here), loop).result()
         else:
-            there = functools.partial(self._run, store, calls.put)
+            there = functools.partial(self._run, store, put)
             running = call_sync(store, lambda _: start(there))
         try:
-            while (function := calls.get()) is not None:
+            while (function := get()) is not None:
                 function()
         finally:
             running.get_loop().call_soon_threadsafe(running.cancel)
@@ -192,8 +202,10 @@ class AppDrain:
         return report
 
     async def _run(self, store: Store, spawn: Any = None) -> Report:
-        context = worker_context(self._outer._context if self._outer else None)
-        return cast("Report", await in_context(context, self._serve(store, spawn)))
+        return cast("Report", await in_context(self._new_context(), self._serve(store, spawn)))
+
+    def _new_context(self) -> Context:
+        return copy_context()
 
     async def _serve(self, store: Store, spawn: Any) -> Report:
         app, threads, waits = self._app, Threads("alkstore-drain"), Waits()

@@ -5,15 +5,20 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import threading
+import time
 import weakref
 from functools import partial
 from typing import TYPE_CHECKING, Any
+
+from attrs import evolve
 
 from alkstore_core.testing_support import RunMode, after_commits, running_job
 from alkstore_core.worker import App
 from alkstore_mem.testing._commits import after_commit, forget, is_visible, watch_commits
 from alkstore_mem.testing._eager_drain import EagerDrain, Failures, Scope
-from alkstore_mem.testing._isolation import DRAINING
+from alkstore_mem.testing._isolation import DRAINING, imported_context
+from alkstore_mem.testing._waiting import POLL_S
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Generator
@@ -47,14 +52,17 @@ class Eager(RunMode):
 
     def __init__(self, app: App) -> None:
         self._app = app
-        self._scope = Scope()
+        self._scope = Scope(imported_context(app))
         self._locks: weakref.WeakKeyDictionary[object, asyncio.Lock] = weakref.WeakKeyDictionary()
+        self._calls: dict[int, Failures] = {}
+        """The call of each thread that is about to commit jobs and run them."""
         self._runs_at_exit = False
         self._postponed = Failures()
         """The errors of the jobs that ran while the test waited for a result."""
 
     def __enter__(self) -> None:
-        self._scope, self._runs_at_exit, self._postponed = Scope(), False, Failures()
+        self._scope = Scope(imported_context(self._app))
+        self._runs_at_exit, self._postponed = False, Failures()
         self.install()
         self._app._modes.append(self)
 
@@ -92,21 +100,50 @@ class Eager(RunMode):
     @contextlib.contextmanager
     def writing_sync(self, source: Any, target: object, refs: list[str]) -> Generator[None]:
         """Run the jobs that a synchronous caller writes in the block."""
-        self._scope.new.update(refs)
+        self._add(refs)
+        if now := not self._is_in_job and is_visible(target, source.open_sync()):
+            self._own(refs)
         yield
         self._scope.wanted.update(refs)
-        if self._is_in_job:
-            return
-        if is_visible(target, source.open_sync()):
+        if now:
             with after_commits():
-                self._run_sync()
-        else:
-            self._defer(source, target)
+                self._run_own()
+        elif not self._is_in_job:
+            self._defer(source, target, refs)
+
+    def _own(self, refs: list[str]) -> None:
+        """Reserve the errors of jobs for this thread, before other threads can claim them."""
+        own = self._calls.setdefault(threading.get_ident(), Failures())
+        self._scope.owners.update(dict.fromkeys(refs, own))
+
+    def _run_own(self, source: Any = None, store: Store | None = None) -> None:
+        """Run the ready jobs, and wait for those of this thread that another one has claimed.
+
+        A lock would be simpler, but would deadlock if a job waits for a thread that enqueues.
+        """
+        scope, own = self._scope, self._calls.pop(threading.get_ident(), None) or Failures()
+        try:
+            while True:
+                count = len(scope.owned_by(own))
+                (drain := EagerDrain(self._app, scope, own, source)).blocking(store)
+                while drain.may_wait and {own, None} & set(scope.busy.values()):
+                    time.sleep(POLL_S)
+                if not scope.busy or count == len(scope.owned_by(own)):
+                    break
+        finally:
+            for ref in scope.owned_by(own):
+                del scope.owners[ref]
+        own.check()
+
+    def _add(self, refs: list[str]) -> None:
+        self._scope.new.update(refs)
+        if owner := self._scope.owners.get(getattr(running_job.get(None), "ref", "")):
+            self._scope.owners.update(dict.fromkeys(refs, owner))
 
     @contextlib.asynccontextmanager
     async def writing(self, source: Any, target: object, refs: list[str]) -> AsyncGenerator[None]:
         """Run the jobs that an async caller writes in the block."""
-        self._scope.new.update(refs)
+        self._add(refs)
         now = not self._is_in_job and is_visible(target, await source.open())
         async with self._lock() if now else contextlib.nullcontext():
             yield
@@ -115,28 +152,42 @@ class Eager(RunMode):
                 with after_commits(), self._drain() as drain:
                     await drain.awaited(None)
             elif not self._is_in_job:
-                self._defer(source, target)
+                self._defer(source, target, refs)
 
     def before_result_sync(self, ref: TaskRef[object]) -> None:
         """Run the job, because nothing else would while the caller waits for it."""
-        if self._is_pending(ref.status_sync()):
-            self._scope.wanted.add(ref._ref)
-            self._run_sync(is_wait=True)
+        for skipped in self._to_skip(ref._ref):
+            if not self._is_pending(ref.status_sync()):
+                break
+            self._run_sync(skipped=skipped)
+        else:
             self._check_ran(ref, ref.status_sync())
         self._note_wait(ref._ref)
 
     async def before_result(self, ref: TaskRef[object]) -> None:
         """Call `before_result_sync` from async code."""
-        if self._is_pending(await ref.status()):
-            self._scope.wanted.add(ref._ref)
-            await self._run(is_wait=True)
+        for skipped in self._to_skip(ref._ref):
+            if not self._is_pending(await ref.status()):
+                break
+            await self._run(skipped=skipped)
+        else:
             self._check_ran(ref, await ref.status())
         self._note_wait(ref._ref)
 
+    def _to_skip(self, ref: str) -> list[set[str]]:
+        """Return the jobs to leave pending, for each drain that a wait for a result may need.
+
+        Django's setting has no block whose end could raise their errors, so try without them first.
+        """
+        self._scope.wanted.add(ref)
+        can_postpone = self._is_in_job or self in self._app._modes
+        return [set()] if can_postpone else [self._scope.new - {ref}, set()]
+
     def _note_wait(self, ref: str) -> None:
         drain = DRAINING.get({}).get(self._app)
-        if isinstance(drain, EagerDrain) and ref in drain.failures.errors:
-            drain.failures.waits.append((getattr(running_job.get(None), "ref", ""), ref))
+        if isinstance(drain, EagerDrain):
+            failures = self._scope.owners.get(ref, drain.failures)
+            failures.waits.append((getattr(running_job.get(None), "ref", ""), ref))
         elif ref in self._postponed.errors and ("", ref) not in self._postponed.waits and not drain:
             self._postponed.waits.append(("", ref))
             self._postponed.check(ref)
@@ -157,33 +208,39 @@ class Eager(RunMode):
     def _is_in_job(self) -> bool:
         return self._app in DRAINING.get({})
 
-    def _defer(self, source: Any, handle: object) -> None:
-        blocking, awaited = partial(self._run_sync, source), partial(self._run, source)
-        if not after_commit(handle, self, blocking, awaited):
+    def _defer(self, source: Any, handle: object, refs: list[str]) -> None:
+        blocking, awaited = partial(self._run_own, source), partial(self._run, source)
+        if not after_commit(handle, self, blocking, awaited, partial(self._own, refs)):
             self._runs_at_exit = True
 
-    def _run_sync(
-        self, source: Any = None, store: Store | None = None, *, is_wait: bool = False
-    ) -> None:
-        with self._drain(source, is_wait=is_wait) as drain:
-            drain.blocking(store)
+    def _run_sync(self, *, skipped: set[str] | None = None) -> None:
+        with self._drain(skipped=skipped) as drain:
+            drain.blocking(None)
 
     async def _run(
-        self, source: Any = None, store: Store | None = None, *, is_wait: bool = False
+        self, source: Any = None, store: Store | None = None, *, skipped: set[str] | None = None
     ) -> None:
         async with contextlib.nullcontext() if self._is_in_job else self._lock():
-            with self._drain(source, is_wait=is_wait) as drain:
+            with self._drain(source, skipped=skipped) as drain:
                 await drain.awaited(store)
 
     @contextlib.contextmanager
-    def _drain(self, source: Any = None, *, is_wait: bool = False) -> Generator[EagerDrain]:
-        """Provide a drain. Then raise its error, unless that belongs to another call."""
+    def _drain(
+        self, source: Any = None, *, skipped: set[str] | None = None
+    ) -> Generator[EagerDrain]:
+        """Provide a drain. Then raise its error, unless that belongs to another call.
+
+        Only a wait for a result passes `skipped`.
+        """
+        scope = evolve(self._scope, skipped=skipped) if skipped else self._scope
         if isinstance(outer := DRAINING.get({}).get(self._app), EagerDrain):
-            yield EagerDrain(self._app, self._scope, outer.failures, source)
-        elif is_wait and self in self._app._modes:  # Django's setting has no block that ends.
-            yield EagerDrain(self._app, self._scope, self._postponed, source)
+            yield EagerDrain(self._app, scope, outer.failures, source)
+        elif skipped is not None and self in self._app._modes:
+            yield EagerDrain(self._app, scope, self._postponed, source)
+            if self._postponed.interrupt:
+                self._postponed.check()
         else:
-            yield EagerDrain(self._app, self._scope, failures := Failures(), source)
+            yield EagerDrain(self._app, scope, failures := Failures(), source)
             failures.check()
 
     def _lock(self) -> asyncio.Lock:

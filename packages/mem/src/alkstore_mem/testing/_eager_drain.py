@@ -26,7 +26,7 @@ from alkstore_core.testing_support import (
 from alkstore_core.worker import Outcome, TaskFailed
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Handled, Options
-from alkstore_mem.testing._isolation import django_connections, in_new_threads
+from alkstore_mem.testing._isolation import without_thread_locals, worker_context
 
 if TYPE_CHECKING:
     from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -37,6 +37,8 @@ if TYPE_CHECKING:
     from alkstore_mem.testing._drain_app import FindRoutes
 
 LIMIT: Final = 10_000
+CLAIM_S: Final = 86_400
+"""The length of a claim. No heartbeat could be sent while a job blocks the loop or connection."""
 _NO_RETRY: Final = RetryPolicy(lambda _: False)
 
 
@@ -44,13 +46,25 @@ _NO_RETRY: Final = RetryPolicy(lambda _: False)
 class Scope:
     """The jobs of one `eager` block."""
 
+    context: contextvars.Context
+    """The variables with which jobs start."""
     new: set[str] = Factory(set)
     """The refs of the jobs that were enqueued in the block."""
     wanted: set[str | None] = Factory(set)
     """The refs of the jobs that the block has signalled, awaited or found under a unique key."""
+    skipped: set[str] = Factory(set)
+    """The refs of the jobs to leave pending for now."""
+    owners: dict[str | None, Failures] = Factory(dict)
+    """The calls in progress, by the refs of the jobs that they and their jobs have enqueued."""
+    busy: dict[object, Failures | None] = Factory(dict)
+    """The call whose job each drain is running, or `None` while it claims one."""
     checked: int = 0
     """The number of tasks that the App had when their names were last checked."""
     _first: dict[str | None, float] = Factory(dict)
+
+    def owned_by(self, call: Failures) -> list[str | None]:
+        """Return the refs of a call's jobs."""
+        return [ref for ref, owner in self.owners.copy().items() if owner is call]
 
     def includes(self, shard: str | None, job: Job) -> bool:
         """Return whether a job is wanted or as recent as the new ones, as their alerts are."""
@@ -59,20 +73,25 @@ class Scope:
             first = self._first[shard] = min(first, job.id)
         if parent_of(job) in self.wanted:
             self.wanted.add(ref)
-        return job.id >= first or ref in self.wanted
+        return (job.id >= first or ref in self.wanted) and ref not in self.skipped
 
 
-@define
+@define(eq=False)
 class Failures:
     """The errors of the jobs that one call of the test has run, by ref."""
 
     errors: dict[str, BaseException] = Factory(dict)
     waits: list[tuple[str, str]] = Factory(list)
-    """Each job that has received a `TaskFailed`, with the job whose result it asked for."""
+    """Each job that has asked for a result, with the job whose result it was."""
+    interrupt: KeyboardInterrupt | None = None
+    """The Ctrl+C that has hit a plain task. No further job starts."""
 
     def check(self, ref: str = "") -> None:
         """Raise the error of one job, or else the first that no waiting job has received."""
-        received, causes = {ref for _, ref in self.waits}, dict(self.waits)
+        if self.interrupt:
+            raise self.interrupt
+        received = {ref for _, ref in self.waits}
+        causes = {job: ref for job, ref in self.waits if ref in self.errors}
         ref = ref or next((ref for ref in self.errors if ref not in received), "")
         if ref in self.errors:
             while isinstance(self.errors[ref], TaskFailed) and ref in causes:
@@ -89,18 +108,24 @@ class EagerDrain(AppDrain):
         super().__init__(app, Options(advance=False, collect_errors=True, limit=LIMIT))
         self._scope, self._source = scope, source or self._source
         self.failures = failures
-        self._connections = [] if loop_is_running() else django_connections()
+        self.may_wait = not loop_is_running()
+        """False if the caller holds an event loop or a transaction that other drains may need."""
         if scope.checked != len(app._tasks):
             app._routing(None).served_tasks()
             scope.checked = len(app._tasks)
 
     def _blocking(self, store: Store | None) -> list[Handled]:
         found = store or self._source.open_sync()
+        if isinstance(found, JoinedStore) and found._tx.in_transaction:
+            self.may_wait = False
         if not (isinstance(found, JoinedStore) and found.blocks and loop_is_running()):
             return super()._blocking(store)
         # The drain needs an event loop of its own, and this thread already runs one.
         with ThreadPoolExecutor(1) as thread:
             return thread.submit(contextvars.copy_context().run, super()._blocking, found).result()
+
+    def _new_context(self) -> contextvars.Context:
+        return worker_context((self._outer and self._outer._context) or self._scope.context)
 
     def _definition(self, task: Any) -> Any:
         task = copy.copy(task)
@@ -122,16 +147,17 @@ class EagerDrain(AppDrain):
             for executor in {route.executor for route in found + handlers} - prepared:
                 prepared.add(executor)
                 executor.policy = _NO_RETRY
-                executor.call = partial(in_new_threads, store, self._connections, executor.call)
+                executor.call = partial(without_thread_locals, store, executor.call)
             return found + handlers
 
-        jobs = _ScopedJobs(store, routes, self._scope, self._source.name, self.failures.errors)
+        jobs = _ScopedJobs(store, routes, self._scope, self._source.name, self.failures)
         try:
             with contextlib.ExitStack() as stack:
                 if isinstance(store, JoinedStore):
                     await store.hop(stack.enter_context, self._source.as_test_transaction())
                 yield jobs
         finally:
+            self._scope.busy.pop(jobs, None)
             # If a job has aborted the test's transaction, the rollback undoes these claims.
             with contextlib.suppress(*([DatabaseError] if jobs.is_aborted else [])):
                 for handle in jobs.older:
@@ -145,27 +171,45 @@ class _ScopedJobs(Drain):
         routes: Callable[[], Awaitable[list[Route]]],
         scope: Scope,
         shard: str | None,
-        errors: dict[str, BaseException],
+        failures: Failures,
     ) -> None:
         super().__init__(store, ())
-        self._scope, self._shard, self._errors = scope, shard, errors
+        self._scope, self._shard, self._failures = scope, shard, failures
         self.older: list[JobHandle] = []
         """An engine cannot claim a job by its id, so the jobs in the way are held until the end."""
         self.is_aborted = False
         self._find_routes = routes
-        self._has_tasks = self._extends_claims = True
+        self._has_tasks = True
+
+    async def claim(self) -> Run | None:
+        owners, busy = self._scope.owners, self._scope.busy
+        busy[self] = None
+        run = None if self._failures.interrupt else await super().claim()
+        owner = run and (owners.get(run.ref) or owners.get(parent_of(run.job)))
+        if run and owner:
+            owners[run.ref] = owner
+        busy[self] = owner or self._failures
+        if run and await self._extend(run.handle):
+            run.leave()
+        return run
+
+    async def _extend(self, handle: JobHandle) -> bool:
+        return await handle.heartbeat(max(CLAIM_S, handle.job.visibility_timeout_s))
 
     async def complete(self, run: Run, error: BaseException | None) -> Outcome:
+        if error is not None and isinstance(error.__cause__, KeyboardInterrupt):
+            self._failures.interrupt = error.__cause__
         self.is_aborted = True
         outcome = await super().complete(run, error)
         self.is_aborted = False
         if error is None or parent_of(run.job):  # A child's error goes to its workflow.
             return outcome
         ref = run.ref or f"{self._shard}:{run.job.id}"
+        errors = self._scope.owners.get(ref, self._failures).errors
         if outcome is Outcome.DEAD or (outcome is Outcome.LOST and error_of(error)):
-            self._errors[ref] = error_of(error) or error
+            errors[ref] = error_of(error) or error
         elif isinstance(error.__cause__, CodecError):  # A worker would wait for a newer version.
-            self._errors[ref] = error.__cause__
+            errors[ref] = error.__cause__
         return outcome
 
     async def _next(self) -> Job | None:

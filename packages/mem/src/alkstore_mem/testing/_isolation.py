@@ -5,7 +5,9 @@ from __future__ import annotations
 import contextlib
 import sys
 import threading
-from contextvars import Context, ContextVar
+from concurrent.futures import ThreadPoolExecutor
+from contextvars import Context, ContextVar, copy_context
+from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.support.native_threads import SPAWN, adopt_locals
@@ -13,19 +15,31 @@ from alkstore_core.support.shards import active_shard
 from alkstore_core.testing_support import JoinedStore
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable
+    from collections.abc import Awaitable, Callable, Generator
 
     from alkstore_core import App, Store
     from alkstore_core.testing_support import Run
 
 DRAINING: Final[ContextVar[dict[App, Any]]] = ContextVar("alkstore_draining")
 """The `AppDrain` objects that have called the current code, by App."""
+_RUNS_JOBS: Final = {*sys.stdlib_module_names, "alkstore_core", "asgiref", "gevent", "sqlalchemy"}
+"""The packages whose thread locals are never hidden, because eager mode itself runs on them."""
+_searched: Final[dict[str, tuple[object, list[object]]]] = {}
+"""The identity and size of each module when it was last searched, and its thread locals."""
 
 
-def worker_context(base: Context | None = None) -> Context:
-    """Return a copy of `base`, or of the variables that imports have set, to run jobs in."""
-    if base is None:
-        base = getattr(sys.modules.get("alkstore_mem.pytest_plugin"), "_imported", Context())
+def imported_context(app: App) -> Context:
+    """Return the variables that imports have set, which a worker's jobs see too.
+
+    Only pytest and Django report when the imports have ended. Without them, assume that it is now.
+    """
+    collected = getattr(sys.modules.get("alkstore_mem.pytest_plugin"), "_imported", None)
+    stages: list[Context] = [copy_context(), *getattr(app, "_imported", {}).values()]
+    return stages[-1] if collected is None else collected
+
+
+def worker_context(base: Context) -> Context:
+    """Return a copy of `base` to run jobs in."""
     context = base.copy()
     context.run(adopt_locals)
     kept: list[ContextVar[Any]] = [DRAINING, active_shard]
@@ -40,39 +54,68 @@ def worker_context(base: Context | None = None) -> Context:
     return context
 
 
-def django_connections() -> list[Any]:
-    """Return this thread's Django connections, if the program uses Django."""
-    db = sys.modules.get("django.db")
-    return db.connections.all() if db and sys.modules["django.conf"].settings.configured else []
-
-
-async def in_new_threads(
-    store: Store, connections: list[Any], call: Callable[[Run], Awaitable[object]], run: Run
+async def without_thread_locals(
+    store: Store, call: Callable[[Run], Awaitable[object]], run: Run
 ) -> object:
-    """Run a job's plain functions in new threads, which use the caller's Django `connections`."""
+    """Run a job, and hide the caller's thread locals from its synchronous code.
 
-    def with_connections(function: Callable[[], object] = bool) -> None:
-        for connection in connections:
-            sys.modules["django.db"].connections[connection.alias] = connection
-        function()
+    A new thread would hide them too, but could not use the test's database connections.
+    """
+    if isinstance(store, JoinedStore) and store._asgiref:  # noqa: SLF001
+        stack = contextlib.ExitStack()  # Cover the job's own `sync_to_async` calls too.
+        try:
+            await store.hop(stack.enter_context, _empty_locals())
+            return await call(run)
+        finally:
+            await store.hop(stack.close)
+    if (spawn := SPAWN.get()) is not None:
+        SPAWN.set(lambda function: spawn(_empty_locals()(function)))
+    return await call(run)
 
-    def spawn(function: Callable[[], object]) -> None:
-        threading.Thread(target=with_connections, args=[function], daemon=True).start()
 
-    with contextlib.ExitStack() as stack:
-        if not (isinstance(store, JoinedStore) and store.blocks):
-            SPAWN.set(spawn)
-        elif asgiref := store._asgiref:  # noqa: SLF001 - other connections may need their thread.
-            connections = await store.hop(django_connections)
-            asgiref.AsyncToSync.executors.current = None
-            own = asgiref.ThreadSensitiveContext()  # It gives `sync_to_async` a new thread.
-            asgiref.SyncToAsync.thread_sensitive_context.set(own)
-            await store.hop(with_connections)
-            executors = asgiref.SyncToAsync.context_to_thread_executor
-            stack.callback(lambda: executors.pop(own).shutdown(wait=False))
-            if not run.route.executor.is_async:  # Concurrent steps take turns in that thread.
-                SPAWN.set(spawn)
-        for connection in connections:
-            connection.inc_thread_sharing()
-            stack.callback(connection.dec_thread_sharing)
-        return await call(run)
+@contextlib.contextmanager
+def _empty_locals() -> Generator[None]:
+    """Make thread locals look as they do in a new thread, unless they hold a connection."""
+    hidden = [each for each in _thread_locals() if not _holds_connection(each)]
+    saved = initial = [dict(vars(each)) for each in hidden]
+    if any(saved):
+        with ThreadPoolExecutor(1) as thread:  # A subclass's `__init__` runs in each thread.
+            initial = thread.submit(lambda: [dict(vars(each)) for each in hidden]).result()
+
+    def assign(states: list[dict[str, object]]) -> None:
+        for each, state in zip(hidden, states, strict=True):
+            if not _holds_connection(each):
+                vars(each).clear()
+            vars(each).update(state | vars(each))
+
+    try:
+        assign(initial)
+        yield
+    finally:
+        assign(saved)
+
+
+def _holds_connection(local: object) -> bool:
+    return any(hasattr(type(value), "rollback") for value in vars(local).values())
+
+
+def _thread_locals() -> list[object]:
+    """Return the thread locals that are module globals, or attributes of those.
+
+    Python has no list of them, and searching the heap would take longer than most jobs.
+    """
+    for name, module in sys.modules.copy().items():
+        if type(module) is not ModuleType or name.partition(".")[0] in _RUNS_JOBS:
+            continue
+        version = id(module), len(vars(module))
+        if name not in _searched or _searched[name][0] != version:
+            values = list(vars(module).values())
+            for value in [each for each in values if type(each) is not ModuleType]:
+                # Unlike `vars` and `isinstance`, these calls do not evaluate lazy objects.
+                with contextlib.suppress(Exception):  # A proxy can raise anything.
+                    if issubclass(type(value), type):
+                        values += vars(value).values() if value.__module__ == name else ()
+                    elif not callable(value):
+                        values += object.__getattribute__(value, "__dict__").values()
+            _searched[name] = version, [v for v in values if issubclass(type(v), threading.local)]
+    return [each for _, found in list(_searched.values()) for each in found]

@@ -15,7 +15,6 @@ from alkstore_core._state.exclusion import promote_waiter
 from alkstore_core._state.waits import has_due_time, is_placeholder, locate_waits, read_waits
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core._store.records import PAGE, Records, ref_of
-from alkstore_core.clock import ManualClock
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Share
 from alkstore_core.support.logs import Events
@@ -35,8 +34,6 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.completer import Committed
 
 WORKER: Final = "drain"
-CLAIM_S: Final = 86_400
-"""The length of a claim. No heartbeat could be sent while a job blocks the loop or connection."""
 
 
 def error_of(error: BaseException | None) -> BaseException | None:
@@ -63,7 +60,6 @@ class Drain:
     def __init__(self, store: Store, routes: Iterable[Route]) -> None:
         self._records = Records(store)
         self._serve(routes)
-        self._extends_claims = not isinstance(self._records.runtime.engine.clock, ManualClock)
         self._unchecked = {
             queue: route.executor.task
             for queue, route in self._routes.items()
@@ -83,8 +79,6 @@ class Drain:
             run = Run(JobHandle(records.runtime, job), route, records.store.mark())
             is_checked = route.executor.task_name is not None and admission.to_check([run])
             if not is_checked or await admission.admit([run]):
-                if self._extends_claims and await self._extend(run.handle):
-                    run.leave()
                 return run
             await self._completer.flush()
         return None
@@ -116,9 +110,6 @@ class Drain:
         for route in self._routes.values():
             groups.setdefault(route.group, {})[route.queue] = 1
         self._shares = [Share(queues, 1) for queues in groups.values()]
-
-    async def _extend(self, handle: JobHandle) -> bool:
-        return await handle.heartbeat(max(CLAIM_S, handle.job.visibility_timeout_s))
 
     def _committed(self, batch: Committed) -> None:
         self._admission.committed(batch)

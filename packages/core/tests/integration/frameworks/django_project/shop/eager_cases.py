@@ -1,5 +1,6 @@
 """`EAGER` runs each job as it is enqueued."""
 
+import contextvars
 import threading
 
 import pytest
@@ -12,6 +13,7 @@ from django.urls import get_urlconf, set_urlconf
 from django.utils import timezone, translation
 from sqlalchemy import RootTransaction
 
+from alkstore_core import ManualClock
 from alkstore_core.django import app
 from alkstore_core.worker import App, current_job
 from alkstore_mem.testing import assert_enqueued, eager
@@ -43,6 +45,8 @@ def book() -> None:
 
 
 request = threading.local()
+imported = contextvars.ContextVar("imported")
+imported.set("by the module")
 
 
 def state() -> list:
@@ -58,7 +62,7 @@ def swap_state(language: str = "fr", zone: str = "Europe/Paris") -> list:
     timezone.activate(zone)
     set_urlconf(language)
     request.user = connection.schema_name = language
-    return [before, notes()]
+    return [before, notes(), imported.get()]
 
 
 plain_swap = app.task(swap_state, keep_result=60)
@@ -140,6 +144,16 @@ class Cases:
             for enqueue in task.enqueue_sync, async_to_sync(task.enqueue):
                 assert enqueue().result_sync() == clean
                 assert (state(), connection.schema_name) == (own, "de")
+
+    @eagerly
+    def test_wait_of_the_test(self):
+        """A wait does not raise the error of another job that has come due."""
+        with app.use_clock(clock := ManualClock()):
+            bad, good = (task.using(delay=5).enqueue_sync("x") for task in (tasks.spoil, ask))
+            app.store.call(clock.advance, 10)
+            assert good.result_sync() == "X"
+            with self.assertLogs(level="ERROR"), pytest.raises(KeyError):
+                bad.result_sync()
 
     def test_app_on_another_store(self):
         """Its plain tasks use the test's connection too."""
