@@ -28,6 +28,8 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.runner import Runner
 
 POLL_S: Final = 0.1
+CHORES_S: Final = 30
+"""Seconds after its start at which a burst stops waiting for old data to be deleted."""
 
 _log = logging.getLogger("alkstore_core.worker.supervisor")
 
@@ -100,11 +102,14 @@ class Activity:
 
     async def until_idle(self, wait: float = 0, age: float = 0) -> None:
         """Return when nothing is running or ready. Raise if firing fails for `wait` seconds."""
-        deadline = asyncio.get_running_loop().time() + wait
+        time = asyncio.get_running_loop().time
+        began, coordinators = time(), self._coordinators.values()
         while True:
             try:
                 await self._fire(int(age))
                 await asyncio.sleep(POLL_S)
+                if time() < began + CHORES_S and any(c.untried for c in coordinators):
+                    continue
                 claimed = self._claimed()
                 # The second `_quiet` call checks that no job was claimed while `_backlog` ran.
                 # `_backlog` would miss such a job, which may since have been released or have
@@ -115,7 +120,7 @@ class Activity:
             except Closed:
                 await asyncio.sleep(POLL_S)  # A shard's store closes as the process stops.
             except DatabaseError as error:
-                if self._unfired and asyncio.get_running_loop().time() >= deadline:
+                if self._unfired and time() >= began + wait:
                     raise
                 _log.warning("cannot check for due work: %s", error, extra=event("burst.failed"))
                 await asyncio.sleep(1)
@@ -139,8 +144,7 @@ class Activity:
     def _quiet(self, claimed: int | None = None) -> bool:
         idle = all(not each.busy and each.held == len(each.stuck) for each in self._snapshots())
         is_open = all(runner.store.is_open for runner in self._runners)
-        has_chores = self._unfired or any(each.untried for each in self._coordinators.values())
-        return is_open and idle and not has_chores and claimed in {None, self._claimed()}
+        return is_open and idle and not self._unfired and claimed in {None, self._claimed()}
 
     async def _backlog(self) -> bool:
         # Check consumers before queues, because a consumer's handler may enqueue jobs.

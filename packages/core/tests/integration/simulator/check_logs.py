@@ -81,7 +81,9 @@ def _is_explained(history, worker, claims, record):
     ):
         return True
     since = record.at - (60 if record.event == "schedules.lost" else 0)
-    return record.levelno == logging.WARNING and not history.is_calm(since, record.at, worker)
+    return record.levelno == logging.WARNING and (
+        record.event == "burst.missed" or not history.is_calm(since, record.at, worker)
+    )
 
 
 def _is_cut(history, run, record):

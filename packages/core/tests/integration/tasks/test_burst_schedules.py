@@ -73,18 +73,19 @@ async def test_overlapping_bursts_run_each_occurrence_once(store, clock):
         ({"every": 60, "catch_up": 0}, 310, [300]),
         ({"every": 60, "catch_up": 2}, 310, [240, 300]),
         ({"every": 60, "catch_up": 5, "overlap": False}, 310, [300]),
-        ({"every": 3600, "catch_up": 0}, 3600 + 899, [3600]),
-        ({"every": 3600, "catch_up": 0}, 3600 + 900, []),
+        ({"every": 3600, "catch_up": 0}, 3600 + 59, [3600]),
+        ({"every": 3600, "catch_up": 0}, 3600 + 60, []),
         ({"cron": "0 3 * * *", "timezone": "Europe/Berlin"}, 80_000, [7200]),
     ],
 )
-async def test_catch_up(store, clock, timing, seconds, expected):
-    """It applies as after downtime, but with 0 a run may be up to 15 minutes late."""
+async def test_catch_up(store, clock, caplog, timing, seconds, expected):
+    """It applies as after downtime, and a burst warns if a due schedule gets no job."""
     await save(store, **timing)
     await burst(store, timing)
     await clock.advance(seconds)
     assert await burst(store, timing) == sorted(expected * 2)
     assert await burst(store, timing) == []
+    assert caplog.text.count("skipped a run") == (0 if expected else 1)
 
 
 async def test_paused_excluded_changed_and_removed(store, clock):
@@ -157,6 +158,14 @@ async def test_a_burst_finishes_its_clean_up(store, monkeypatch):
     monkeypatch.setattr(Records, "prune", prune)
     await burst(store, {})
     assert done
+
+
+async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
+    """A large backlog of old data does not keep a burst from ending."""
+    monkeypatch.setattr(activity, "CHORES_S", 0.05)
+    monkeypatch.setattr(Records, "prune", lambda _: asyncio.Event().wait())
+    await store.queue("raw").enqueue(None)
+    assert await burst(store, {}) == [0]
 
 
 async def test_shards(store, clock):

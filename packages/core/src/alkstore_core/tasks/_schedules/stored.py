@@ -130,14 +130,12 @@ class Schedule(NamedTuple):
         )
         return self.changed(last=last, next=timetable.next_after(max(last, now)), **fields)
 
-    def advanced(self, now: int, on_time: int = 0) -> tuple[Schedule, Sequence[int]]:
+    def advanced(self, now: int) -> tuple[Schedule, Sequence[int]]:
         """Return the schedule after `now`, and the run times to enqueue with that change."""
         start, catch_up = self.position, self.state["catch_up"]
         first = timetable_for(self.spec, catch_up).next_after(start)
         if self.paused or first > now:
             return self.changed(next=first), ()
-        if not catch_up and timetable_for(self.spec, 0).next_after(now - on_time) <= now:
-            catch_up = 1  # The latest run is less than `on_time` seconds late, so it is not missed.
         times, upcoming = plan(
             self.spec, catch_up if self.overlaps else min(catch_up, 1), start, now
         )

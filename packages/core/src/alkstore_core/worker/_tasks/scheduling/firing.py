@@ -53,8 +53,6 @@ more than 64 subtransactions.
 RECHECK_S: Final = 30
 """The longest sleep between checks, in case the store's clock is adjusted."""
 RETRY_S: Final = 0.2
-BURST_ON_TIME_S: Final = 900
-"""How late a burst may be with `catch_up=0`, since no worker runs between two bursts."""
 
 _LEASE: Final = f"{RESERVED_PREFIX}task-schedules"
 _PERIODIC_LEASE: Final = f"{RESERVED_PREFIX}periodic"
@@ -96,7 +94,9 @@ class ScheduleRunner:
         self._periodic = {periodic_key(task.name): task for task in periodic}
         self._reads = dict.fromkeys(self._periodic, 0)
         """When to read each periodic task's record next. Without an entry, only after a notice."""
-        self._now = self._on_time = 0
+        self._now = 0
+        self._missed: str | None = None
+        """The name of the last schedule that was due, but too late for `catch_up=0`."""
         self._notice = ""
         """The version of the change notice that this worker has acted on."""
         self._refused_since: dict[str, float] = {}
@@ -120,9 +120,12 @@ class ScheduleRunner:
 
     async def fire_once(self, now: int) -> None:
         """Fire for a burst. Outwait a killed worker's lease, but not an application's lock."""
-        self._on_time, deadline = BURST_ON_TIME_S, self._records.store.mark() + 2 * LEASE_S
+        deadline = self._records.store.mark() + 2 * LEASE_S
         while await self.fire_due(now) == now and self._records.store.mark() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(RETRY_S)
+        if self._missed:
+            text = "schedule %r skipped a run that was over a minute late; set catch_up=1 to run it"
+            _log.warning(text, self._missed, extra=event("burst.missed"))
 
     async def fire_due(self, now: int) -> int | None:
         """Enqueue the jobs of all due schedules, and return the time at which to call again.
@@ -246,8 +249,11 @@ class ScheduleRunner:
         task: Definition | RemoteTask,
         now: int,
     ) -> Firing:
-        schedule, times = schedule.advanced(now, self._on_time)
+        start = schedule.position
+        schedule, times = schedule.advanced(now)
         if not times:
+            if schedule.position > start:
+                self._missed = schedule.name
             return Firing(schedule, index)
         clock = self._records.runtime.engine.clock
         sample = schedule.job_at(times[0], task, clock, hooks=False)
