@@ -76,7 +76,8 @@ async def test_privileges(postgres_url, sql, role):
 async def test_upgrade_beside_a_writer(postgres_url, sql, role):
     """The upgrade waits for no transaction, and the function runs as the tables' owner."""
     await old_postgres(postgres_url, to="0003")
-    await sql.execute(f"ALTER TABLE alkstore.__alkstore_jobs OWNER TO {role}")
+    for table in "jobs", "records":
+        await sql.execute(f"ALTER TABLE alkstore.__alkstore_{table} OWNER TO {role}")
     await sql.execute(f"ALTER SCHEMA alkstore OWNER TO {role}")
     async with PostgresStore(postgres_url, opts=PostgresOpts(migrate=False)) as store:
         await store.queue("t").enqueue({})

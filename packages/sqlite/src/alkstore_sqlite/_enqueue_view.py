@@ -15,6 +15,9 @@ _VIEW: Final = """CREATE VIEW IF NOT EXISTS __alkstore_enqueue AS SELECT NULL AS
 
 # Comparing a value with its CAST accepts numbers that a driver binds as text or as floats.
 #
+# A job gets the priority that workers have published under its task's percent-encoded name, so
+# that many new jobs delay no urgent one.
+#
 # SQLite stores any bytes as text, but one name or header that is not UTF-8 would fail every query
 # that reads it. So the last check re-encodes each character, with a JSON array as the counter.
 _TRIGGER: Final = r"""CREATE TRIGGER IF NOT EXISTS __alkstore_enqueue_insert
@@ -54,7 +57,14 @@ BEGIN
             lower(hex(randomblob(10))), CASE WHEN new.priority IS NOT NULL THEN ',priority' END,
             CASE given WHEN '{}' THEN '}' ELSE ',' || substr(given, 2) END),
         CASE WHEN due > moment THEN 'delayed' ELSE 'ready' END,
-        coalesce(CAST(new.priority AS INTEGER), 2147483647),
+        coalesce(CAST(new.priority AS INTEGER), (
+            SELECT json_extract(value, '$.options.priority') FROM __alkstore_records
+            WHERE key = 'options/' || (SELECT group_concat(
+                    CASE WHEN byte GLOB '[A-Za-z0-9_.~-]' THEN byte ELSE '%' || hex(byte) END, '')
+                FROM (SELECT CAST(substr(CAST(new.task AS BLOB), key + 1, 1) AS TEXT) AS byte
+                    FROM json_each('[0' || replace(
+                        hex(zeroblob(length(CAST(new.task AS BLOB)) - 1)), '00', ',0') || ']')))
+        ), 2147483647),
         CAST(due AS INTEGER) + (due > moment AND due > CAST(due AS INTEGER)),
         CAST(moment AS INTEGER), 0, 3, 60, 5, 2592000
     FROM (SELECT new.task || coalesce('@' || new.queue, '') AS stored_queue,

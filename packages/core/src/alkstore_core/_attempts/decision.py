@@ -12,7 +12,7 @@ import logging
 import traceback
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
+from alkstore_core._attempts.exceptions import Fail, Postponed, Retry, Snooze
 from alkstore_core._attempts.outcomes import ACKED, LOST, RELEASED, SETTLED, Ending, Outcome
 from alkstore_core._policy.backoff import MAX_BACKOFF_S, backoff_delay
 from alkstore_core._policy.error_text import storable_error
@@ -179,7 +179,8 @@ def _frames(error: BaseException) -> str:
 def _raised(ending: Ending, error: BaseException) -> Decision:
     if isinstance(error, Snooze):
         delay = max(check_i64("delay", error.delay), 0)
-        return Decision(Outcome.RELEASED, delay=delay, requested=True)
+        reason = storable_error(str(error.__cause__)) if isinstance(error, Postponed) else None
+        return Decision(Outcome.RELEASED, delay=delay, requested=True, last_error=reason)
     if isinstance(error, (Retry, Fail)):
         reason = None if error.reason is None else storable_error(error.reason)
         message = storable_error(str(error)) if reason is None else reason

@@ -158,6 +158,10 @@ class Parked(Snooze):
     __module__ = _WORKFLOWS
 
 
+class Postponed(Snooze):
+    """Delays a job that this worker cannot run, and stores `__cause__` as its last error."""
+
+
 class Unhandled(Fail):
     """Fails a job whose function did not catch a checkpoint's error, which is the `__cause__`."""
 

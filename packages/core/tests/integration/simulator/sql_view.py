@@ -4,9 +4,11 @@ The real trigger reads the real time and random numbers, so a run could not be r
 `test_enqueue_view.py` checks that this module stores the same row.
 """
 
+import json
+
 from alkstore_core import EnqueueOpts, QueueOpts
 from alkstore_core._policy.options import OptionResolver
-from alkstore_core._store.records import Records, new_id
+from alkstore_core._store.records import Records, new_id, segment
 from alkstore_core.payload import encode_payload
 from alkstore_core.spi import Topic
 from alkstore_core.support.names import task_queue
@@ -19,10 +21,13 @@ async def insert(store, task, arguments, tx=None, **columns):
     """Store a job without its task's options, and return its ref."""
     ref, sent = new_id(), "hooks,priority" if "priority" in columns else "hooks"
     headers = {"alkstore-ref": ref, "alkstore-sent": sent, **columns.get("headers", {})}
-    spec = _RESOLVER.resolve(EnqueueOpts(priority=columns.get("priority", FIRST), headers=headers))
     queue = task_queue(task, columns.get("queue"))
     # The wake stands for the engine's poll.
     wake = [Topic("queue", queue)]
     async with tx._use_session() if tx else Records(store).transaction() as session:
+        found = await session.get_records([f"options/{segment(task)}"])
+        default = json.loads(found[0].value)["options"]["priority"] if found else FIRST
+        options = EnqueueOpts(priority=columns.get("priority", default), headers=headers)
+        spec = _RESOLVER.resolve(options)
         await session.insert_jobs(queue, [encode_payload(arguments)], spec, wake=wake)
     return ref

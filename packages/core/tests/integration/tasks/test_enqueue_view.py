@@ -135,6 +135,20 @@ async def test_many_rows_in_a_transaction(client, store):
     assert [] == client.execute("SELECT * FROM __alkstore_enqueue").fetchall()
 
 
+async def test_jobs_wait_at_their_tasks_priority(client, store):
+    """A large insert would otherwise hold up urgent jobs until workers had copied all its rows."""
+    app, priorities = App(store), {"shop.t_1-~": None, "a:b/c d%\t": -(2**63), "é😀Z": 7}
+    for name, priority in priorities.items():
+        app.task(lambda: None, name=name, **({"priority": priority} if priority else {}))
+    await app.run(burst=True, signals=False)
+    for name, priority in priorities.items():
+        insert(client, task=name)
+        await sql_view.insert(store, name, {})
+        insert(client, task=name, priority=3)
+        jobs = await store.queue(name).jobs()
+        assert [priority or 0, priority or 0, 3] == [job.priority for job in jobs]
+
+
 async def test_run_at_is_never_early(client):
     """A future time is rounded up, and a job whose time has come is ready at once."""
     for text in "2100-01-01T01:00:00+01:00", "2100-01-01 00:00:00.25Z", "2001-09-09 01:46:40.5Z":
@@ -191,6 +205,8 @@ async def test_unusual_json_blocks_nothing(client, store, clock):
         insert(client, arguments=text)
 
     await app.run(burst=True, signals=False)
+    waiting = await store.queue("t").jobs()
+    assert "task 't': missing argument 'n'" in [job.last_error for job in waiting]
     await clock.advance(3600)  # Until then, the jobs wait for a newer worker.
     await app.run(burst=True, signals=False)
     dead = await store.queue("t").dead_jobs()

@@ -44,7 +44,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 async def publish_options(records: Records, tasks: Iterable[Definition]) -> None:
-    """Store the tasks' options for `App.send` to read."""
+    """Store the tasks' options for `App.send`. The enqueue view's trigger reads the priority."""
     values = {task.name: _options_of(task) for task in tasks}
     writes = [record(keys.OPTIONS + segment(name), values[name], KEEP_S) for name in sorted(values)]
     for start in range(0, len(writes), PAGE):

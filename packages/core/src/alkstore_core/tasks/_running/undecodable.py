@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._attempts.exceptions import Retry, Snooze
+from alkstore_core._attempts.exceptions import Postponed, Retry
 from alkstore_core.support.logs import event
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 def undecodable(job: Job, error: CodecError) -> Exception:
-    """Return the `Retry` or `Snooze` to raise for a job whose arguments cannot be decoded.
+    """Return the `Retry` or `Postponed` to raise for a job whose arguments cannot be decoded.
 
     During a deploy, a newer worker may be able to decode them.
     """
@@ -30,4 +30,4 @@ def undecodable(job: Job, error: CodecError) -> Exception:
         return Retry(str(error), DEPLOY_DELAY_S)
     extra = event("job.undecodable", queue=job.queue, job_id=job.id)
     _log.warning("job %d is postponed for a newer worker: %s", job.id, error, extra=extra)
-    return Snooze(DEPLOY_DELAY_S)
+    return Postponed(DEPLOY_DELAY_S)

@@ -41,6 +41,7 @@ DECLARE
     due numeric = coalesce(extract(epoch FROM NEW.run_at), moment);
     stored_queue text = concat_ws('@', NEW.task, NEW.queue);
     payload text = coalesce(NEW.arguments, '{}');
+    escaped_task text = NEW.task;
     arguments_type text;
     header_list text;
     has_reserved boolean;
@@ -87,16 +88,25 @@ BEGIN
     END IF;
     NEW.ref = lpad(to_hex(CAST(floor(moment * 1000) AS bigint)), 12, '0')
         || left(encode(sha256(uuid_send(gen_random_uuid())), 'hex'), 20);
+    -- Use the priority that workers have published, so that many new jobs delay no urgent one.
+    IF NEW.task ~ '[^A-Za-z0-9_.~-]' THEN
+        SELECT string_agg(CASE WHEN chr(byte) ~ '[A-Za-z0-9_.~-]' THEN chr(byte)
+            ELSE '%' || lpad(upper(to_hex(byte)), 2, '0') END, '' ORDER BY n) INTO escaped_task
+        FROM convert_to(NEW.task, 'UTF8') AS bytes, generate_series(1, length(bytes)) AS n,
+            get_byte(bytes, n - 1) AS byte;
+    END IF;
     EXECUTE concat('INSERT INTO ', quote_ident(TG_TABLE_SCHEMA), '.__alkstore_jobs (queue, ',
         'payload, headers, state, priority, run_at, created_at, attempts, max_attempts, ',
         'visibility_timeout_s, backoff_base_s, dead_letter_retention_s) ',
-        'VALUES ($1, $2, $3, $4, $5, $6, $7, 0, 3, 60, 5, 2592000)')
+        'VALUES ($1, $2, $3, $4, coalesce($5, (SELECT CAST(substring(value, $6) AS bigint) FROM ',
+        quote_ident(TG_TABLE_SCHEMA), '.__alkstore_records WHERE key = $7), 2147483647), ',
+        '$8, $9, 0, 3, 60, 5, 2592000)')
     -- Searches expect no whitespace other than spaces between a name and its value.
     USING stored_queue, convert_to(translate(payload, E'\t\n\r', ''), 'UTF8'),
         concat('{"alkstore-ref":"', NEW.ref, '","alkstore-sent":"hooks',
             CASE WHEN NEW.priority IS NOT NULL THEN ',priority' END, '"', header_list, '}'),
         CASE WHEN due > moment THEN 'delayed' ELSE 'ready' END,
-        coalesce(NEW.priority, 2147483647),
+        NEW.priority, '"priority": *(-?[0-9]+)', 'options/' || escaped_task,
         CASE WHEN due > moment THEN ceil(due) ELSE floor(due) END,
         floor(moment);
     RETURN NEW;
