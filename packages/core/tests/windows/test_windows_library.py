@@ -195,6 +195,20 @@ def test_eager_mode(url):
     Path("shop.db").unlink(missing_ok=True)
 
 
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+def test_a_task_that_cannot_start_a_subprocess_learns_why(url):
+    """The loop is the one for psycopg, in eager mode as in a worker."""
+    app = App(url)
+
+    @app.task(name="program")
+    async def program() -> None:
+        await asyncio.create_subprocess_shell("exit")
+
+    with eager(app), pytest.raises(NotImplementedError, match=r"psycopg.*to_thread"):
+        program.enqueue_sync()
+    app.close_sync()
+
+
 def alkstore(*arguments, encoding="cp1252", status=0):
     """Run a command in this process, and return its output."""
     output = io.TextIOWrapper(io.BytesIO(), encoding, write_through=True)
@@ -252,6 +266,14 @@ def test_a_file_in_place_of_a_module(project, capsys):
     """The drive's colon is not taken for the one before the App's name."""
     alkstore("worker", f"{project / 'shop.py'}:app", status=2)
     assert "write its module, as shop:app" in capsys.readouterr().err
+
+
+def test_errors_give_advice_that_works_here(url, capsys):
+    """A fourth slash would spoil the path, and cmd.exe has no single quotes."""
+    alkstore("status", "--url", "sqlite://C:/shop.db", status=3)
+    assert "sqlite:///C:/" in capsys.readouterr().err
+    alkstore("enqueue", "mail", "{to: ada}", status=2)
+    assert r'"{\"to\": \"ada\"}"' in capsys.readouterr().err
 
 
 def test_unsupported_parts_refuse_in_one_sentence(project, capsys):

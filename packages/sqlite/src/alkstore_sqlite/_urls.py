@@ -10,7 +10,7 @@ from urllib.parse import parse_qsl
 from sqlalchemy import make_url
 
 from alkstore_core import InvalidArgument
-from alkstore_core.support.platforms import is_escaped, path_of_uri
+from alkstore_core.support.platforms import EXAMPLE_PATH, is_escaped, path_of_uri
 from alkstore_sqlite.opts import SqliteOpts
 
 _URL: Final = re.compile(r"(sqlite3?(?:\+\w+)?):///(.+)", re.IGNORECASE | re.DOTALL)
@@ -33,7 +33,7 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
     if match is None:
         raise InvalidArgument(
             "a SQLite URL must name a file: sqlite:///app.db for one in the working directory, "
-            "sqlite:////var/lib/app.db for an absolute path"
+            f"sqlite:///{EXAMPLE_PATH} for an absolute path"
         )
     scheme, rest = match[1].lower(), match[2]
     if "cipher" in scheme:

@@ -15,6 +15,7 @@ from alkstore_core import CodecError
 from alkstore_core.cli._input import parse_json
 from alkstore_core.cli._target import TARGET, choose
 from alkstore_core.support.durations import parse_time, whole_seconds
+from alkstore_core.support.platforms import EXAMPLE_JSON
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -54,10 +55,7 @@ def typed_payload(data: bytes) -> Any:
     try:
         return parse_json(data.decode(errors="surrogateescape"))
     except CodecError as error:
-        hint = (
-            'a payload must be JSON, quoted for the shell: \'{"to": "ada"}\', or \'"ada"\' for a '
-            "string"
-        )
+        hint = f"a payload must be JSON, quoted for the shell: {EXAMPLE_JSON}"
         raise CodecError(f"{error}; {hint}") from None
 
 

@@ -22,7 +22,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core.support.platforms import loop_factory
+from alkstore_core.support.platforms import SelectorLoop, loop_factory
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -150,7 +150,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     Under gevent, the threads that an engine starts from this loop are greenlets of the same thread.
     """
     if is_patched():
-        loop = asyncio.SelectorEventLoop()
+        loop = SelectorLoop()
         _adapt_to_greenlets(loop)
         return loop
     if importlib.util.find_spec("gevent") is None:
@@ -158,7 +158,7 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     # gevent may still patch the process later, as gunicorn does after its `post_fork` hook. Check
     # after each `select`, and switch to gevent's version once that has happened.
     selector: Any = selectors.DefaultSelector()
-    loop = asyncio.SelectorEventLoop(selector)
+    loop = SelectorLoop(selector)
     select = selector.select
 
     def select_natively(timeout: float | None) -> Any:

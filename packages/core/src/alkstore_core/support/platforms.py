@@ -42,6 +42,13 @@ DONT_WAIT: Final[int] = getattr(socket, "MSG_DONTWAIT", 0)
 REUSE_ADDRESS: Final = not WINDOWS
 """On Windows, `SO_REUSEADDR` would let a server bind a port on which another one listens."""
 
+EXAMPLE_PATH: Final = "C:/data/app.db" if WINDOWS else "/var/lib/app.db"
+EXAMPLE_JSON: Final = (
+    r'"{\"to\": \"ada\"}" in cmd.exe; in PowerShell, pipe it in and pass -'
+    if WINDOWS
+    else """'{"to": "ada"}', or '"ada"' for a string"""
+)
+
 register_at_fork: Callable[..., None] = getattr(os, "register_at_fork", lambda **_: None)
 
 
@@ -72,18 +79,28 @@ if sys.platform == "win32":
 
     _POLL_S: Final = 0.1
 
+    class SelectorLoop(asyncio.SelectorEventLoop):
+        """Explains why it cannot start a subprocess. asyncio's own error has no message."""
+
+        async def _make_subprocess_transport(self, *_: object, **__: object) -> None:
+            raise NotImplementedError(
+                "on Windows, the event loop that alkstore uses if psycopg or gevent is installed "
+                "cannot start subprocesses: use `await asyncio.to_thread(subprocess.run, ...)`, or "
+                "call `asyncio.run` in a plain `def` task"
+            )
+
     def _job_loop() -> asyncio.AbstractEventLoop:
         # psycopg rejects the default loop, but only that one can start subprocesses. Give those up
         # only if jobs can use psycopg.
         loop = asyncio.new_event_loop()
         if isinstance(loop, asyncio.ProactorEventLoop) and importlib.util.find_spec("psycopg"):
             loop.close()
-            return asyncio.SelectorEventLoop()
+            return SelectorLoop()
         return loop
 
     def loop_factory(*, supervisor: bool = False) -> Callable[[], asyncio.AbstractEventLoop] | None:
         """Return the factory of a loop that runs jobs, or of one that has `add_reader`."""
-        return asyncio.SelectorEventLoop if supervisor else _job_loop
+        return SelectorLoop if supervisor else _job_loop
 
     @contextlib.contextmanager
     def _polling(poll: Callable[[], object]) -> Generator[None]:
@@ -194,6 +211,7 @@ else:
         "os.read(0, 1); time.sleep({}); os.killpg(0, s.SIGKILL)"
     )
 
+    SelectorLoop = asyncio.SelectorEventLoop
     woken_by_signals = contextlib.nullcontext
 
     def loop_factory(*, supervisor: bool = False) -> Callable[[], asyncio.AbstractEventLoop] | None:  # noqa: ARG001
