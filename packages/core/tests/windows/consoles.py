@@ -11,6 +11,10 @@ import time
 ALKSTORE = ("-c", "from alkstore_core.cli import main; main()")
 TIMEOUT = 300
 
+# Under Wine, a signal's write to asyncio's wake-up socket can fail while another thread writes to
+# it. Python reports that, and still runs the signal's handler.
+BUSY_WAKEUP = re.compile(r"signal wakeup fd:\nTraceback.*\n(?: .*\n)*BlockingIOError")
+
 # Only a process that is attached to a console can send its events.
 PRESS = """
 import ctypes, sys
@@ -67,7 +71,7 @@ class Program:
         """Wait until the program and its subprocesses have ended, and return its status."""
         while self._more():
             pass
-        assert "Traceback" not in self.output
+        assert "Traceback" not in BUSY_WAKEUP.sub("", self.output)
         return self.process.wait(TIMEOUT)
 
     def close(self):

@@ -96,28 +96,16 @@ def test_supervision_survives_a_crash_and_leaves_no_process(start, send):
     worker.finish()
 
 
-def test_the_status_page(start, send):
-    """It serves until Ctrl+C."""
-    send("茶")
-    server = start(*ALKSTORE, "web", "--port", "0")
-    assert "茶" in get(server.expect(r"http://127.0.0.1:(\d+)")[1], "/")
-    server.ctrl_c()
-    assert server.finish() == 0
-
-
-def test_ctrl_c_interrupts_a_blocking_call(start):
-    """A plain wait for a lock would ignore it."""
-    program = start("-m", "waiting")
+def test_keys_end_a_blocking_call_the_status_page_and_top(start):
+    """They share a process, because starting one is slow under Wine."""
+    program = start("-m", "interactive")
     program.expect("waiting")
     program.ctrl_c()
+    program.expect("interrupted")
+    assert "茶" in get(program.expect(r"http://127.0.0.1:(\d+)")[1], "/")
+    program.ctrl_c()
+    program.expect("web ended with 0")
     assert program.finish() == 0
-    assert "interrupted" in program.output
-
-
-def test_top_quits_on_q(start, send):
-    """It runs on the console itself, whose code page is not UTF-8."""
-    send("茶")
-    assert start("-m", "top_on_console").finish() == 0
 
 
 @pytest.mark.parametrize("url", ["sqlite", "postgres"], indirect=True)
@@ -134,7 +122,7 @@ def test_django(start):
 def test_celery(start, pool):
     """A worker runs a chain, and stops on Ctrl+C."""
     worker = start("-m", "celery", "-A", "celery_shop", "worker", "-P", pool, "--without-mingle")
-    start("celery_shop.py").expect("result 7")
+    worker.expect("result 7")
     worker.ctrl_c()
     worker.finish()
     assert "Warm shutdown" in worker.output

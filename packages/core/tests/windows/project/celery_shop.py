@@ -1,9 +1,11 @@
-"""A Celery application."""
+"""A Celery application whose worker is also its client, which saves starting a process."""
 
-# ruff: noqa: D103, T201
+# ruff: noqa: D103
 import os
+import sys
+import threading
 
-from celery import Celery
+from celery import Celery, signals
 
 import alkstore_celery  # noqa: F401 - registers the URL schemes.
 
@@ -16,5 +18,11 @@ def add(a, b):
     return a + b
 
 
-if __name__ == "__main__":
-    print("result", (add.s(1, 2) | add.s(4)).delay().get(timeout=300))
+def client():
+    result = (add.s(1, 2) | add.s(4)).delay().get(disable_sync_subtasks=False)
+    print("result", result, file=sys.__stdout__)
+
+
+@signals.worker_ready.connect
+def start_client(**_):
+    threading.Thread(target=client, daemon=True).start()
