@@ -8,9 +8,10 @@ import functools
 import gc
 import os
 import sys
+from collections.abc import Callable
 
 machinery = vars(sys.modules["_frozen_importlib_external"])
-uncached = machinery["_path_stat"]
+uncached: Callable[[str], os.stat_result] = machinery["_path_stat"]
 
 
 @functools.cache
