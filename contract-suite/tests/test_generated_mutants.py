@@ -62,6 +62,8 @@ UNDETECTABLE = (
     r"reserve_jobs\.ids: .*",
     # `claim_ahead` may stop early, and takes only first attempts.
     r"claim_ahead\.(shares.*|result\.(empty|jobs|jobs\.attempts)): .*",
+    # `replace_jobs` needs only the id and `run_at` of the old job.
+    r"replace_jobs\.pairs\.(?!id:|run_at:|queue:|payload:)\w+: .*",
     # `load` ignores positions, and `dump` may return a short page.
     r"load\.records\.position: .*",
     r"dump\.result: 999 items",

@@ -296,21 +296,25 @@ async def replace_jobs(case: Case, mode: str) -> None:
     _, retried = await on.running(2)
     await on.session.requeue(on.name, claim_of(retried), 9, None)
     await on.insert(expires=0)
-    promoted, _ = await on.insert(2, delay=9)
-    *others, old = await on.session.list_jobs(on.name, None, 9, 0)
+    promoted, *_ = await on.insert(3, delay=9)
+    *others, old, last = await on.session.list_jobs(on.name, None, 9, 0)
     await on.session.promote(on.name, promoted)
     await case.advance(1)
     before = await on.stored(*others)
-    spec = evolve(on.spec, headers=with_ref(1), priority=1, max_attempts=2, expires=WIDE)
-    new = FollowUp(on.other, b"2", spec)
+    headers = f'{with_ref(1)[:-1]},"a":"{on.name}"}}'
+    spec = evolve(on.spec, headers=headers, priority=WIDE, max_attempts=WIDE, expires=WIDE)
+    new = FollowUp(on.other, b'"' + b"x" * 2**20 + b'"', spec)
+    missing = [evolve(old, id=old.id + n * 2**32) for n in range(1, 1000)]
+    skipped = [(job, FollowUp(on.other, b"1", spec)) for job in (*others, *missing)]
     async with _transaction(on) as tx:
-        ids = await tx.replace_jobs([(job, new) for job in (*others, old)])
+        ids = await tx.replace_jobs([*skipped[:9], (old, new), *skipped[9:], (last, new)])
         await tx.commit()
-    expect_equal(ids, {old.id}, "replaced ids")
+    expect_equal(ids, {old.id, last.id}, "replaced ids")
     expect_equal(await on.stored(*others), before, "skipped jobs")
     await on.session.insert_jobs(on.other, [new.payload], spec)
-    *replaced, fresh = await on.session.claim(on.other, on.worker, 2)
-    expect_equal(replaced, [evolve(fresh, id=old.id, created_at=old.created_at)], "replaced job")
+    *replaced, fresh = await on.session.claim(on.other, on.worker, 3)
+    wanted = [evolve(fresh, id=job.id, created_at=job.created_at) for job in (old, last)]
+    expect_equal(replaced, wanted, "replaced jobs")
 
 
 @prop("spi.shortcuts.replace", decided="Records", since="0.4", cases=EXTREME)
@@ -325,7 +329,7 @@ async def replace_unique(case: Case, mode: str) -> None:
     job = FollowUp(on.name, b"2", evolve(on.spec, headers=with_ref(9)))
     for number, state in enumerate(("claimed", "excluded", "different", "pending")):
         key = RecordWrite(str(number), "1", ref(9), 60, ref(9))
-        answer = await on.session.try_replace_unique(job, key, "no/")
+        answer = await on.session.try_replace_unique(job, key, ["never/", "no/"])
         allowed = {None, ref(number) if state == "pending" else None}
         expect(answer in allowed, f"the holder is {state}, but the answer is {answer!r}")
         stored = [each.payload for each in await on.session.find_jobs([ref(number), ref(9)])]
