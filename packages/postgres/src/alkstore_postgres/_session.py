@@ -239,11 +239,11 @@ class PostgresSession(ClaimingSession, PostgresRecordSession, ConsumingSession):
         return holder
 
     async def try_replace_unique(
-        self, job: FollowUp, key: RecordWrite, unless: str, *, wake: Sequence[Topic] = ()
+        self, job: FollowUp, key: RecordWrite, unless: Sequence[str], *, wake: Sequence[Topic] = ()
     ) -> str | None:
         if not self._is_upgraded:
             return None
-        arguments = (job, key, True, unless)
+        arguments = (job, key, True, unless, self._in_transaction)
         return await self._write(wake, shortcuts.add_record_and_job, *arguments)
 
     async def replace_jobs(

@@ -196,6 +196,9 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
     if not heads:
         return set()
     found = await locate_waits(records, (waiter.owner or "" for waiter in heads))
+    # A job without a stored wait may have been replaced, and its record deleted, since we read it.
+    unsure = {w.key for w in heads if w.owner in found and found[w.owner].stored is None}
+    unlisted = unsure - {each.key async for each in records.get_many(sorted(unsure))}
     waiting, done, obsolete = {}, [], set()
     for waiter in heads:
         each, now = found.get(ref := waiter.owner or ""), waiter.read_at
@@ -204,7 +207,8 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
             # this job yet. Keep the record.
             continue
         done.append(waiter)
-        if each and (wait := each.wait(now, waiter)) and wait.reason in {"lock", "unique_key"}:
+        listed = None if waiter.key in unlisted else waiter
+        if each and (wait := each.wait(now, listed)) and wait.reason in {"lock", "unique_key"}:
             waiting[ref] = each.job, wait
         else:
             obsolete.add(_gate(waiter))
@@ -213,7 +217,23 @@ async def _promote(records: Records, heads: list[StoredRecord], blocked: set[str
     if versions := [(each.key, each.version) for each in done if each.owner not in busy]:
         skipped = await (await records.writer()).discard_records(versions)
         blocked.update(key.split("/")[1] for key, _ in skipped)
+    for waiter in done:
+        if waiter.owner in busy and (behind := await _behind_replaced(records, waiter)):
+            await _promote(records, behind, set())
     return obsolete - blocked
+
+
+async def _behind_replaced(records: Records, head: StoredRecord) -> list[StoredRecord]:
+    """Return the waiter that goes first if an open transaction is replacing the job of `head`."""
+    session, prefix, after = records.reader(), head.key.rpartition("/")[0] + "/", head.key
+    while page := await session.scan_records(prefix, after, PAGE):
+        free, locked = await session.peek_records([head.key, *(each.key for each in page)])
+        if head.key not in locked:
+            break
+        if free:
+            return free[:1]
+        after = page[-1].key
+    return []
 
 
 async def _held(records: Records, locks: Sequence[StoredRecord]) -> set[str]:

@@ -3,6 +3,9 @@
 A worker deletes the key's record before it starts a job with `unique_until="started"`, and such a
 job never takes the key again. So the record proves that its job has not started. The number of
 attempts does not: it is also zero after a snooze, a workflow's sleep or a redrive.
+
+Nothing proves that for a job that holds its key until it finishes, and it would die without the
+key. While it lives, replacing calls therefore share a second key, which is derived from the first.
 """
 
 from __future__ import annotations
@@ -13,8 +16,8 @@ from attrs import evolve
 
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._state.unique import held_by
-from alkstore_core._state.waits import waiter_keys
+from alkstore_core._state.unique import held_by, take_keys
+from alkstore_core._state.waits import waiter_keys, waiter_prefix
 from alkstore_core._store.records import ref_of
 from alkstore_core.headers import encode_ref
 from alkstore_core.spi import FollowUp, Topic
@@ -30,8 +33,10 @@ _TRACKED: Final = layout.HEADERS | {keys.SCHEDULED_HEADER}
 
 async def replace_holders(
     session: Session, calls: Mapping[str, tuple[str, FollowUp]], holders: Mapping[str, str]
-) -> dict[str, str]:
-    """Replace the jobs that hold unique keys. Return, by key, the refs of the jobs to insert.
+) -> dict[str, tuple[str, FollowUp]]:
+    """Replace the jobs that hold unique keys. Return `calls`, with the refs of the replaced jobs.
+
+    The caller must insert the returned row of each call whose ref is unchanged.
 
     Args:
         session: The transaction in which `take_keys` has locked the keys.
@@ -41,9 +46,8 @@ async def replace_holders(
     """
     held = {holders[key]: key for key, (ref, _) in calls.items() if holders[key] != ref}
     if not held:
-        return {}
+        return dict(calls)
     jobs = {ref_of(job): job for job in await session.locate_jobs(list(held))}
-    # A job that holds its key until it finishes may have started, and would die without the key.
     keepers = {ref for ref, job in jobs.items() if keys.UNIQUE_HEADER not in (job.headers or ())}
     wanted = [key for ref, job in jobs.items() for key in (keys.CANCELS + ref, *waiter_keys(job))]
     stored = await session.get_records(sorted(set(wanted))) if wanted else []
@@ -59,10 +63,28 @@ async def replace_holders(
     replaced = {ref for ref, job in jobs.items() if job.id in ids}
     if waiters := [(each.key, each.version) for each in stored if each.owner in replaced]:
         await session.discard_records(waiters)
-    new = {key: calls[key][0] for ref, key in held.items() if ref not in replaced}
-    if taken := [held_by(key, ref) for key, ref in new.items() if holders[key] not in keepers]:
-        await session.put_records(taken)
-    return new
+    if taken := sorted(held[ref] for ref in held.keys() - replaced - keepers):
+        await session.put_records([held_by(key, calls[key][0]) for key in taken])
+    results = {**calls, **{held[ref]: (ref, calls[held[ref]][1]) for ref in replaced}}
+    if kept := [held[ref] for ref in keepers]:
+        moved = dict(_with_second_key(key, *calls[key]) for key in kept)
+        holders = await take_keys(session, [(key, ref, True) for key, (ref, _) in moved.items()])
+        results |= zip(kept, (await replace_holders(session, moved, holders)).values(), strict=True)
+    return results
+
+
+def _with_second_key(key: str, ref: str, job: FollowUp) -> tuple[str, tuple[str, FollowUp]]:
+    prefix, _, first = key.rpartition("/")
+    second, header = keys.digest(key), f'"{keys.UNIQUE_HEADER}":"'
+    headers = (job.spec.headers or "").replace(header + first, header + second)
+    spec = evolve(job.spec, headers=headers)
+    return f"{prefix}/{second}", (ref, FollowUp(job.queue, job.payload, spec))
+
+
+def blocking_prefixes(queue: str, key: str, lock: str | None) -> list[str]:
+    """Return the key prefixes of a job's records that only `replace_holders` can deal with."""
+    gates = [key] if lock is None else [key, lock]
+    return [keys.CANCELS, *(waiter_prefix(keys.digest(gate), queue) for gate in gates)]
 
 
 def with_ref(job: FollowUp, ref: str) -> FollowUp:

@@ -118,7 +118,12 @@ def has_due_time(job: Job, now: int) -> bool:
 
 def waiter_key(gate: str, job: Job) -> str:
     """Return the key of the record that lists a job as waiting for a lock or a unique key."""
-    return f"{keys.WAITERS}{gate}/{keys.digest(job.queue)}/{ref_of(job)}"
+    return waiter_prefix(gate, job.queue) + ref_of(job)
+
+
+def waiter_prefix(gate: str, queue: str) -> str:
+    """Return the part of `waiter_key` that precedes the job's ref."""
+    return f"{keys.WAITERS}{gate}/{keys.digest(queue)}/"
 
 
 async def locate_waits(records: Records, refs: Iterable[str]) -> dict[str, Located]:

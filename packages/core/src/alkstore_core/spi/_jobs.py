@@ -57,6 +57,9 @@ class JobSession(ABC):
         pending and unexpired, has no attempts and still has the given `run_at`. Do not wait: also
         skip a job that another open transaction has changed or locked. Core calls this only in a
         transaction, and first with no pairs, to learn whether the engine supports it.
+
+        If the new `run_at` equals the `until` of the lost wait, add a second, so that a late
+        `end_waits` does not start the job early.
         """
         raise NotSupported(
             f"replace=True needs Session.replace_jobs(), which {type(self).__name__} does not "

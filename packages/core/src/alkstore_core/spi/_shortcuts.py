@@ -30,12 +30,13 @@ class ShortcutSession:
         return None
 
     async def try_replace_unique(
-        self, job: FollowUp, key: RecordWrite, unless: str, *, wake: Sequence[Topic] = ()
+        self, job: FollowUp, key: RecordWrite, unless: Sequence[str], *, wake: Sequence[Topic] = ()
     ) -> str | None:
         """Like `try_insert_unique` with `lock`, but overwrite a live holder, which keeps its ref.
 
-        Decline if `replace_jobs` would skip the holder, if it may have a wait, if its other headers
-        differ from those of `job`, or if a record has the key `unless` followed by its ref.
+        Decline if `replace_jobs` would skip the holder, if it may have a wait, if its queue or
+        other headers differ from those of `job`, or if a record's key is one of the prefixes
+        `unless` followed by its ref.
         """
         return None
 

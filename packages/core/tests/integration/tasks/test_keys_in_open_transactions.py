@@ -13,6 +13,7 @@ from task_rig import running
 from waiting import BLOCKED
 
 from alkstore_core import DatabaseError
+from alkstore_core._state.exclusion import parked, promote_waiters
 from alkstore_core._state.keys import digest
 from alkstore_core._state.unique import busy_keys, confirm_keys, free_keys
 from alkstore_core._store.records import Records
@@ -490,3 +491,33 @@ async def test_a_rollback_after_replacing_a_ready_job(steps, begin, clock):
     assert await session.next_due(["reindex"]) == {"reindex": 0}
     await (await steps.claim()).ack()
     assert await session.next_due(["reindex"]) == {}
+
+
+async def test_replacing_the_first_jobs_behind_a_lock(steps, begin):
+    """The next job gets the free lock while the transaction is open. A rollback loses no job."""
+    tx, gate, options = await begin(), digest("a"), {"replace": True, "lock": "a"}
+    refs = await steps.enqueue_many(range(4), **options)
+    order = sorted(range(4), key=lambda key: refs[key].id)
+    while handle := await steps.claim():
+        await (await steps.records.writer()).settle([parked(handle, gate)])
+    await steps.enqueue_many(order[:2], tx=tx, **options)
+    for key, blocked in ((order[2], {gate}), (order[0], set())):
+        assert await promote_waiters(steps.records) == blocked
+        assert (await steps.claim()).job.headers["alkstore-ref"] == refs[key].id
+        assert await steps.claim() is None
+        await tx.rollback()
+
+
+async def test_a_claim_while_a_replacement_waits_for_the_key(steps, begin):
+    """The call leaves the claimed job unlocked, so that the worker can still save outcomes."""
+    await steps.enqueue(replace=True)
+    tx, other = await begin(), await begin()
+    await steps.enqueue(unique_until="started", tx=other)
+    call = asyncio.create_task(steps.enqueue(replace=True, tx=tx))
+    waits = f"SELECT FROM unnest(pg_blocking_pids({tx.info.backend_pid}))"
+    while not (await other.execute(waits)).rowcount:
+        assert not call.done()
+    await steps.claim()
+    await other.commit()
+    assert not (await call).duplicate
+    await other.execute("SELECT FROM alkstore.__alkstore_jobs FOR UPDATE NOWAIT")

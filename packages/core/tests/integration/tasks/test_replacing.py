@@ -9,9 +9,11 @@ from task_rig import OnEveryEngine, counts, reaches, running
 from waiting import until
 
 from alkstore_core import App, Fail, InvalidArgument, NotSupported, Snooze, current_job, otel
+from alkstore_core._state import exclusion
 from alkstore_core._state.exclusion import lock_of, parked, promote_waiters
+from alkstore_core._state.unique import free_keys
 from alkstore_core._store.records import Records
-from alkstore_core.spi import Session
+from alkstore_core.spi import Session, Settlement
 from alkstore_core.sql.session import SqlSession
 from alkstore_mem import MemStore
 
@@ -112,7 +114,30 @@ class TestReplacing(OnEveryEngine):
         await task.using(delay=DAY).enqueue(3)
         await promote_waiters(records)
         assert await rig.versions() == [3]
-        assert (await rig.queue.jobs())[0].run_at == clock.now() + DAY
+        assert (await rig.queue.jobs())[0].run_at >= clock.now() + DAY
+
+    @pytest.mark.parametrize("step", ["locate_waits", "end_waits", "copied"])
+    async def test_a_lock_that_frees_meanwhile(self, rig, store, monkeypatch, step):
+        """The new delay holds, whichever step of ending the wait comes after the replacement."""
+        task, records = rig.task.using(lock="a"), Records(store)
+        await task.enqueue(1)
+        handle = await rig.queue.claim_one("worker")
+        park = parked(handle, lock_of(handle.job))
+        if step == "copied":
+            park = Settlement(park.queue, park.claim, "release", DAY, records=park.records)
+            step = "locate_waits"
+        await (await records.writer()).settle([park])
+        real = getattr(exclusion, step)
+
+        async def replace_first(*args):
+            for version in (2, 3):
+                await task.using(delay=DAY).enqueue(version)
+            return await real(*args)
+
+        monkeypatch.setattr(exclusion, step, replace_first)
+        assert not await promote_waiters(records)
+        assert await rig.versions() == [3]
+        assert await rig.queue.claim_one("worker") is None
 
     @pytest.mark.parametrize("way", ["retry", "snooze", "sleep", "redrive"])
     async def test_a_job_that_has_begun(self, app, store, way):
@@ -139,11 +164,24 @@ class TestReplacing(OnEveryEngine):
 
     @pytest.mark.parametrize("options", [{}, {"unique_until": "started", "group": "g"}], ids=str)
     async def test_a_holder_that_cannot_be_replaced(self, rig, options):
-        """Both jobs run."""
+        """It runs, and so does one job for all the replacing calls."""
         first = await rig.plain.using(unique_key="doc", **options).enqueue(1)
         second = await rig.task.enqueue(2)
+        refs = await rig.app.enqueue_many([rig.task.bind(3), rig.task.bind(4)])
+        assert [(ref.id, ref.duplicate) for ref in refs] == [(second.id, True)] * 2
         async with running(rig.app):
-            assert [await first.result(), await second.result()] == [1, 2]
+            assert [await first.result(), await second.result()] == [1, 4]
+
+    async def test_a_job_behind_such_a_holder_starts(self, rig, store):
+        """It frees the key that the replacing calls share, and the holder keeps its own."""
+        keeps = rig.plain.using(unique_key="doc", delay=DAY)
+        first, second = await keeps.enqueue(1), await rig.task.enqueue(2)
+        handle = await rig.queue.claim_one("worker")
+        await free_keys(Records(store), [("reindex", handle.job)])
+        await handle.release()
+        assert (await rig.task.enqueue(3)).id != second.id
+        assert (await keeps.enqueue(4)).id == first.id
+        assert await rig.versions() == [1, 2, 3]
 
     async def test_a_batch(self, rig):
         """Each key gets its last replacing call. Calls without `replace` change nothing."""

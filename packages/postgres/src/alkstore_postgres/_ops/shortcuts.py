@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from sqlalchemy import (
     BigInteger,
+    Boolean,
     Text,
     bindparam,
     case,
@@ -20,7 +21,7 @@ from sqlalchemy import (
     update,
 )
 
-from alkstore_core.sql.dialect import FOREVER, NOW, upsert
+from alkstore_core.sql.dialect import FOREVER, NOW, Elements, in_rows, unindexed, upsert
 from alkstore_core.sql.expressions import ONE, ZERO, argument, as_json
 from alkstore_core.sql.ops.replacing import overwrite
 from alkstore_core.sql.ops.waits import as_waiting
@@ -28,10 +29,12 @@ from alkstore_core.sql.refs import after_ref, has_ref, ref_in
 from alkstore_core.sql.tables import READY, dead_jobs, jobs, records, waiting_jobs
 from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
 from alkstore_postgres._ops.expressions import materialized
-from alkstore_postgres._ops.latest_jobs import maybe_outdated
+from alkstore_postgres._ops.latest_jobs import maybe_outdated, touched
 from alkstore_postgres._ops.queues import SPEC_FIELDS, new_job
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from sqlalchemy import Select, Table
     from sqlalchemy.sql.elements import ColumnElement
 
@@ -81,7 +84,11 @@ _overwritten = (
         has_ref(waiting_jobs, _holder),
         after_ref(waiting_jobs.c.headers) == after_ref(_timed["headers"]),
         waiting_jobs.c.wait_reason.is_(None),
-        ~exists().where(_c.key == bindparam("unless", type_=Text).concat(_holder)),
+        # The job may have been claimed during the wait for the key. Postgres would lock it before
+        # it noticed that, and so block the worker until the caller's transaction ends.
+        ~(bindparam("in_tx", type_=Boolean) & touched),
+        unindexed(waiting_jobs.c.queue) == _timed["queue"],
+        ~exists().where(in_rows(_c.key, select(Elements("unless").text.concat(_holder)))),
     )
     .returning(ref_in(waiting_jobs).label("ref"))
     .cte("overwritten")
@@ -120,13 +127,19 @@ IN_LINE = (
 
 
 def add_record_and_job(
-    wake: Wake, job: FollowUp, key: RecordWrite, lock: bool, unless: str = ""
+    wake: Wake,
+    job: FollowUp,
+    key: RecordWrite,
+    lock: bool,
+    unless: Sequence[str] | None = None,
+    in_tx: bool = False,
 ) -> Op[str | None]:
     """Implement `Session.try_insert_unique`, or with `unless`, `Session.try_replace_unique`."""
     timed = (job.spec.delay, job.spec.run_at, job.spec.expires) != (None, None, None)
     notify = NOTIFY_ALL if wake.defer is None else TRY_NOTIFY_ALL
-    statement = _unique(notify, lock=lock, timed=timed, replace=bool(unless))
-    result = yield statement, _given(wake, job, record=key) | {"unless": unless}
+    statement = _unique(notify, lock=lock, timed=timed, replace=unless is not None)
+    replacing = {} if unless is None else {"unless": as_json(unless), "in_tx": in_tx}
+    result = yield statement, _given(wake, job, record=key) | replacing
     holder: str | None
     ((holder, xid),) = result.rows
     if xid and wake.defer is not None:

@@ -8,7 +8,7 @@ from attrs import asdict
 from sqlalchemy import func, null, select, update
 
 from alkstore_core.sql.dialect import FOREVER, NOW, unindexed
-from alkstore_core.sql.expressions import ZERO, argument
+from alkstore_core.sql.expressions import ONE, ZERO, argument
 from alkstore_core.sql.ops.queues import new_job
 from alkstore_core.sql.tables import DELAYED, READY, jobs, waiting_jobs
 
@@ -36,6 +36,10 @@ def overwrite(table: Table, values: dict[str, Any], *conditions: ColumnElement[b
     unlocked = chosen.correlate(None).with_for_update(skip_locked=True).scalar_subquery()
     # Searches rely on `created_at` rising with the id.
     changes = {name: value for name, value in values.items() if name != "created_at"}
+    if table is waiting_jobs:
+        # A worker may be about to end the job's last wait, which it identifies by this time.
+        other_time = func.nullif(values["run_at"], c.wait_until)
+        changes["run_at"] = func.coalesce(other_time, c.wait_until + ONE)
     return update(table).where(c.id == unlocked).values(changes)
 
 
@@ -45,9 +49,7 @@ def _replace(table: Table) -> Update:
 
 
 REPLACE = _replace(jobs)
-REPLACE_WAITING = _replace(waiting_jobs).values(
-    wait_reason=null(), wait_since=null(), wait_until=null()
-)
+REPLACE_WAITING = _replace(waiting_jobs).values(wait_reason=null(), wait_since=null())
 
 
 def replace_jobs(pairs: Sequence[tuple[Job, FollowUp]], stores_waits: bool) -> Op[set[int]]:

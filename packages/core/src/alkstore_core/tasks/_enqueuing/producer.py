@@ -12,7 +12,7 @@ from alkstore_core._job_records.finished import KEEP_HEADER
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import group_headers
-from alkstore_core._state.replacing import replace_holders, with_ref
+from alkstore_core._state.replacing import blocking_prefixes, replace_holders, with_ref
 from alkstore_core._state.timing import for_clock
 from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
@@ -131,6 +131,7 @@ class NewJob:
 
     __slots__ = (
         "_group",
+        "_lock",
         "_payload",
         "_queue",
         "_replace",
@@ -192,6 +193,7 @@ class NewJob:
             headers[keys.TIMEOUT_HEADER] = repr(float(to_seconds(timeout)))
         if (lock := options.get("lock")) is not None:
             headers[keys.LOCK_HEADER] = str(lock)
+        self._lock = headers.get(keys.LOCK_HEADER)
         if (key := options.get("unique_key")) is not None:
             digest = str(key) if isinstance(key, KeyDigest) else keys.digest(str(key))
             self._unique = keys.unique(task.name, digest)
@@ -265,7 +267,8 @@ class NewJob:
         if self._unique and not self._group:
             key, wake = held_by(self._unique, self.ref), (Topic("queue", self._queue),)
             if self._replace:
-                return await session.try_replace_unique(self._row(), key, keys.CANCELS, wake=wake)
+                unless = blocking_prefixes(self._queue, self._unique, self._lock)
+                return await session.try_replace_unique(self._row(), key, unless, wake=wake)
             lock = self._until_started
             return await session.try_insert_unique(self._row(), key, lock=lock, wake=wake)
         if self._group and not self._unique:
@@ -306,7 +309,8 @@ async def write_many(session: Session, jobs: Sequence[NewJob]) -> list[str]:
             first = {key: ref for key, ref, _ in reversed(unique)}
             latest = {key: job._with_ref(first[key]) for key, job in latest.items()}
             calls = {key: (job.ref, job._row()) for key, job in latest.items()}
-            holders |= await replace_holders(session, calls, holders)
+            for key, (ref, row) in (await replace_holders(session, calls, holders)).items():
+                holders[key], latest[key]._spec = ref, row.spec
             by_ref = {job.ref: job for job in latest.values()}
             jobs = [by_ref.get(job.ref, job) for job in jobs]
         refs = [holders[job._unique] if job._unique else job.ref for job in jobs]
