@@ -1,4 +1,4 @@
-"""An engine that only inherits the defaults of contracts 0.3 and 0.4 conforms to them."""
+"""An engine that only inherits the defaults of contracts 0.3 to 0.5 conforms to them."""
 
 import functools
 import inspect
@@ -23,7 +23,7 @@ DEFAULTS = {
 
 
 def inherit(session):
-    """Replace a session's own methods of contracts 0.3 and 0.4 with the defaults."""
+    """Replace a session's own methods of contracts 0.3 to 0.5 with the defaults."""
     session.settles_atomically = False
     for name, method in DEFAULTS.items():
         setattr(session, name, functools.partial(method, session))
@@ -48,8 +48,8 @@ class Inheriting(SabotagedHarness):
 
 
 @pytest.mark.parametrize(
-    "id_", [id_ for id_, prop in manifest().items() if prop.since in {"0.3", "0.4"}]
+    "id_", [id_ for id_, prop in manifest().items() if prop.since in {"0.3", "0.4", "0.5"}]
 )
 def test_defaults(id_):
-    """Each property of contracts 0.3 and 0.4 permits what the defaults do."""
+    """Each property of contracts 0.3 to 0.5 permits what the defaults do."""
     assert run(Inheriting(), manifest()[id_]).error is None

@@ -58,7 +58,7 @@ def test_conforms(place):
     assert ALL_HELD == states(report)
     canonical = report["canonical"]
     assert "conforms" == canonical["verdict"]
-    assert "0.4" == canonical["contract"]
+    assert "0.5" == canonical["contract"]
     assert 64 == len(canonical["suite"]["digest"])
     assert ("fake-engine", "1.0") == (canonical["engine"]["name"], canonical["engine"]["version"])
     assert 64 == len(canonical["engine"]["digest"])
@@ -258,10 +258,10 @@ def test_optimized(place):
     [
         "alkstore-core",
         "alkstore-core>=0.1.0",
-        "alkstore-core>=0.4,<0.6",
-        "alkstore-core<0.5",
-        "alkstore-core>=0.5,<0.6",
-        "alkstore-core>=0.4,<1,!=0.5.*",
+        "alkstore-core>=0.5,<0.7",
+        "alkstore-core<0.6",
+        "alkstore-core>=0.6,<0.7",
+        "alkstore-core>=0.5,<1,!=0.6.*",
         None,
     ],
 )
@@ -273,7 +273,7 @@ def test_core_is_not_pinned(place, core):
     assert "alkstore-core" in reason
 
 
-@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.4.0,<0.5", "Alkstore_Core==0.4.*"])
+@pytest.mark.parametrize("core", ["alkstore-core[sql]>=0.5.0,<0.6", "Alkstore_Core==0.5.*"])
 def test_core_is_pinned(place, core):
     """Every way to ask for just this contract's core will do."""
     place.engine(core=core)
@@ -524,7 +524,7 @@ def test_markdown(place):
     place.engine(NAMED.format(then="raise ValueError('a | b')"))
     place.cli("run", "fake_engine:Engine", "--markdown", "page.md", check=1)
     page = (place.work / "page.md").read_text()
-    assert page.startswith("# fake-engine 1.0, contract 0.4\n\n**does not conform.**\n")
+    assert page.startswith("# fake-engine 1.0, contract 0.5\n\n**does not conform.**\n")
     assert "| fake | 2 | 1 | 0 |" in page
     assert "| durability | volatile |" in page
     told = "failed: ValueError: a \\| b"

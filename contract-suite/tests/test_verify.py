@@ -35,7 +35,7 @@ def refused(place, why, subject="report.json"):
 
 def test_verified(place, report):
     """A report certifies the code on which it was made."""
-    assert "fake-engine 1.0, contract 0.4: verified" in place.cli("verify", report, check=0)[1]
+    assert "fake-engine 1.0, contract 0.5: verified" in place.cli("verify", report, check=0)[1]
 
 
 def test_proof_in_the_wheel(place, report):
@@ -133,9 +133,9 @@ def test_no_longer_pinned(place, report):
 
 def test_other_contract(place, report):
     """A report about another contract is refused."""
-    edit(report, lambda r: r["canonical"].update(contract="0.5"))
+    edit(report, lambda r: r["canonical"].update(contract="0.6"))
     _, said = place.cli("verify", report, check=1)
-    assert "The report is for contract 0.5; the installed engine implements contract 0.4." in said
+    assert "The report is for contract 0.6; the installed engine implements contract 0.5." in said
 
 
 def test_other_suite(place, report, tmp_path):

@@ -44,7 +44,7 @@ async def queues_to_sweep(case: Case) -> None:
     expect(await on.session.queues_to_sweep([on.other]) == {on.other}, "a queue was not asked for")
 
 
-@_prop("spi.list_claims")
+@_prop("spi.list_claims", since="0.5")
 async def list_claims(case: Case) -> None:
     """`list_claims` returns a queue's valid and expired claims, and no other job."""
     on = await direct(case)

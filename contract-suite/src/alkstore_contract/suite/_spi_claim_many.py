@@ -128,7 +128,7 @@ async def ahead(case: Case, mode: str) -> None:
         expect_equal(len(await _take(on, share)), 4 - len(allowed), "jobs left to claim")
 
 
-@_prop("spi.claim_ahead.slots", since="0.4")
+@_prop("spi.claim_ahead.slots", since="0.5")
 async def ahead_with_slots(case: Case) -> None:
     """`claim_ahead` takes at most `slots` jobs that must not be prefetched, and skips none."""
     on = await direct(case)

@@ -102,7 +102,7 @@ async def reserve_record(case: Case, mode: str) -> None:
     expect_equal(await session.get_records(keys), [kept, *created], "records")
 
 
-@_prop("spi.keys.add_or_lock", cases=EXTREME)
+@_prop("spi.keys.add_or_lock", since="0.5", cases=EXTREME)
 async def add_or_lock(case: Case, mode: str) -> None:
     """`add_or_lock_records` creates the absent or expired records, and returns their keys."""
     on = await direct(case, mode)
@@ -263,7 +263,7 @@ async def up_to_date(case: Case) -> None:
             expect_equal(await tx.locate_latest(ref(0)), None, "locate_latest of an acked job")
 
 
-@prop("spi.shortcuts.unique", decided="Records", since="0.4", cases=EXTREME)
+@prop("spi.shortcuts.unique", decided="Records", since="0.5", cases=EXTREME)
 async def insert_unique(case: Case, mode: str) -> None:
     """`try_insert_unique` stores a job with its free key, names the live holder, or declines."""
     on = await direct(case, mode)
@@ -285,7 +285,7 @@ async def insert_unique(case: Case, mode: str) -> None:
         expect_equal(stored, [job[:2]] if answer == own else [], f"job, holder {state}")
 
 
-@prop("spi.replace_jobs", decided="Queues/Job control", since="0.4", cases=EXTREME)
+@prop("spi.replace_jobs", decided="Queues/Job control", since="0.5", cases=EXTREME)
 async def replace_jobs(case: Case, mode: str) -> None:
     """`replace_jobs`, if supported, overwrites only unattempted jobs that are as they were read."""
     on = await direct(case, mode)
@@ -317,7 +317,7 @@ async def replace_jobs(case: Case, mode: str) -> None:
     expect_equal(replaced, wanted, "replaced jobs")
 
 
-@prop("spi.shortcuts.replace", decided="Records", since="0.4", cases=EXTREME)
+@prop("spi.shortcuts.replace", decided="Records", since="0.5", cases=EXTREME)
 async def replace_unique(case: Case, mode: str) -> None:
     """`try_replace_unique` overwrites a holder only if nothing rules that out, or declines."""
     on = await direct(case, mode)
@@ -336,7 +336,7 @@ async def replace_unique(case: Case, mode: str) -> None:
         expect_equal(stored, [job.payload if answer else on.payload], f"job, holder {state}")
 
 
-@prop("spi.shortcuts.in_line", decided="Records", since="0.4", cases=EXTREME)
+@prop("spi.shortcuts.in_line", decided="Records", since="0.5", cases=EXTREME)
 async def insert_in_line(case: Case, mode: str) -> None:
     """`try_insert_in_line` stores a waiting job and both records, or nothing."""
     on = await direct(case, mode)

@@ -134,7 +134,7 @@ async def locate_jobs(case: Case, mode: str) -> None:
     expect_equal(await session.locate_jobs([ref(8)]), [], "an unknown ref")
 
 
-@_prop("spi.ended_refs", cases=EXTREME, since="0.4")
+@_prop("spi.ended_refs", cases=EXTREME, since="0.5")
 async def ended_refs(case: Case, mode: str) -> None:
     """`ended_refs` returns the refs of dead, expired and missing jobs."""
     on = await direct(case, mode)
@@ -148,7 +148,7 @@ async def ended_refs(case: Case, mode: str) -> None:
     expect_equal(found, {ref(0), ref(4), ref(5)}, "ended refs")
 
 
-@_prop("spi.claimed_refs", since="0.4")
+@_prop("spi.claimed_refs", since="0.5")
 async def claimed_refs(case: Case) -> None:
     """`claimed_refs` returns each given ref that has a valid claim, and no unclaimed job."""
     on = await direct(case)
