@@ -104,12 +104,15 @@ class Activity:
         """Return when nothing is running or ready. Raise if firing fails for `wait` seconds."""
         time = asyncio.get_running_loop().time
         began, coordinators = time(), self._coordinators.values()
+        pause, claimed = POLL_S, 0
         while True:
             try:
                 await self._fire(int(age))
-                await asyncio.sleep(POLL_S)
+                await asyncio.sleep(pause)
                 if time() < began + CHORES_S and any(c.untried for c in coordinators):
                     continue
+                # Slow down while no ready job can be claimed, as when a transaction has locked it.
+                pause = min(1.25 * pause, 10 * POLL_S) if self._quiet(claimed) else POLL_S
                 claimed = self._claimed()
                 # The second `_quiet` call checks that no job was claimed while `_backlog` ran.
                 # `_backlog` would miss such a job, which may since have been released or have

@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 from task_rig import ENGINES, url_for
@@ -166,6 +167,16 @@ async def test_a_long_clean_up_is_left_to_the_next_burst(store, monkeypatch):
     monkeypatch.setattr(Records, "prune", lambda _: asyncio.Event().wait())
     await store.queue("raw").enqueue(None)
     assert await burst(store, {}) == [0]
+
+
+async def test_waiting_for_a_locked_job(monkeypatch):
+    """A burst checks less and less often while a job is ready but cannot be claimed."""
+    watched, sleep = activity.Activity([], None), AsyncMock()
+    monkeypatch.setattr(watched, "_backlog", AsyncMock(side_effect=[True] * 20 + [False]))
+    monkeypatch.setattr(activity, "asyncio", Mock(wraps=asyncio, sleep=sleep))
+    await watched.until_idle()
+    first, *_, last = (call.args[0] for call in sleep.await_args_list)
+    assert (first, last) == (activity.POLL_S, 10 * activity.POLL_S)
 
 
 async def test_shards(store, clock):
