@@ -52,6 +52,7 @@ def test_shell(tmp_path):
     [
         *(("priority", value, 5) for value in (5, 5.0, "5")),
         *(("run_at", value, 4102444800) for value in (4102444799.5, "4102444800", "2100-01-01")),
+        ("run_at", "1970-01-01", 0),
         ("arguments", b'{"a": 1}', b'{"a":1}'),
     ],
 )
@@ -68,7 +69,10 @@ def test_invalid_values(client, conflict):
     client.execute("BEGIN")
     for column, values in {
         "priority": ["'high'", "''", "1.5", "1e19", "x'31'"],
-        "run_at": ["'tomorrow'", "''", "'12:00'", "'2030-13-01'", "1800000000000", "-1"],
+        "run_at": [
+            *("'tomorrow'", "''", "'12:00'", "'2030-13-01'", "1800000000000", "-1"),
+            *("30", "'30'", "julianday('now')", "datetime('now') + 30", "20300101"),
+        ],
         "queue": ["1", "x'61'", *not_text],
         "headers": [f"""'{{"a": "' || {each} || '"}}'""" for each in not_text],
     }.items():

@@ -80,6 +80,8 @@ BEGIN
             THEN RAISE(ABORT, 'alkstore: the name task@queue is longer than 255 bytes')
         WHEN length(CAST(given AS BLOB)) > 4000 THEN RAISE(ABORT,
             'alkstore: headers are larger than 4000 bytes; put the data into the arguments')
+        WHEN due < 1e8 AND CAST(new.run_at AS REAL) = new.run_at THEN RAISE(ABORT,
+            'alkstore: run_at is too small for Unix seconds; use datetime() for a delay or a date')
         WHEN due IS NULL OR due NOT BETWEEN 0 AND 253402300799 THEN RAISE(ABORT,
             'alkstore: run_at must be in the years 1970 to 9999, as ISO 8601 text or Unix seconds')
         WHEN instr(CAST(stored_queue AS BLOB), x'00')
