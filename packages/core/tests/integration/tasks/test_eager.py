@@ -8,6 +8,7 @@ import subprocess
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import pytest
 from sqlalchemy import create_engine, event, orm, text
@@ -228,6 +229,14 @@ class TestSync(Recording):
         assert self.seen == [session(), (2,), 1]
         session.remove()
         engine.dispose()
+
+    def test_wrapped_connections(self):
+        """As in 0.4, a task can use a connection however a thread local holds it."""
+        read = self.app.task(lambda: self.seen.append(Request.stack.items), name="read")
+        with contextlib.closing(sqlite3.connect(":memory:")) as connection:
+            for Request.stack.items in {"default": connection}, connection.cursor(), mock.Mock():
+                read.enqueue_sync()
+                assert self.seen.pop() is Request.stack.items
 
     @pytest.mark.parametrize("joins", [False, True])
     def test_thread_locals(self, joins):

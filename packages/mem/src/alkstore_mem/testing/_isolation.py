@@ -24,6 +24,18 @@ DRAINING: Final[ContextVar[dict[App, Any]]] = ContextVar("alkstore_draining")
 """The `AppDrain` objects that have called the current code, by App."""
 _RUNS_JOBS: Final = {*sys.stdlib_module_names, "alkstore_core", "asgiref", "gevent", "sqlalchemy"}
 """The packages whose thread locals are never hidden, because eager mode itself runs on them."""
+_DATA: Final = {
+    *(f"builtins.{name}" for name in ("NoneType", "int", "float", "str", "bytes")),
+    "datetime.date",
+    "datetime.tzinfo",
+    "decimal.Decimal",
+    "enum.Enum",
+    "uuid.UUID",
+    "django.contrib.auth.models.AnonymousUser",
+    "django.db.models.base.Model",
+    "django.http.request.HttpRequest",
+}
+"""The classes whose values can be hidden. Any other may be a connection that the test shares."""
 _searched: Final[dict[str, tuple[object, list[object]]]] = {}
 """The identity and size of each module when it was last searched, and its thread locals."""
 
@@ -75,8 +87,8 @@ async def without_thread_locals(
 
 @contextlib.contextmanager
 def _empty_locals() -> Generator[None]:
-    """Make thread locals look as they do in a new thread, unless they hold a connection."""
-    hidden = [each for each in _thread_locals() if not _holds_connection(each)]
+    """Make thread locals look as they do in a new thread, if they hold only data."""
+    hidden = [each for each in _thread_locals() if _is_data(vars(each))]
     saved = initial = [dict(vars(each)) for each in hidden]
     if any(saved):
         with ThreadPoolExecutor(1) as thread:  # A subclass's `__init__` runs in each thread.
@@ -84,7 +96,7 @@ def _empty_locals() -> Generator[None]:
 
     def assign(states: list[dict[str, object]]) -> None:
         for each, state in zip(hidden, states, strict=True):
-            if not _holds_connection(each):
+            if _is_data(vars(each)):  # Keep a connection that the job has opened.
                 vars(each).clear()
             vars(each).update(state | vars(each))
 
@@ -95,8 +107,16 @@ def _empty_locals() -> Generator[None]:
         assign(saved)
 
 
-def _holds_connection(local: object) -> bool:
-    return any(hasattr(type(value), "rollback") for value in vars(local).values())
+def _is_data(value: Any, parents: tuple[int, ...] = ()) -> bool:
+    kind: type = type(value)
+    if kind in (dict, list, tuple, set):
+        items = [*value, *value.values()] if kind is dict else [*value]
+        return id(value) in parents or all(_is_data(v, (*parents, id(value))) for v in items)
+    names = {f"{each.__module__}.{each.__name__}" for each in kind.__mro__}
+    if "django.utils.functional.SimpleLazyObject" in names:  # Such as `request.user`.
+        wrapped = vars(value)["_wrapped"]
+        return wrapped is sys.modules["django.utils.functional"].empty or _is_data(wrapped, parents)
+    return not names.isdisjoint(_DATA)
 
 
 def _thread_locals() -> list[object]:
