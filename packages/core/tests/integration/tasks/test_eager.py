@@ -11,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
 import pytest
-from sqlalchemy import create_engine, event, orm, text
+from sqlalchemy import NullPool, create_engine, event, orm, text
+from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
 
 from alkstore_core import CodecError, open_store
 from alkstore_core.worker import App, DeadJob, Fail, TaskFailed, current_job
@@ -249,8 +250,8 @@ class TestSync(Recording):
                 self.app.enqueue_many_sync([pop.bind(), pop.bind()])
         assert (self.seen, Request.stack.items) == (["initial"] * 2, ["caller"])
 
-    @pytest.mark.parametrize("joins", [False, True])
-    def test_job_that_another_thread_runs(self, joins):
+    @pytest.mark.parametrize("call", ["sync", "session", "transaction", "async", "async session"])
+    def test_job_that_another_thread_runs(self, call):
         """Its error goes to the thread that enqueued it. A job may wait for that other thread."""
 
         @self.app.task
@@ -259,10 +260,18 @@ class TestSync(Recording):
             with ThreadPoolExecutor(1) as thread:
                 self.seen.append(thread.submit(self.note.enqueue_sync, "a").exception())
 
-        engine = create_engine(f"sqlite:///{self.path}")
-        with pytest.raises(KeyError), orm.Session(engine) as session, session.begin():
-            delegate.using(tx=session if joins else None).enqueue_sync()
-        engine.dispose()
+        async def awaiting():
+            engine = create_async_engine(f"sqlite+aiosqlite:///{self.path}", poolclass=NullPool)
+            async with AsyncSession(engine) as session, session.begin():
+                await delegate.using(tx=None if call == "async" else session).enqueue()
+
+        engine = create_engine(f"sqlite:///{self.path}", poolclass=NullPool)
+        ways = {
+            "session": orm.sessionmaker(engine).begin,
+            "transaction": self.app.store.transaction,
+        }
+        with pytest.raises(KeyError), ways.get(call, contextlib.nullcontext)() as tx:
+            asyncio.run(awaiting()) if "async" in call else delegate.using(tx=tx).enqueue_sync()
         assert self.seen == ["bad", "a", None]
 
     def test_ctrl_c(self):

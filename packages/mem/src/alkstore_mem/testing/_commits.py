@@ -24,14 +24,16 @@ from alkstore_core import Store, TxHandle
 from alkstore_core.sql import SqlTxHandle
 from alkstore_core.sync import SyncTransaction, SyncTxHandle
 from alkstore_core.testing_support import JoinedStore, OpenTx
+from alkstore_mem.testing._eager_drain import Failures, owning
 
 # SQLAlchemy 2.1 has renamed the function.
 _await: Final = vars(util).get("await_") or util.await_only
 
-_Callbacks = dict[object, Callable[[], Any]]
+_Callbacks = dict[object, Callable[[Failures], Any]]
 _callbacks: Final[weakref.WeakKeyDictionary[object, _Callbacks]] = weakref.WeakKeyDictionary()
-_before: Final[weakref.WeakKeyDictionary[object, list[Any]]] = weakref.WeakKeyDictionary()
-_due: Final[ContextVar[_Callbacks | None]] = ContextVar("alkstore_after_commit", default=None)
+_refs: Final[weakref.WeakKeyDictionary[object, list[list[str]]]] = weakref.WeakKeyDictionary()
+_due: Final[ContextVar[tuple[_Callbacks, Failures]]] = ContextVar("alkstore_after_commit")
+"""The functions to call after the commit in progress, and the errors of its jobs."""
 _of_stores: Final[weakref.WeakSet[AsyncConnection]] = weakref.WeakSet()
 """The values of `tx.connection`, whose transactions are not those around a test."""
 _keys: Final[list[object]] = []
@@ -65,43 +67,47 @@ def is_visible(target: Any, store: Store) -> bool:
 def after_commit(
     target: object,
     key: object,
-    blocking: Callable[[Store | None], None],
-    awaited: Callable[[Store | None], Awaitable[None]],
-    before: Callable[[], None],
+    refs: list[str],
+    blocking: Callable[[Failures, Store | None], None],
+    awaited: Callable[[Failures, Store | None], Awaitable[None]],
 ) -> bool:
     """Make the commit of a handle's transaction call `blocking`, or `awaited` if it is async.
 
     A session may commit inside the transaction of a test. The function then gets a store that
-    joins that one. Each `key` is called once. A synchronous SQLAlchemy commit first calls `before`.
+    joins that one. Each `key` is called once. The commit owns the errors of the jobs in `refs`.
 
     Return false for a driver's own connection, whose commit cannot be observed.
     """
     handle = _unwrap(target)
     if isinstance(handle, TxHandle):
 
-        async def committed() -> None:
-            if (due := _due.get()) is None:
-                await awaited(None)
+        async def committed(own: Failures) -> None:
+            if (outer := _due.get(None)) is None:
+                await awaited(own, None)
             else:  # A thread waits for this commit, and the jobs need its Django connections.
-                due[key] = lambda: blocking(None)
+                outer[0][key] = lambda own: blocking(own, None)
 
         _callbacks.setdefault(handle._tx, {})[key] = committed
+        _refs.setdefault(handle._tx, []).append(refs)
         return True
     if (transaction := handle._owner.transaction) is None:
         return False
     bind, store = getattr(_joined(handle), "bind", _joined(handle)), handle._store
-    call = (lambda outer: _await(awaited(outer))) if handle._owner.is_async else blocking
+    is_async = handle._owner.is_async
 
-    def callback() -> None:
+    def callback(own: Failures) -> None:
         is_open = isinstance(bind, Connection | AsyncConnection) and bind.in_transaction()
-        call(JoinedStore(store.join(bind)) if is_open else None)
+        outer = JoinedStore(store.join(bind)) if is_open else None
+        if is_async:
+            _await(awaited(own, outer))
+        else:
+            blocking(own, outer)
 
     connection = handle._owner._connection
     of_session = () if bind in _of_stores else (transaction, connection.get_nested_transaction())
     for each in filter(None, (connection.get_transaction(), *of_session)):
         _callbacks.setdefault(each, {})[key] = callback
-        if call is blocking:
-            _before.setdefault(each, []).append(before)
+        _refs.setdefault(each, []).append(refs)
     return True
 
 
@@ -147,20 +153,20 @@ def _wrap(cls: Any, name: str) -> None:
     @functools.wraps(method)
     def wrapper(self: object, *args: object, **kwargs: object) -> None:
         # These methods call each other. A session is usable again only after the outermost one.
-        outer, ending = _due.get(), _ended_by(self) if name == "commit" else []
-        for each in ending:
-            for before in _before.pop(each, ()):
-                before()
-        token = _due.set(due := {} if outer is None else outer)
-        try:
-            method(self, *args, **kwargs)
-        finally:
-            _due.reset(token)
-        for each in ending:
-            due.update(_callbacks.pop(each, {}))
-        if outer is None:
-            for callback in due.values():
-                callback()
+        outer, ending = _due.get(None), _ended_by(self) if name == "commit" else []
+        with contextlib.nullcontext(outer[1]) if outer else owning() as own:
+            own.refs += [refs for each in ending for refs in _refs.pop(each, ())]
+            due: _Callbacks = outer[0] if outer else {}
+            token = _due.set((due, own))
+            try:
+                method(self, *args, **kwargs)
+            finally:
+                _due.reset(token)
+            for each in ending:
+                due.update(_callbacks.pop(each, {}))
+            if outer is None:
+                for callback in due.values():
+                    callback(own)
 
     _patches.enter_context(mock.patch.object(cls, name, wrapper))
 
@@ -172,14 +178,16 @@ def _wrap_async(cls: Any) -> None:
     async def wrapper(self: object) -> None:
         # The store commits `tx.connection` before it has finished with the transaction.
         due: _Callbacks = {}
-        token = _due.set(due)
-        try:
-            await method(self)
-        finally:
-            _due.reset(token)
-        for callback in due.values():
-            await util.greenlet_spawn(callback)
-        for callback in _callbacks.pop(self, {}).values():
-            await callback()
+        with contextlib.nullcontext(outer[1]) if (outer := _due.get(None)) else owning() as own:
+            own.refs += _refs.pop(self, ())
+            token = _due.set((due, own))
+            try:
+                await method(self)
+            finally:
+                _due.reset(token)
+            for callback in due.values():
+                await util.greenlet_spawn(callback, own)
+            for callback in _callbacks.pop(self, {}).values():
+                await callback(own)
 
     _patches.enter_context(mock.patch.object(cls, "commit", wrapper))

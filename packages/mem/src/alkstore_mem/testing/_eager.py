@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import threading
 import time
 import weakref
 from functools import partial
@@ -16,7 +15,7 @@ from attrs import evolve
 from alkstore_core.testing_support import RunMode, after_commits, running_job
 from alkstore_core.worker import App
 from alkstore_mem.testing._commits import after_commit, forget, is_visible, watch_commits
-from alkstore_mem.testing._eager_drain import EagerDrain, Failures, Scope
+from alkstore_mem.testing._eager_drain import EagerDrain, Failures, Scope, owner_of, owning
 from alkstore_mem.testing._isolation import DRAINING, imported_context
 from alkstore_mem.testing._waiting import POLL_S
 
@@ -54,8 +53,6 @@ class Eager(RunMode):
         self._app = app
         self._scope = Scope(imported_context(app))
         self._locks: weakref.WeakKeyDictionary[object, asyncio.Lock] = weakref.WeakKeyDictionary()
-        self._calls: dict[int, Failures] = {}
-        """The call of each thread that is about to commit jobs and run them."""
         self._runs_at_exit = False
         self._postponed = Failures()
         """The errors of the jobs that ran while the test waited for a result."""
@@ -101,44 +98,43 @@ class Eager(RunMode):
     def writing_sync(self, source: Any, target: object, refs: list[str]) -> Generator[None]:
         """Run the jobs that a synchronous caller writes in the block."""
         self._add(refs)
-        if now := not self._is_in_job and is_visible(target, source.open_sync()):
-            self._own(refs)
-        yield
-        self._scope.wanted.update(refs)
-        if now:
-            with after_commits():
-                self._run_own()
-        elif not self._is_in_job:
-            self._defer(source, target, refs)
+        now = not self._is_in_job and is_visible(target, source.open_sync())
+        with owning(refs if now else []) as own:
+            yield
+            self._scope.wanted.update(refs)
+            if now:
+                with after_commits():
+                    self._run_own_sync(None, own, None)
+            elif not self._is_in_job:
+                self._defer(source, target, refs)
 
-    def _own(self, refs: list[str]) -> None:
-        """Reserve the errors of jobs for this thread, before other threads can claim them."""
-        own = self._calls.setdefault(threading.get_ident(), Failures())
-        self._scope.owners.update(dict.fromkeys(refs, own))
-
-    def _run_own(self, source: Any = None, store: Store | None = None) -> None:
-        """Run the ready jobs, and wait for those of this thread that another one has claimed.
+    def _run_own_sync(self, source: Any, own: Failures, store: Store | None) -> None:
+        """Run the ready jobs, and wait for those of this call that another thread has claimed.
 
         A lock would be simpler, but would deadlock if a job waits for a thread that enqueues.
         """
-        scope, own = self._scope, self._calls.pop(threading.get_ident(), None) or Failures()
-        try:
-            while True:
-                count = len(scope.owned_by(own))
-                (drain := EagerDrain(self._app, scope, own, source)).blocking(store)
-                while drain.may_wait and {own, None} & set(scope.busy.values()):
-                    time.sleep(POLL_S)
-                if not scope.busy or count == len(scope.owned_by(own)):
-                    break
-        finally:
-            for ref in scope.owned_by(own):
-                del scope.owners[ref]
+        for drain in self._drains(source, own):
+            drain.blocking(store)
+            while drain.must_wait():
+                time.sleep(POLL_S)
         own.check()
+
+    async def _run_own(self, source: Any, own: Failures, store: Store | None) -> None:
+        for drain in self._drains(source, own):
+            await drain.awaited(store)
+            while drain.must_wait():  # noqa: ASYNC110 - the other drain is on another loop.
+                await asyncio.sleep(POLL_S)
+        own.check()
+
+    def _drains(self, source: Any, own: Failures) -> Generator[EagerDrain]:
+        drain = None
+        while drain is None or drain.must_repeat():
+            yield (drain := EagerDrain(self._app, self._scope, own, source))
 
     def _add(self, refs: list[str]) -> None:
         self._scope.new.update(refs)
-        if owner := self._scope.owners.get(getattr(running_job.get(None), "ref", "")):
-            self._scope.owners.update(dict.fromkeys(refs, owner))
+        if owner := owner_of(getattr(running_job.get(None), "ref", None)):
+            owner.refs.append(refs)
 
     @contextlib.asynccontextmanager
     async def writing(self, source: Any, target: object, refs: list[str]) -> AsyncGenerator[None]:
@@ -146,13 +142,14 @@ class Eager(RunMode):
         self._add(refs)
         now = not self._is_in_job and is_visible(target, await source.open())
         async with self._lock() if now else contextlib.nullcontext():
-            yield
-            self._scope.wanted.update(refs)
-            if now:
-                with after_commits(), self._drain() as drain:
-                    await drain.awaited(None)
-            elif not self._is_in_job:
-                self._defer(source, target, refs)
+            with owning(refs if now else []) as own:
+                yield
+                self._scope.wanted.update(refs)
+                if now:
+                    with after_commits():
+                        await self._run_own(None, own, None)
+                elif not self._is_in_job:
+                    self._defer(source, target, refs)
 
     def before_result_sync(self, ref: TaskRef[object]) -> None:
         """Run the job, because nothing else would while the caller waits for it."""
@@ -186,7 +183,7 @@ class Eager(RunMode):
     def _note_wait(self, ref: str) -> None:
         drain = DRAINING.get({}).get(self._app)
         if isinstance(drain, EagerDrain):
-            failures = self._scope.owners.get(ref, drain.failures)
+            failures = owner_of(ref) or drain.failures
             failures.waits.append((getattr(running_job.get(None), "ref", ""), ref))
         elif ref in self._postponed.errors and ("", ref) not in self._postponed.waits and not drain:
             self._postponed.waits.append(("", ref))
@@ -209,38 +206,37 @@ class Eager(RunMode):
         return self._app in DRAINING.get({})
 
     def _defer(self, source: Any, handle: object, refs: list[str]) -> None:
-        blocking, awaited = partial(self._run_own, source), partial(self._run, source)
-        if not after_commit(handle, self, blocking, awaited, partial(self._own, refs)):
+        async def awaited(own: Failures, store: Store | None) -> None:
+            async with contextlib.nullcontext() if self._is_in_job else self._lock():
+                await self._run_own(source, own, store)
+
+        if not after_commit(handle, self, refs, partial(self._run_own_sync, source), awaited):
             self._runs_at_exit = True
 
     def _run_sync(self, *, skipped: set[str] | None = None) -> None:
         with self._drain(skipped=skipped) as drain:
             drain.blocking(None)
 
-    async def _run(
-        self, source: Any = None, store: Store | None = None, *, skipped: set[str] | None = None
-    ) -> None:
+    async def _run(self, *, skipped: set[str] | None = None) -> None:
         async with contextlib.nullcontext() if self._is_in_job else self._lock():
-            with self._drain(source, skipped=skipped) as drain:
-                await drain.awaited(store)
+            with self._drain(skipped=skipped) as drain:
+                await drain.awaited(None)
 
     @contextlib.contextmanager
-    def _drain(
-        self, source: Any = None, *, skipped: set[str] | None = None
-    ) -> Generator[EagerDrain]:
+    def _drain(self, *, skipped: set[str] | None = None) -> Generator[EagerDrain]:
         """Provide a drain. Then raise its error, unless that belongs to another call.
 
         Only a wait for a result passes `skipped`.
         """
         scope = evolve(self._scope, skipped=skipped) if skipped else self._scope
         if isinstance(outer := DRAINING.get({}).get(self._app), EagerDrain):
-            yield EagerDrain(self._app, scope, outer.failures, source)
+            yield EagerDrain(self._app, scope, outer.failures)
         elif skipped is not None and self in self._app._modes:
-            yield EagerDrain(self._app, scope, self._postponed, source)
+            yield EagerDrain(self._app, scope, self._postponed)
             if self._postponed.interrupt:
                 self._postponed.check()
         else:
-            yield EagerDrain(self._app, scope, failures := Failures(), source)
+            yield EagerDrain(self._app, scope, failures := Failures())
             failures.check()
 
     def _lock(self) -> asyncio.Lock:

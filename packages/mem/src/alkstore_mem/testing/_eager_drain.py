@@ -3,6 +3,7 @@
 # ruff: noqa: SLF001 - the distributions are released together
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import contextvars
 import copy
@@ -29,7 +30,7 @@ from alkstore_mem.testing._draining import Handled, Options
 from alkstore_mem.testing._isolation import without_thread_locals, worker_context
 
 if TYPE_CHECKING:
-    from collections.abc import AsyncGenerator, Awaitable, Callable
+    from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 
     from alkstore_core import Job, Store
     from alkstore_core.testing_support import Route, Run
@@ -40,6 +41,8 @@ LIMIT: Final = 10_000
 CLAIM_S: Final = 86_400
 """The length of a claim. No heartbeat could be sent while a job blocks the loop or connection."""
 _NO_RETRY: Final = RetryPolicy(lambda _: False)
+_calls: Final[list[Failures]] = []
+"""The enqueues, signals and commits that are in progress, in all threads."""
 
 
 @define
@@ -54,17 +57,11 @@ class Scope:
     """The refs of the jobs that the block has signalled, awaited or found under a unique key."""
     skipped: set[str] = Factory(set)
     """The refs of the jobs to leave pending for now."""
-    owners: dict[str | None, Failures] = Factory(dict)
-    """The calls in progress, by the refs of the jobs that they and their jobs have enqueued."""
-    busy: dict[object, Failures | None] = Factory(dict)
-    """The call whose job each drain is running, or `None` while it claims one."""
+    busy: dict[tuple[Drain, object], Failures | None] = Factory(dict)
+    """The call whose job each asyncio task of a drain is running, or `None` while it claims one."""
     checked: int = 0
     """The number of tasks that the App had when their names were last checked."""
     _first: dict[str | None, float] = Factory(dict)
-
-    def owned_by(self, call: Failures) -> list[str | None]:
-        """Return the refs of a call's jobs."""
-        return [ref for ref, owner in self.owners.copy().items() if owner is call]
 
     def includes(self, shard: str | None, job: Job) -> bool:
         """Return whether a job is wanted or as recent as the new ones, as their alerts are."""
@@ -80,6 +77,8 @@ class Scope:
 class Failures:
     """The errors of the jobs that one call of the test has run, by ref."""
 
+    refs: list[list[str]] = Factory(list)
+    """The refs of each write by the call or its jobs. A write in progress can extend its list."""
     errors: dict[str, BaseException] = Factory(dict)
     waits: list[tuple[str, str]] = Factory(list)
     """Each job that has asked for a result, with the job whose result it was."""
@@ -99,6 +98,21 @@ class Failures:
             raise self.errors[ref]
 
 
+@contextlib.contextmanager
+def owning(*refs: list[str]) -> Generator[Failures]:
+    """Collect the errors of a call's jobs during the block, whichever thread runs them."""
+    _calls.append(call := Failures([*refs]))
+    try:
+        yield call
+    finally:
+        _calls.remove(call)
+
+
+def owner_of(ref: str | None) -> Failures | None:
+    """Return the call in progress to which a job belongs, if any."""
+    return next((call for call in _calls.copy() for refs in call.refs if ref in refs), None)
+
+
 class EagerDrain(AppDrain):
     """Runs the ready jobs of a scope, and records the errors that made them dead."""
 
@@ -108,16 +122,24 @@ class EagerDrain(AppDrain):
         super().__init__(app, Options(advance=False, collect_errors=True, limit=LIMIT))
         self._scope, self._source = scope, source or self._source
         self.failures = failures
-        self.may_wait = not loop_is_running()
+        self._writes = len(failures.refs)
+        self._may_wait = True
         """False if the caller holds an event loop or a transaction that other drains may need."""
         if scope.checked != len(app._tasks):
             app._routing(None).served_tasks()
             scope.checked = len(app._tasks)
 
+    def must_wait(self) -> bool:
+        """Return whether another thread may be running one of the call's jobs."""
+        return self._may_wait and bool({self.failures, None} & set(self._scope.busy.values()))
+
+    def must_repeat(self) -> bool:
+        """Return whether the jobs that another thread has run may have enqueued more."""
+        return bool(self._scope.busy) and self._writes != len(self.failures.refs)
+
     def _blocking(self, store: Store | None) -> list[Handled]:
         found = store or self._source.open_sync()
-        if isinstance(found, JoinedStore) and found._tx.in_transaction:
-            self.may_wait = False
+        self._may_wait &= not loop_is_running()
         if not (isinstance(found, JoinedStore) and found.blocks and loop_is_running()):
             return super()._blocking(store)
         # The drain needs an event loop of its own, and this thread already runs one.
@@ -154,10 +176,12 @@ class EagerDrain(AppDrain):
         try:
             with contextlib.ExitStack() as stack:
                 if isinstance(store, JoinedStore):
+                    self._may_wait &= not await store.hop(lambda: store._tx.in_transaction)
                     await store.hop(stack.enter_context, self._source.as_test_transaction())
                 yield jobs
         finally:
-            self._scope.busy.pop(jobs, None)
+            for key in [key for key in self._scope.busy.copy() if key[0] is jobs]:
+                del self._scope.busy[key]
             # If a job has aborted the test's transaction, the rollback undoes these claims.
             with contextlib.suppress(*([DatabaseError] if jobs.is_aborted else [])):
                 for handle in jobs.older:
@@ -182,13 +206,13 @@ class _ScopedJobs(Drain):
         self._has_tasks = True
 
     async def claim(self) -> Run | None:
-        owners, busy = self._scope.owners, self._scope.busy
-        busy[self] = None
+        busy, key = self._scope.busy, (self, asyncio.current_task())
+        busy[key] = None
         run = None if self._failures.interrupt else await super().claim()
-        owner = run and (owners.get(run.ref) or owners.get(parent_of(run.job)))
-        if run and owner:
-            owners[run.ref] = owner
-        busy[self] = owner or self._failures
+        owner = owner_of(run.ref) if run else None
+        if run and not owner and (owner := owner_of(parent_of(run.job))):
+            owner.refs.append([ref_of(run.job)])
+        busy[key] = owner or self._failures
         if run and await self._extend(run.handle):
             run.leave()
         return run
@@ -205,7 +229,7 @@ class _ScopedJobs(Drain):
         if error is None or parent_of(run.job):  # A child's error goes to its workflow.
             return outcome
         ref = run.ref or f"{self._shard}:{run.job.id}"
-        errors = self._scope.owners.get(ref, self._failures).errors
+        errors = (owner_of(ref) or self._failures).errors
         if outcome is Outcome.DEAD or (outcome is Outcome.LOST and error_of(error)):
             errors[ref] = error_of(error) or error
         elif isinstance(error.__cause__, CodecError):  # A worker would wait for a newer version.
