@@ -118,3 +118,12 @@ def test_own_store():
     drain(app)
     assert 8 == ref.result_sync()
     app.close_sync()
+
+
+async def test_times_of_a_replaced_job(app, alk_clock):
+    """`delay` and `expires` count from the last call, although the job keeps its creation time."""
+    task = app.task(lambda: None, name="index").using(unique_key=1, replace=True)
+    for options in {"delay": 30}, {"delay": 30, "expires": timedelta(minutes=1)}, {}:
+        await task.using(**options).enqueue()
+        await alk_clock.advance(10)
+        await assert_enqueued(task, count=1, **{"delay": 0, "expires": None} | options)

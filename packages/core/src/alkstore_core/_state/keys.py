@@ -19,6 +19,8 @@ KEY_HEADER: Final = "alkstore-key"
 """The digest of a unique key that the job holds until it ends. A redriven job retakes the key."""
 TIMEOUT_HEADER: Final = "alkstore-timeout"
 """The time limit of one attempt in seconds, as `repr` writes a float."""
+TIMES_HEADER: Final = "alkstore-times"
+"""A replacing call's `delay,expires` in seconds. A replaced job's `created_at` cannot give them."""
 SENT_HEADER: Final = "alkstore-sent"
 """Marks a job that was sent by name and lacks its task's options.
 

@@ -17,7 +17,7 @@ from alkstore_core import App, current_job
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import Fleet
 from alkstore_core.headers import is_ref
-from alkstore_mem.testing import drain
+from alkstore_mem.testing import assert_enqueued, drain
 
 BLANKS = "".join(filter(str.isspace, map(chr, range(0x3001))))
 REJECTED = [
@@ -241,3 +241,11 @@ async def test_an_idle_worker_finds_the_job(client, store):
             statement = f"INSERT INTO __alkstore_enqueue (task, run_at) VALUES ('t', {run_at})"
             await asyncio.to_thread(client.execute, statement)
             await ran.get()
+
+
+async def test_assert_enqueued_in_the_tasks_queue(store, client):
+    """A row without a queue is found in the queue in which it will run."""
+    task = App(store, queues=["other"]).task(lambda: None, name="t", queue="urgent")
+    insert(client)
+    for queue, count in (None, 1), ("urgent", 1), ("other", 0):
+        await assert_enqueued(task.using(queue=queue), count=count)

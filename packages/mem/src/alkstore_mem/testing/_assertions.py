@@ -12,7 +12,7 @@ from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.durations import optional_seconds, unix_time, whole_seconds
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
 from alkstore_core.sync import SyncStore
-from alkstore_core.testing_support import call, call_sync, loop_is_running, ref_of
+from alkstore_core.testing_support import TIMES_HEADER, call, call_sync, loop_is_running, ref_of
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import ANYTHING, Anything, alike, pattern
 from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, source_of, store_of
@@ -153,6 +153,7 @@ def assert_enqueued(
             # those too, because `queue` may be either part of such a name.
             pairs = [name for name in names if name != queue and queue in split_task_queue(name)]
             pairs = [name for name in pairs if not calls or is_queue_of(queue, name)]
+            pairs += calls.aliases(queue) if calls else ()
             jobs = [job for name in pairs for job in await _jobs(inner.queue(name)) if ref_of(job)]
             jobs = sorted([*await _jobs(inner.queue(queue)), *jobs], key=lambda job: job.id)
         else:
@@ -161,7 +162,10 @@ def assert_enqueued(
         return [job for job in jobs if not calls or calls.owns(decode_payload(job.payload))], others
 
     def read(job: Job) -> dict[str, Any]:
-        return _job(calls, job) | (_before_rounding(job, expires) if real_time else {})
+        values = _job(calls, job) | (_before_rounding(job, expires) if real_time else {})
+        times = (job.headers or {}).get(TIMES_HEADER, ",").split(",")
+        given = zip(("delay", "expires"), times, strict=True)
+        return values | {k: int(text) for k, text in given if text and values[k] is not UNKNOWN}
 
     return _read_and_check(store, fetch, partial(_check_matches, "job", where, wanted, read, count))
 

@@ -76,6 +76,11 @@ class TaskCalls:
         convert = self.carrier._task.signature.expected
         return {k: v if is_open(v) else convert(k, v) for k, v in arguments.items()}
 
+    def aliases(self, queue: str) -> list[str]:
+        """Return the other names of a stored queue. A job from SQL may omit its task's queue."""
+        task = self.carrier._task
+        return [task.name] if task.name != queue == task.engine_queue() else []
+
     def owns(self, payload: Any) -> bool:
         """Return whether a job's payload is a call of this task.
 

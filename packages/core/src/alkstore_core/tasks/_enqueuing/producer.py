@@ -46,6 +46,7 @@ _NOT_COPIED: Final = layout.HEADERS | {
     keys.KEY_HEADER,
     keys.UNIQUE_HEADER,
     keys.TIMEOUT_HEADER,
+    keys.TIMES_HEADER,
     KEEP_HEADER,
 }
 """Internal headers to drop from `headers=`, in case the caller copied them from another job."""
@@ -199,6 +200,11 @@ class NewJob:
             self._unique = keys.unique(task.name, digest)
             headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
         delay, run_at, expires = options.get("delay"), options.get("run_at"), options.get("expires")
+        if self._replace:
+            times = 0 if delay is run_at is None else delay, expires
+            headers[keys.TIMES_HEADER] = ",".join(
+                "" if t is None else str(round_up(t)) for t in times
+            )
         spec = task.resolver.resolve(
             EnqueueOpts(
                 delay=round_up(delay),
