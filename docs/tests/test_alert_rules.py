@@ -37,6 +37,7 @@ ON_TIME = "60+60x30"
 CASES = [
     ("AlkstoreDown", {"job": "alkstore"}, "up", {"job": "alkstore"}, "1x25 0x4", "1x29 0"),
     ("AlkstoreDown", {"shard": "eu"}, "alkstore_database_up", {"shard": "eu"}, "0x30", "1x30"),
+    ("AlkstoreMissing", {"job": "alkstore"}, "up", {"job": "alkstore"}, "1x25 stale", "1x29 stale"),
     ("JobsWaiting", JOB, "alkstore_queue_oldest_ready_age_seconds", QUEUE, "0+60x30", "20x30"),
     ("JobsBlocked", BLOCKED, "alkstore_queue_oldest_blocked_age_seconds", BLOCKED,
      "0+60x30", "0+60x25 stale"),
