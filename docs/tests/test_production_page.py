@@ -31,6 +31,13 @@ def test_the_files_agree():
     } == {str(int(find("jobs.py", r"grace=(\d+)")) + 20)}
 
 
+def test_included_files_are_linked():
+    """A reader of the plain Markdown, where includes are empty, can reach each file."""
+    page = (ROOT / "docs/guides/production.md").read_text(encoding="utf-8")
+    for path in re.findall(r"\{literalinclude\} (\S+)", page):
+        assert f"]({path})" in page
+
+
 @pytest.mark.slow
 def test_the_containers_commands(tmp_path):
     """The worker passes its health check, logs only JSON, and stops cleanly at SIGTERM."""
