@@ -1,0 +1,51 @@
+"""Workflows that workers of release 0.4 and of this release take turns to run."""
+
+import asyncio
+import itertools
+import json
+
+from flow_rig import engine_independent, settle, start
+from task_rig import OnEveryEngine
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.keys import digest
+from alkstore_core._store.records import Records, record
+
+
+async def _put(store, ref, key, value):
+    await (await Records(store).writer()).put_records([record(key, value, 3600, ref.id)])
+
+
+@engine_independent
+class TestMixedReleases(OnEveryEngine):
+    """Each test stores the record that a 0.4 worker would."""
+
+    async def test_late_signal_for_a_wait_that_0_4_began(self, app, store, clock):
+        """The signal is delivered, because a 0.4 worker may already have acted on it."""
+        ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
+        key = layout.step(ref.id, "answer", "until")
+        deadline = json.loads((await Records(store).get(key)).value)
+        del deadline["closes"]
+        await _put(store, ref, key, deadline)
+        await clock.advance(10)
+        assert await ref.signal("answer", "late")
+        await settle(app)
+        assert await ref.result(timeout=0) == "late"
+
+    async def test_cancellation_that_0_4_saved_again(self, app, store):
+        """The replay keeps the first order, so a step's changing argument is still harmless."""
+        runs = itertools.count()
+
+        async def flow(job):
+            waiting = asyncio.create_task(job.wait_for("never"))
+            await asyncio.sleep(0.02)
+            waiting.cancel()
+            await asyncio.wait([waiting])
+            return await asyncio.gather(job.step("run", str, next(runs)), job.sleep("rest", 100))
+
+        ref = await start(app, flow, advance=False)
+        prefix = f"{layout.steps(ref.id)}order-"
+        saved = [each async for each in Records(store).scan(prefix)]
+        await _put(store, ref, f"{prefix}{len(saved)}", [digest("never")])
+        await settle(app)
+        assert await ref.result(timeout=0) == ["0", None]
