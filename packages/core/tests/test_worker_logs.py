@@ -78,6 +78,13 @@ async def test_a_dead_job_is_told_as_such(scenes, caplog, scene, attempts, text)
     assert ("dead", None) == (record.outcome, record.delay_s)
 
 
+async def test_a_dead_job_has_one_traceback(scenes, caplog):
+    """Only the error that reports the death has the traceback of the last attempt."""
+    await scenes.play("dead", [])
+
+    assert ["alkstore.job.dead"] == [each.event_name for each in caplog.records if each.exc_info]
+
+
 async def test_a_timeout_is_told_as_one(scenes, caplog):
     """How long it took is a field."""
     await scenes.play("timed_out", [])
