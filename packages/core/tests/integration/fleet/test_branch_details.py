@@ -127,6 +127,26 @@ async def test_race_of_a_dead_job(app, store):
 
 
 @in_memory
+async def test_attempts_of_a_fatal_step(app, store):
+    """A dead job shows how often its step was tried, although a redrive resets the count."""
+    ref = await started(
+        app, lambda job: job.parallel("p", lambda: job.step("s", throw, Retry("busy", 1)))
+    )
+    await drain(app, advance=True, collect_errors=True)
+    step = (await Fleet(store).workflow(ref.id)).steps[-1]
+    assert (step.name, step.state, step.attempts) == ("p/0/s", "failed", 3)
+
+
+@in_memory
+async def test_deadline_of_a_race(app, store):
+    """The page shows when a sleep ends, also if the job waits for a signal too."""
+    ref = await started(
+        app, lambda job: job.race("r", a=lambda: job.wait_for("go"), b=lambda: job.sleep("nap", 60))
+    )
+    assert "sleep waiting until 2023-11-14 22:14:20 UTC" in await page(store, f"/job?ref={ref.id}")
+
+
+@in_memory
 async def test_long_names_and_values(app, store, clock):
     """A path can be longer than a record's usual preview."""
     name = "😀" * 200

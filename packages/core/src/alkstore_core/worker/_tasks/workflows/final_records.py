@@ -78,7 +78,8 @@ def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[R
         saved = point.get("value") or {}
         shown = ("value", "raised") if point.kind in FORKS else ("error",)
         if copy := {field: saved[field] for field in shown if field in saved}:
-            yield point.write("failure", None, **copy, **_UNTIMED)
+            retries = (point.get("tries") or {}).get("count", 0)
+            yield point.write("failure", None, retries=retries, **copy, **_UNTIMED)
         if point.has("children"):
             yield point.write("again")
     yield from _void(workflow, resets)
