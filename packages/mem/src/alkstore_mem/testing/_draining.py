@@ -61,8 +61,8 @@ class Options(NamedTuple):
         if isinstance(clock, ManualClock):
             return clock
         raise ValueError(
-            "advance needs a store on a ManualClock: use MemStore(clock=...), or in Django "
-            "app.use_clock(...)"
+            "advance needs a store on a ManualClock: pass clock=ManualClock() to MemStore, "
+            "SqliteStore or PostgresStore, or in Django use app.use_clock(...)"
         )
 
 
