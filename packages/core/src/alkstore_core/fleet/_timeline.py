@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING, Any, Final
 
 from attrs import evolve
 
+from alkstore_core._job_records.finished import as_job
 from alkstore_core._job_records.history import ATTEMPT, CRASHED, ERROR, short_error
 from alkstore_core._state import keys
+from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core.fleet._values import TimelineEvent
 from alkstore_core.fleet._workflows import describe, read_run, read_starts
@@ -47,7 +49,7 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     saved = sorted(_saved_attempts(run.history), key=lambda each: each["to"] or each["from"])
     # Unless a finished job is kept, the records of its attempts may expire before its outcome.
     lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
-    events = list(_attempts([*saved, *_latest(run, outcome, saved)], lost))
+    events = list(_attempts([*_retried(run.kept), *saved, *_latest(run, outcome, saved)], lost))
     if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
@@ -69,6 +71,14 @@ def attempt_start(kept: FinishedJob) -> float | None:
         if saved.get("attempt") == number:
             return float(saved["from"])
     return kept.started_at
+
+
+def _retried(kept: FinishedJob | None) -> Iterator[_Attempt]:
+    """Yield the attempts that Celery has retried. Its message has only the last one's error."""
+    if kept and (call := call_in(as_job(kept).payload)):
+        for number in range(1, call.retries + 1)[-KEPT_ERRORS:]:
+            error = call.error if number == call.retries else None
+            yield {"attempt": number, "state": "failed", "error": error or "retried by Celery"}
 
 
 def _saved_attempts(history: History) -> list[_Attempt]:
