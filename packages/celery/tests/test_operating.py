@@ -393,8 +393,20 @@ def test_the_task_of_a_killed_worker_becomes_dead(rig, command, monkeypatch):
         done.job.id: ("succeeded", None),
         alive.job.id: ("running", None),
     } == found
-    assert "chord stays failed" in command(rig, "search --task echo --redrive --yes")
+    command(rig, "search --task echo --redrive --yes")
     assert 1 == rig.queue.stats().ready
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+@pytest.mark.parametrize("tool", ["search --task echo --redrive --yes", "dead redrive celery 1"])
+def test_a_redriven_task_counts_once_for_its_chord(shop, command, tool, is_lost):
+    """A lost task's chord still waits for it. Only a failed one's chord stays failed."""
+    chord([shop.sig("echo", 1)], shop.sig("echo")).delay()
+    job, _ = acknowledged(shop)
+    ref = _calls.ref_of_task(frameworks.call_in(job.payload).id)
+    keep(shop, job, ref, error=external.LOST if is_lost else "declined")
+    assert is_lost != ("chord stays failed" in command(shop, tool))
+    assert is_lost == bool(shop.queue.jobs()[-1].payload_as(dict)["headers"]["group"])
 
 
 def test_only_shared_checks_that_can_write_find_lost_tasks(shop, monkeypatch):
@@ -468,6 +480,18 @@ def test_a_retry_shows_its_attempts_and_error(shop, command):
     (job,) = SyncFleet(shop.store).search(text="HTTP 503")
     assert (2, "OSError: HTTP 503?", "retry") == (job.attempts, job.error, job.waiting_for.kind)
     assert "HTTP 503" in command(shop, f"jobs celery --id {job.id}")
+
+
+@pytest.mark.parametrize("state", ["succeeded", "failed"])
+def test_retries_are_not_shown_as_crashes(shop, state):
+    """The timeline must not suggest that a worker died halfway through the task."""
+    task = shop.app.tasks["echo"]
+    task.push_request(id="x", args=[1], kwargs={}, retries=1, called_directly=False)
+    task.retry(exc=OSError("HTTP 503"), countdown=0, throw=False)
+    keep(shop, shop.queue.claim_one(WORKER).job, ref := _calls.ref_of_task("x"), state)
+    events = SyncFleet(shop.store).timeline(ref)
+    assert ["failed", "failed", state] == [each.state for each in events]
+    assert ["retried by Celery", "OSError: HTTP 503"] == [each.error for each in events[:2]]
 
 
 def test_reading_a_call_runs_no_decoder_of_the_application(shop, monkeypatch):

@@ -56,8 +56,7 @@ def rewrite(job: Job, action: str) -> bytes:
         headers.update(eta=None, expires=None, retries=0)
         properties.pop(CANCELLED, None)
         properties.pop(ERROR, None)
-        if action == "rerun" or job.died_at is None:
-            # A chord has counted the task already. A dead message may have yet to be counted.
+        if action != "redeliver":  # A chord has counted the task already.
             headers.update(group=None, group_index=None)
         if action == "rerun":
             _detach(message, job)

@@ -59,8 +59,13 @@ class Framework(Protocol):
     def read(self, payload: bytes) -> TaskCall | None:
         """Return a message's call, or `None` if it has none. Never raise or run code from it."""
 
-    def rewrite(self, job: Job, action: Literal["cancel", "run_now", "redrive", "rerun"]) -> bytes:
-        """Return the message to enqueue for an action, or raise `InvalidArgument` with a reason."""
+    def rewrite(
+        self, job: Job, action: Literal["cancel", "run_now", "redeliver", "redrive", "rerun"]
+    ) -> bytes:
+        """Return the message to enqueue for an action, or raise `InvalidArgument` with a reason.
+
+        `redeliver` is the redrive of a call whose end the framework may not have seen.
+        """
 
     async def revoke(self, tx: TxOps, job: Job, *, retries: bool) -> None:
         """Tell workers not to start a job, even a claimed one, and optionally its retries."""

@@ -256,11 +256,25 @@ async def promote_message(records: Records, job: Job) -> bool | None:
     return is_promoted
 
 
+def fails_a_chord(job: Job) -> bool:
+    """Return whether a dead job makes a chord fail. A lost task's chord still waits for it."""
+    return job.last_error != LOST and bool((call := call_in(job.payload)) and call.is_in_chord)
+
+
 async def redrive_job(
-    records: Records, source: JobSource, job_id: int, kept: str | None
+    records: Records,
+    source: JobSource,
+    job_id: int,
+    kept: str | None,
+    chords: set[int] | None = None,
 ) -> int | None:
-    """Redrive the job that `dead_job` finds, and let a message's framework prepare it."""
+    """Redrive the job that `dead_job` finds, and let a message's framework prepare it.
+
+    The id is added to `chords` if the job's chord stays failed.
+    """
     if (job := await dead_job(records.store, source, job_id, kept)) and call_in(job.payload):
+        if chords is not None and fails_a_chord(job):
+            chords.add(job_id)
         return await redrive_message(records, job)
     return None if kept else await source.redrive(job_id)
 
@@ -269,7 +283,8 @@ async def redrive_message(records: Records, job: Job) -> int | None:
     """Move a dead or kept message back to its queue. Return its new id, or `None` if it is gone."""
     if (framework := framework_of(job.payload)) is None:
         return None
-    payload = framework.rewrite(job, "redrive")
+    has_ended = ref_of(job) and job.last_error != LOST
+    payload = framework.rewrite(job, "redrive" if has_ended else "redeliver")
     if job.last_error == LOST and await find_message(records, ref_of(job)):
         return None  # Its worker has come back, or had sent a retry.
     async with records.transaction() as session:

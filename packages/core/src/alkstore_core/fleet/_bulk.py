@@ -14,7 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import call_in, framework_of
-from alkstore_core._state.messages import actual_job, redrive_message, rerun_message
+from alkstore_core._state.messages import actual_job, fails_a_chord, redrive_message, rerun_message
 from alkstore_core._state.raised import forget_kept
 from alkstore_core._state.run_now import run_now
 from alkstore_core._state.status import TASK_STATES, read_status
@@ -152,7 +152,7 @@ class Plan:
 
     @property
     def has_chords(self) -> bool:
-        """Whether a job to redrive belongs to a Celery chord."""
+        """Whether a job to redrive belongs to a failed Celery chord."""
         return any(each.is_in_chord for each in self._targets)
 
     @property
@@ -234,10 +234,8 @@ async def _pages(
             queue, parent = sys.intern(job.engine_queue), _parent(found.row)
             ref, run_at = job.ref or "", row.run_at if row else None
             facts = (job.state, ended_at, parent, run_at, found.size, bool(job.task_id))
-            call = None
-            if job.task_id and action == "redrive":
-                call = call_in(_job_of(found.row).payload)
-            page[_Target(queue, job.id, ref, *facts, bool(call and call.is_in_chord))] = row
+            in_chord = job.task_id and action == "redrive" and fails_a_chord(_job_of(found.row))
+            page[_Target(queue, job.id, ref, *facts, bool(in_chord))] = row
             size += found.size
         if len(page) == BATCH or size > RECORD_BATCH_BYTES:
             yield page

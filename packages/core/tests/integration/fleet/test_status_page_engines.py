@@ -382,7 +382,7 @@ async def test_signals(store, page, keep):
 
 async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     """Counts, alerts, groups and actions agree on the tasks that raised in another framework."""
-    call = frameworks.TaskCall("pay", "id", {"card": "<b>***"})
+    call = frameworks.TaskCall("pay", "id", {"card": "<b>***"}, is_in_chord=True)
     framework = SimpleNamespace(read=lambda _: call, rewrite=lambda job, _: job.payload)
     monkeypatch.setattr(frameworks, "_load", lambda _: framework)
     monkeypatch.setattr(raised, "PAGE", 2)
@@ -422,6 +422,7 @@ async def test_kept_failures_are_dead_jobs(store, page, monkeypatch):
     assert (listed.count("HTTP 503"), "secret" in listed) == (3, False)
     assert "HTTP 503" in await page.get(page.urls(r"^job\?")[0])
     assert "3 jobs were redriven" in await page.post(redrive)
+    assert "3 belonged to a chord" in page.html
     assert "No job was redriven" in await page.post(redrive)
     await fleet.delete_finished(text="HTTP 404")
     assert (await fleet.stats("a/q")).dead == await fleet.count_matching(state="dead") == 1

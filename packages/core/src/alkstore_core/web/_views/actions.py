@@ -58,13 +58,15 @@ class Actions:
         after = reading.number("after", request.query_params.get("after"))
         jobs = await source.select(self._store)
         fresh: list[int] = []
+        chords: set[int] = set()
         gone = futile = 0
         async for job_id in Records(self._store).paced(ids):
             try:
                 futile += len(
                     await read_dead_ends(Records(self._store), [await jobs.get_job(job_id)])
                 )
-                new = await jobs.redrive(job_id, request.query_params.get("kept"))
+                queue, kept = await jobs.locate(job_id), request.query_params.get("kept")
+                new = await redrive_job(Records(self._store), queue, job_id, kept, chords)
             except (InvalidArgument, NotSupported) as error:
                 refusal = f"Job {job_id} was not redriven: {error}."
                 if not fresh:
@@ -77,11 +79,11 @@ class Actions:
             else:
                 fresh.append(new)
         if len(ids) == 1 and fresh:
-            done = self._access.sign(f"redriven-as:{ids[0]}:{fresh[0]}:{futile}")
+            done = self._access.sign(f"redriven-as:{ids[0]}:{fresh[0]}:{futile}:{len(chords)}")
             if origin == "job":
                 return see_other(source.url("job", id=fresh[0], done=done))
         else:
-            done = self._access.sign(f"redriven:{len(fresh)}:{gone}:{futile}")
+            done = self._access.sign(f"redriven:{len(fresh)}:{gone}:{futile}:{len(chords)}")
         group = request.query_params.get("group")
         return see_other(
             source.url("queue", state="dead", group=group, after=after or None, done=done)
@@ -98,10 +100,10 @@ class Actions:
         through = reading.required("through", query.get("through"))
         found = await members(self._store, source.jobs.name, query.get("group", ""))
         ids = [(job_id, kept) for job_id, kept in found if job_id <= through]
-        count = 0
+        count, chords = 0, set[int]()
         for start in range(0, len(ids), _CONCURRENT_REDRIVES):
             batch = ids[start : start + _CONCURRENT_REDRIVES]
-            calls = (redrive_job(Records(self._store), source.jobs, *each) for each in batch)
+            calls = (redrive_job(Records(self._store), source.jobs, *job, chords) for job in batch)
             results = await asyncio.gather(*calls, return_exceptions=True)
             count += sum(isinstance(result, int) for result in results)
             for result in results:
@@ -112,7 +114,7 @@ class Actions:
                     ) from result
                 if isinstance(result, BaseException):
                     raise result
-        done = self._access.sign(f"redriven:{count}:{len(ids) - count}")
+        done = self._access.sign(f"redriven:{count}:{len(ids) - count}:0:{len(chords)}")
         return see_other(url("errors", done=done))
 
     async def purge(self, request: Request, visit: Visit) -> Response:
