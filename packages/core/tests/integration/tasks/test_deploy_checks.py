@@ -6,7 +6,7 @@ import sys
 import threading
 
 import pytest
-from flow_rig import engine_independent, stored_job
+from flow_rig import engine_independent, error_of, redrive, stored_job
 from task_rig import counts, running
 from waiting import until
 
@@ -310,3 +310,74 @@ async def test_typo_after_a_progress_loop(store, caplog):
     await suspended(store, before)
     assert await deploy(store, after) == 1
     assert "original speed" not in caplog.text
+
+
+@engine_independent
+@pytest.mark.parametrize("dies", [False, True])
+@pytest.mark.parametrize("nested", [False, True])
+async def test_step_moved_into_a_branch(store, caplog, nested, dies):
+    """Neither it nor its new sibling runs, and the old code can still finish the job."""
+    effects = []
+
+    def step(name):
+        return current_job().step(name, effects.append, name)
+
+    async def in_order(_):
+        await step("charge")
+        await current_job().wait_for("reply")
+        await step("ship")
+
+    async def in_branches(_):
+        job = current_job()
+        await job.parallel(
+            "buy", lambda: step("ship"), lambda: job.sleep("rest", 9), lambda: step("charge")
+        )
+
+    async def before(user):
+        await (current_job().map("all", in_order, "ab") if nested else in_order(user))
+
+    async def after(user):
+        await (current_job().map("all", in_branches, "ab") if nested else in_branches(user))
+
+    ref = await suspended(store, before)
+    waiting = await state(store, ref)
+    if dies:
+        await ref.signal("reply")
+    await deploy(store, after)
+    if dies:
+        assert "would run twice" in await error_of(store, ref)
+        await redrive(store, ref)
+    else:
+        assert "would run twice" in caplog.text
+        assert await state(store, ref) == waiting
+        await ref.signal("reply")
+    await deploy(store, before)
+    await ref.result(timeout=0)
+    assert sorted(effects) == sorted(["charge", "ship"] * (1 + nested))
+
+
+@in_memory
+async def test_same_name_around_branches(store):
+    """Unchanged code may use a name before, in and after a call, over waits and a redrive."""
+    divisors = [1, 0]
+
+    async def inner():
+        await current_job().wait_for("reply")
+        await current_job().step("before", int)
+        await current_job().step("after", lambda: 1 / divisors.pop())
+
+    async def around(function):
+        job = current_job()
+        await job.step("before", int)
+        await job.race("call", won=function, lost=lambda: job.wait_for("never"))
+        await job.step("after", int)
+
+    async def flow(user):
+        await around(lambda: around(inner))
+
+    ref = await suspended(store, flow)
+    await ref.signal("reply")
+    await deploy(store, flow)
+    await redrive(store, ref)
+    await deploy(store, flow)
+    await ref.result(timeout=0)

@@ -13,6 +13,7 @@ from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.worker._tasks.workflows import values
 from alkstore_core.worker._tasks.workflows.arguments import fingerprint
 from alkstore_core.worker._tasks.workflows.forks.checkpoints import take_turn
+from alkstore_core.worker._tasks.workflows.forks.moves import undo_forks
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success, save_outcome
 from alkstore_core.worker._tasks.workflows.forks.scheduler import Scheduler
 from alkstore_core.worker._tasks.workflows.forks.strands import Fork, State
@@ -147,6 +148,8 @@ async def _join(fork: Fork) -> list[Strand]:
             point.inner = [failure for each in strands for failure in each.failures]
             point.resets = ("value",) if has_failed or point.inner else ()
     if point.workflow.ending is not None:
+        if fork.board.has_moved and owner is None:
+            await undo_forks(point)
         raise Suspended
     if owner and (fork.is_undecided() or any(each.is_stopped for each in strands)):
         owner.stop()

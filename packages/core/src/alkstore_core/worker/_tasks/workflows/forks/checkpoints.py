@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import Fail, Snooze, Suspended
 from alkstore_core.worker._tasks.workflows.checkpoint import MustWait
+from alkstore_core.worker._tasks.workflows.forks.moves import check_move
 from alkstore_core.worker._tasks.workflows.forks.outcomes import check_success
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment
 from alkstore_core.worker._tasks.workflows.forks.strands import (
@@ -120,7 +121,7 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
     if strand.is_new_call:
         in_race = bool(strand.races()) and not is_fork
         is_held = board.turns.is_replaying() or strand.lost_races() or not strand.has_room()
-        if (in_race or is_held) and strand not in board.inserted:
+        if (check_move(strand, point) or in_race or is_held) and strand not in board.inserted:
             await strand.block(State.BEGINNING)
         for fork, key in () if strand.is_behind() else strand.path.items():
             await check_success(fork, key)

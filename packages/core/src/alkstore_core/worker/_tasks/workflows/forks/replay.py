@@ -45,6 +45,8 @@ class Replay:
         """The strands that have entered a checkpoint."""
         self.whole: set[str] = set()
         """The strands that have ended without one."""
+        self.effects: dict[str, set[str]] = {}
+        """The steps, transactions and children that each branch has begun."""
         self._ordered: dict[str, list[str]] = {}
         self._steps: dict[str, list[str]] = {}
         self._latest: dict[str, tuple[float, int, str]] = {}
@@ -78,6 +80,10 @@ class Replay:
         steps = self._steps.get(branch, ()) if self.is_behind(branch) else ()
         return next((each for each in steps if each not in self._entered), None)
 
+    def unreached_effects(self, branch: str) -> set[str]:
+        """Return those of a branch's `effects` that it has not got to in this run."""
+        return self.effects.get(branch, set()).difference(self._entered)
+
     def has_turn_ahead(self, branch: str) -> bool:
         """Return whether a branch has yet to get to an outcome that is in the saved order."""
         names = self._ordered.get(branch, ()) if self.is_behind(branch) else ()
@@ -99,6 +105,8 @@ class Replay:
 
     def _read(self, part: str, fields: dict[str, Any]) -> None:
         name, branch = fields["name"], fields.get("branch", "")
+        if part == "children" or fields["kind"] in {"step", "transaction"}:
+            self.effects.setdefault(branch, set()).add(name)
         if fields["kind"] == "branch":
             self.whole.add(branch)
         if fields["kind"] == "branch" or "inserted" in fields:

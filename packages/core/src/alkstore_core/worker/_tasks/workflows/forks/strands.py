@@ -72,6 +72,8 @@ class Board:
         """
         self.is_aborted = False
         """Whether the scheduler has cancelled the strands, and will not wake any."""
+        self.has_moved = False
+        """Whether a checkpoint has been rejected because it was saved outside its branch."""
         self.forks: dict[Fork, None] = {}
         self.races: dict[Fork, None] = {}
         self.to_advance: dict[Fork, None] = {}
