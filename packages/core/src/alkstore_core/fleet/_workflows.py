@@ -166,11 +166,12 @@ def _step(parts: _Parts, parked: set[str], now: int, due: int | None) -> Workflo
         until = due
     start, end = _times(parts, state, calls=calls)
     has_value = count is None and "error" not in saved
+    retries: int = tries.get("count") or saved.get("retries", 0)
     return WorkflowStep(
         name=head["branch"] if head["kind"] == "branch" else head["name"],
         kind=head["kind"],
         state=state,
-        attempts=tries.get("count", saved.get("retries", 0)) + bool(saved) if calls else None,
+        attempts=retries + bool(saved) if calls else None,
         error=error[1:] + "…" if isinstance(error, TruncatedJson) else error,
         until=None if until is None or until - now > layout.FOREVER_S // 2 else until,
         preview=_preview(saved["value"]) if "value" in saved and has_value else None,
