@@ -124,7 +124,7 @@ async def _idle(bench: Bench, count: int) -> float:
             return 1000 * await shapes.idle(store, Shape(count), max(5 * bench.scale, 0.05))
 
 
-@workload("idle-tasks", repeat=False)
+@workload("idle-tasks")
 async def idle_tasks(bench: Bench) -> AsyncIterator[Sample]:
     """Compare the CPU time of an idle App with 300 tasks and with one."""
     one, many = await _idle(bench, 1), await _idle(bench, bench.count(300))
