@@ -10,7 +10,8 @@ from dict_engine import until
 from outcomes import Scenes
 
 import alkstore_core
-from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry
+from alkstore_core import QueueOpts
+from alkstore_core.worker import Consumer, Fail, OutboxWorker, Retry, Worker
 
 PACKAGE = Path(inspect.getfile(alkstore_core)).parent
 LAYERS = ("_app", "worker", "tasks", "_state", "_attempts", "_process", "support")
@@ -78,11 +79,18 @@ async def test_a_dead_job_is_told_as_such(scenes, caplog, scene, attempts, text)
     assert ("dead", None) == (record.outcome, record.delay_s)
 
 
-async def test_a_dead_job_has_one_traceback(scenes, caplog):
-    """Only the error that reports the death has the traceback of the last attempt."""
-    await scenes.play("dead", [])
+async def test_traceback_of_a_death_that_is_not_saved(store, runs, caplog):
+    """The last attempt's traceback is logged even if its claim is no longer valid."""
+    await store.queue("q", QueueOpts(max_attempts=1)).enqueue(1)
 
-    assert ["alkstore.job.dead"] == [each.event_name for each in caplog.records if each.exc_info]
+    async def handler(_):
+        await store.queue("q").cancel(1)
+        raise ValueError("no route")
+
+    runs(Worker(store, "q", handler))
+    await until(lambda: "came too late" in caplog.text)
+
+    assert told(caplog, "job.failed").exc_info
 
 
 async def test_a_timeout_is_told_as_one(scenes, caplog):

@@ -61,12 +61,11 @@ def log_failure(
 ) -> None:
     """Log a failed attempt, before its outcome is committed."""
     dead, failure = decision.outcome is Outcome.DEAD, decision.failure
-    has_traceback = decision.unexpected and not dead  # `log_deaths` logs that of a dead job.
     _log.warning(
         "%s: job %d failed (attempt %d of %d), %s: %s",
         *(label, job.id, job.attempts, job.max_attempts),
         *("marked as dead" if dead else f"retrying in {decision.delay} s", decision.message),
-        exc_info=error if has_traceback and failure and failure.printable else None,
+        exc_info=error if decision.unexpected and failure and failure.printable else None,
         extra=job_event(
             "job.failed",
             job,
