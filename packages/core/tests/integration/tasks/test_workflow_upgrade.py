@@ -4,7 +4,8 @@ import asyncio
 import itertools
 import json
 
-from flow_rig import engine_independent, settle, start
+import pytest
+from flow_rig import engine_independent, error_of, settle, start
 from task_rig import OnEveryEngine
 
 from alkstore_core._state.flows import layout
@@ -49,3 +50,20 @@ class TestMixedReleases(OnEveryEngine):
         await _put(store, ref, f"{prefix}{len(saved)}", [digest("never")])
         await settle(app)
         assert await ref.result(timeout=0) == ["0", None]
+
+    @pytest.mark.parametrize("accepted", [False, True])
+    async def test_late_signal_from_an_old_snapshot(self, app, store, clock, accepted):
+        """A sender that saw no deadline has stored it. It counts only if 0.4 has accepted it."""
+        ref = await start(app, lambda job: job.wait_for("answer", timeout=10), advance=False)
+        await clock.advance(10)
+        sent = {"at": clock.now(), "wall": 0, "dead": False, "value": "late"}
+        await _put(store, ref, layout.step(ref.id, "answer", "signal"), sent)
+        if accepted:
+            key = layout.step(ref.id, "answer", "waited")
+            waited = json.loads((await Records(store).get(key)).value)
+            await _put(store, ref, key, waited | {"to": clock.now()})
+        await settle(app)
+        if accepted:
+            assert await ref.result(timeout=0) == "late"
+        else:
+            assert "did not arrive in time" in await error_of(store, ref)
