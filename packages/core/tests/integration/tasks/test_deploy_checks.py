@@ -11,9 +11,11 @@ from task_rig import counts, running
 from waiting import until
 
 from alkstore_core import App, current_job
+from alkstore_core._state.flows import layout
 from alkstore_core._state.waits import locate_waits
 from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze
+from alkstore_core.worker._tasks.workflows.branches import inside
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.deploys import Deploys
 from alkstore_mem.testing import drain
@@ -381,3 +383,21 @@ async def test_same_name_around_branches(store):
     await redrive(store, ref)
     await deploy(store, flow)
     await ref.result(timeout=0)
+
+
+@in_memory
+async def test_moved_step_after_a_lost_claim(store):
+    """A run whose claim may have expired keeps a fork's items, which another worker may use."""
+
+    async def welcome(user):
+        try:
+            await current_job().step("welcome", str, user)
+        finally:
+            inside.get().workflow.run.lost_at = 0
+
+    async def moved(user):
+        await current_job().map("all", welcome, [user])
+
+    ref = await suspended(store)
+    await deploy(store, moved)
+    assert await Records(store).get(layout.step(ref.id, "all", "items"))

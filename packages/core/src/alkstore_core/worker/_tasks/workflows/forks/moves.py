@@ -27,8 +27,9 @@ def check_move(strand: Strand, point: Checkpoint) -> bool:
         if (old := f"{branch}/{local}" if branch else local) in replay.unreached_effects(branch):
             strand.board.has_moved = True
             point.fail(
-                f"the job has saved {old!r} outside this branch, so it would run twice; roll the "
-                "code back and define a new task for the change, or rename it if it is new work"
+                f"the job has saved {old!r} outside this branch, and this run has not reached it; "
+                "if a deploy has moved it, it would run twice, so roll the code back and define a "
+                "new task for the change; if it is other work, give the two different names"
             )
     return any(map(replay.unreached_effects, outer))
 
@@ -53,4 +54,5 @@ async def undo_forks(point: Checkpoint) -> None:
         await (await records.writer()).discard_records(obsolete)
 
     if obsolete:
+        point.check_claim()
         await point.on_store(discard)
