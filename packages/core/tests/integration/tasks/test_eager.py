@@ -274,6 +274,17 @@ class TestSync(Recording):
             asyncio.run(awaiting()) if "async" in call else delegate.using(tx=tx).enqueue_sync()
         assert self.seen == ["bad", "a", None]
 
+    async def test_claim_on_a_blocked_loop(self, monkeypatch):
+        """A request through `TestClient` returns, although it blocks the loop of another call."""
+        monkeypatch.setattr("alkstore_mem.testing._eager.POLL_S", 0)
+        background = asyncio.create_task(self.note.enqueue("a"))
+        while not self.app._modes[-1]._scope.busy:  # noqa: ASYNC110
+            await asyncio.sleep(0)
+        with ThreadPoolExecutor(1) as thread:
+            thread.submit(asyncio.run, asyncio.wait_for(self.note.enqueue("b"), 20)).result()
+        await background
+        assert sorted(self.seen) == ["a", "b"]
+
     def test_ctrl_c(self):
         """Ctrl+C in a plain task stops the test run, instead of failing one test."""
 

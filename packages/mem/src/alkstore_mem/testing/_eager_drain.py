@@ -40,6 +40,8 @@ if TYPE_CHECKING:
 LIMIT: Final = 10_000
 CLAIM_S: Final = 86_400
 """The length of a claim. No heartbeat could be sent while a job blocks the loop or connection."""
+CLAIM_POLLS: Final = 200
+"""How many polls a call waits for other drains' claims. The test may be blocking their loop."""
 _NO_RETRY: Final = RetryPolicy(lambda _: False)
 _calls: Final[list[Failures]] = []
 """The enqueues, signals and commits that are in progress, in all threads."""
@@ -122,7 +124,7 @@ class EagerDrain(AppDrain):
         super().__init__(app, Options(advance=False, collect_errors=True, limit=LIMIT))
         self._scope, self._source = scope, source or self._source
         self.failures = failures
-        self._writes = len(failures.refs)
+        self._writes, self._polls = len(failures.refs), 0
         self._may_wait = True
         """False if the caller holds an event loop or a transaction that other drains may need."""
         if scope.checked != len(app._tasks):
@@ -131,7 +133,9 @@ class EagerDrain(AppDrain):
 
     def must_wait(self) -> bool:
         """Return whether another thread may be running one of the call's jobs."""
-        return self._may_wait and bool({self.failures, None} & set(self._scope.busy.values()))
+        busy = set(self._scope.busy.values())
+        self._polls = 0 if self.failures in busy else self._polls + 1
+        return self._may_wait and self._polls < CLAIM_POLLS and bool({self.failures, None} & busy)
 
     def must_repeat(self) -> bool:
         """Return whether the jobs that another thread has run may have enqueued more."""
