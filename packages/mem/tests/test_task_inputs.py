@@ -19,6 +19,9 @@ async def test_float_durations_round_up():
         task = App(store).task(backoff=0.1, keep_result=60.0)(mail)
         await task.using(delay=1.2, expires=30.0).enqueue()
         await assert_enqueued(task, delay=2, expires=30)
+        await assert_enqueued(task, delay=1.2, expires=30.0)
+        await task.using(run_at=4e9 + 0.5).enqueue()
+        await assert_enqueued(task, run_at=4e9 + 0.5, count=1)
         with pytest.raises(InvalidArgument, match="delay"):
             await task.using(delay=float("inf")).enqueue()
 
@@ -50,7 +53,7 @@ async def test_wrong_call_is_rejected(args, kwargs):
         assert [job.payload for job in await store.queue("t").jobs()] == [b'{"a":1,"c":3}']
 
 
-@pytest.mark.parametrize(("delay", "expires"), [(60, 90), (1, 2), (0, 1), (5, 6)])
+@pytest.mark.parametrize(("delay", "expires"), [(60, 90), (1, 2), (0, 1), (5, 6), (1.5, 9.5)])
 async def test_assertions_compare_the_times_that_were_asked(delay, expires):
     """In real time, the rounding of a task's times does not show in `assert_enqueued`."""
     async with MemStore() as store:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, final, overload
 
 from alkstore_core import Job, JobState, Store, StreamEvent, SystemClock, decode_payload
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
-from alkstore_core.support.durations import optional_seconds, unix_time, whole_seconds
+from alkstore_core.support.durations import optional_seconds, round_up, unix_time
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import TIMES_HEADER, call, call_sync, loop_is_running, ref_of
@@ -51,10 +51,10 @@ def assert_enqueued(
     outbox: str | None = None,
     count: int | None = None,
     priority: int = ANYTHING,
-    delay: int | timedelta = ANYTHING,
-    run_at: int | datetime = ANYTHING,
+    delay: float | timedelta = ANYTHING,
+    run_at: float | datetime = ANYTHING,
     max_attempts: int = ANYTHING,
-    expires: int | timedelta | None = ANYTHING,
+    expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> Coroutine[Any, Any, list[Job]]: ...
 @overload
@@ -66,10 +66,10 @@ def assert_enqueued(
     outbox: str | None = None,
     count: int | None = None,
     priority: int = ANYTHING,
-    delay: int | timedelta = ANYTHING,
-    run_at: int | datetime = ANYTHING,
+    delay: float | timedelta = ANYTHING,
+    run_at: float | datetime = ANYTHING,
     max_attempts: int = ANYTHING,
-    expires: int | timedelta | None = ANYTHING,
+    expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> list[Job]: ...
 @overload
@@ -80,10 +80,10 @@ def assert_enqueued(
     *,
     count: int | None = None,
     priority: int = ANYTHING,
-    delay: int | timedelta = ANYTHING,
-    run_at: int | datetime = ANYTHING,
+    delay: float | timedelta = ANYTHING,
+    run_at: float | datetime = ANYTHING,
     max_attempts: int = ANYTHING,
-    expires: int | timedelta | None = ANYTHING,
+    expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
 ) -> Any: ...
 def assert_enqueued(
@@ -135,9 +135,9 @@ def assert_enqueued(
         check_number("count", count)
     expires, real_time = optional_seconds(opts.get("expires")), False
     for name in opts.keys() & {"delay", "expires"}:
-        opts[name] = whole_seconds(opts[name])
+        opts[name] = round_up(opts[name])
     if "run_at" in opts:
-        opts["run_at"] = unix_time("run_at", opts["run_at"], round_up=True)
+        opts["run_at"] = round_up(unix_time("run_at", opts["run_at"], round_up=True))
     wanted = _given({"payload": payload, **opts})
     where = f"queue {queue!r}" if queue is not None else f"outbox {outbox!r}"
     where = f"task {calls.name!r}" if calls else where
