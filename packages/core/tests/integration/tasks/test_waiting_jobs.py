@@ -48,12 +48,16 @@ class TestWaiting(OnEveryEngine):
             if label == "holder":
                 await gate.wait()
 
+        probe = app.task(lambda: None, name="probe")
         for label in ("holder", "waiter"):
             await step.using(lock="a").enqueue(label)
         async with running(app):
             await counts(store.queue("t"), delayed=1, processing=1)
             await Fleet(store).pause("t")
             await until(lambda: "paused" in caplog.text)
+            # A claim from before the pause may still be under way, and take the next job.
+            await probe.enqueue()
+            await counts(store.queue("probe"), ready=0, processing=0)
             await clock.advance(2)
             await step.enqueue("younger")
             await clock.advance(2)
