@@ -18,6 +18,7 @@ from task_rig import SHARED_ENGINES, url_for
 from waiting import until
 
 from alkstore_core import DatabaseError, ManualClock, open_store
+from alkstore_core._state.deaths import MARKERS
 from alkstore_core._store.records import Records
 from alkstore_core.worker import App
 
@@ -67,6 +68,10 @@ class _Fleet:
 
         async def is_empty():
             if await self.store.queues() != list(dead):
+                return False
+            # A parent can finish before its child's death is reported. The report writes a watch,
+            # which would stay for the next worker if these workers stopped now.
+            if len([each async for each in Records(self.store).scan(MARKERS)]) < len(dead):
                 return False
             return not any(
                 key.startswith(("flow/", "line/")) for key in await leftovers(self.store)
