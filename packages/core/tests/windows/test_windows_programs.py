@@ -73,7 +73,7 @@ def test_reload_is_graceful(start, send):
     send("hold")
     worker = start(*WORKER, "--reload")
     worker.expect("holding")
-    Path("edited").write_bytes(Path("shop.py").read_bytes().replace(b'"said"', b'"sang"'))
+    Path("edited").write_bytes(Path("shop.py").read_bytes().replace(b"said", b"sang"))
     Path("edited").replace("shop.py")
     worker.expect("changed; reloading")
     Path("release").touch()

@@ -20,7 +20,7 @@ def add(a, b):
 
 def client():
     result = (add.s(1, 2) | add.s(4)).delay().get(disable_sync_subtasks=False)
-    print("result", result, file=sys.__stdout__)
+    print(f"result {result}", file=sys.__stdout__)
 
 
 @signals.worker_ready.connect

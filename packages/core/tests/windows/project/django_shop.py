@@ -24,7 +24,7 @@ from alkstore_core.django import app  # noqa: E402 - needs the settings.
 
 @app.task(name="茶")
 def say(text: str) -> None:
-    print("said", text)
+    print(f"said {text}.")
 
 
 call_command("migrate")

@@ -1,4 +1,7 @@
-"""Tasks that report what they do on standard output."""
+"""Tasks that report what they do on standard output.
+
+Each prints one string, because other output can come between the arguments of an unbuffered print.
+"""
 
 # ruff: noqa: ASYNC110, ASYNC240, D103, PLC0415, T201
 import asyncio
@@ -16,7 +19,7 @@ app = App(URL)
 
 @app.task(name="say")
 def say(text: str) -> None:
-    print("said", text)
+    print(f"said {text}.")
 
 
 @app.task(name="hold")
@@ -59,4 +62,4 @@ def crash_once() -> None:
     if not Path("crashed").exists():
         Path("crashed").touch()
         os._exit(7)
-    print("recovered under", os.getppid(), "in", ascii(sys.prefix))
+    print(f"recovered under {os.getppid()} in {sys.prefix!a}")
