@@ -401,3 +401,38 @@ async def test_moved_step_after_a_lost_claim(store):
     ref = await suspended(store)
     await deploy(store, moved)
     assert await Records(store).get(layout.step(ref.id, "all", "items"))
+
+
+@in_memory
+async def test_recovery_from_a_name_shared_with_an_error_handler(store):
+    """Calling the outer step before the branches lets the job finish, and repeats no effect."""
+    effects, divisors = [], {"a": 1, "b": 0}
+
+    def notify(text):
+        return current_job().step("notify", effects.append, text)
+
+    async def share(item):
+        total = await current_job().step("total", int, 6)
+        await notify(f"{item}: {total // divisors[item]}")
+
+    async def flow(user):
+        try:
+            await current_job().map("all", share, "ab")
+        except ZeroDivisionError:
+            await notify("failed")
+            raise
+
+    async def repaired(user):
+        await notify("failed")
+        await flow(user)
+
+    ref = await release(store, flow)[1].enqueue("ada")
+    await deploy(store, flow)
+    divisors["b"] = 2
+    await redrive(store, ref)
+    await deploy(store, flow)
+    assert "the branches guide" in await error_of(store, ref)
+    await redrive(store, ref)
+    await deploy(store, repaired)
+    await ref.result(timeout=0)
+    assert effects == ["a: 6", "failed", "b: 3"]
