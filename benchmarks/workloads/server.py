@@ -131,7 +131,8 @@ async def _statements(bench: Bench, workers: int, *, tasks: bool) -> tuple[list[
 
         await measure(0.1, 5)  # The workers finish starting.
         costs = [await measure(pause, seconds) for pause, seconds in PAUSES.items()]
-        before, seconds = statements.value, 15 * bench.scale
+        # Several checks run once a minute, so a shorter count would depend on when it began.
+        before, seconds = statements.value, 60 * bench.scale
         await asyncio.sleep(seconds)
         return costs, (statements.value - before) / seconds
 
