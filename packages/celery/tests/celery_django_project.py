@@ -14,7 +14,6 @@ from celery_rig import PATIENCE, until
 from celery_shop import make_app
 from django.conf import settings
 from django.core.management import call_command
-from django.core.signals import request_started
 from django.db import OperationalError, ProgrammingError, connection, transaction
 
 from alkstore_celery import UncommittedTaskError
@@ -36,7 +35,6 @@ app = make_app({"broker_url": "alkstore+django://", "result_backend": "alkstore+
 echo = app.tasks["echo"]
 
 from alkstore_core.django import app as project  # noqa: E402
-from alkstore_core.django import apps  # noqa: E402
 
 
 def check_transactions():
@@ -85,8 +83,6 @@ def check_transactions():
 def check_one_connection():
     """Every kind of send works while the block holds the pooler's only connection."""
     app.conf.task_send_sent_event = True
-    apps.OPEN_S = 600  # However busy the machine is, the request waits for the store.
-    request_started.send(None)
     with transaction.atomic():
         connection.cursor().execute("SELECT 1")
         assert "PENDING" == echo.delay(1).state

@@ -13,6 +13,7 @@ import pytest
 from celery import chord, group
 from celery.app.trace import build_tracer
 from celery.exceptions import TimeoutError as ResultTimeoutError
+from celery_rig import Rig, until
 from pgbouncer import PgBouncer
 from sqlalchemy import create_engine, text
 from sqlalchemy.ext.asyncio import AsyncSession, create_async_engine
@@ -174,6 +175,26 @@ def test_django_on_one_pooled_connection(server_url, postgres_url):
     with PgBouncer(server_url, settings) as pooler:
         url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
         run_django(url, "one connection")
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+async def test_the_first_send_on_one_pooled_connection(
+    is_async, server_url, postgres_url, tmp_path
+):
+    """The first send of a process opens the store through the caller's transaction."""
+    with PgBouncer(server_url, {"default_pool_size": "1", "query_wait_timeout": "20"}) as pooler:
+        url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
+        with closing(Rig(url, tmp_path, {"task_send_sent_event": True})) as rig:
+            if is_async:
+                async with await psycopg.AsyncConnection.connect(url) as db, using(tx=db):
+                    await db.execute("SELECT 1")
+                    rig.send("echo", 1)
+            else:
+                with psycopg.connect(url) as db, using(tx=db):
+                    db.execute("SELECT 1")
+                    rig.send("echo", 1)
+            assert len(rig.queue.jobs()) == 1
+            until(lambda: rig.store.stream("kombu:celeryev").bounds().count == 1)
 
 
 def run_django(url, check="transactions"):

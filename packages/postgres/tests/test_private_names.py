@@ -18,6 +18,12 @@ async def test_private_names_exist(postgres_url):
         assert adapter._prepared_statement_cache is not None  # poolers.py, tx_connection.py
         async with raw.transaction():
             assert isinstance(raw._top_xact, type(raw.transaction()))  # tx_connection.py
+        assert (engine.url.host, engine.url.port) == raw._addr  # for_asyncpg.py
+        assert (engine.url.database, engine.url.username) == (
+            raw._params.database,
+            raw._params.user,
+        )
+        assert "options" not in (raw._params.server_settings or {})  # for_asyncpg.py
         assert callable(raw._introspect_types)  # hosts.py
         assert raw._transport.get_extra_info("socket") is not None  # hosts.py
         assert "off" == raw.get_settings().in_hot_standby  # hosts.py

@@ -9,11 +9,13 @@ import contextvars
 import functools
 import math
 import os
+import threading
 import time
 from collections import deque
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_celery._background import log, retry_until_done, running_loop
+from alkstore_core import AlkstoreError
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -25,6 +27,8 @@ if TYPE_CHECKING:
 
 INTERVAL_S: Final = 0.1
 """Seconds between two rounds of writes. The first write after a quiet period is not delayed."""
+
+REOPEN_S: Final = 1.0
 
 BATCH: Final = 500
 LIMIT: Final = 20_000
@@ -38,7 +42,7 @@ _backlogs: dict[tuple[int, SyncStore[Any]], Backlog] = {}
 
 
 def backlog_of(store: SyncStore[Any]) -> Backlog:
-    """Return this process's backlog for an open store."""
+    """Return this process's backlog for a store."""
     key = (os.getpid(), store)
     if key not in _backlogs:
         _backlogs.setdefault(key, Backlog(store))
@@ -66,7 +70,7 @@ class Backlog:
 
     def __init__(self, store: SyncStore[Any]) -> None:
         self._store = store
-        self._loop = store.call(running_loop)
+        self._loop: asyncio.AbstractEventLoop | None = None
         self._pending: dict[str, _Pending] = {}
         self._is_scheduled = False
         self._is_full = False
@@ -82,8 +86,11 @@ class Backlog:
             log.warning("dropping messages for %s until the database accepts them again", key)
         if not self._is_scheduled:
             self._is_scheduled = True
-            with contextlib.suppress(RuntimeError):  # The loop is closed.
-                self._loop.call_soon_threadsafe(self._start, context=contextvars.Context())
+            if self._loop is None:
+                # The store may have to open, which the caller must not wait for either.
+                threading.Thread(target=self._attach, name="alkstore-open", daemon=True).start()
+            else:
+                self._schedule(self._loop)
 
     def waiting(self, key: str) -> list[Any]:
         """Return a key's items that may not have been committed yet."""
@@ -107,9 +114,23 @@ class Backlog:
     def _left(self) -> list[_Pending]:
         return [each for each in list(self._pending.values()) if each.items]
 
+    def _attach(self) -> None:
+        while self._loop is None and self._store.is_open:
+            try:
+                self._loop = self._store.call(running_loop)
+            except AlkstoreError as error:
+                log.debug("cannot open the store, trying again: %s", error)
+                time.sleep(REOPEN_S)
+            else:
+                self._schedule(self._loop)
+
+    def _schedule(self, loop: asyncio.AbstractEventLoop) -> None:
+        with contextlib.suppress(RuntimeError):  # The loop is closed.
+            loop.call_soon_threadsafe(self._start, context=contextvars.Context())
+
     def _start(self) -> None:
         if self._task is None or self._task.done():
-            self._task = self._loop.create_task(self._run())
+            self._task = asyncio.get_running_loop().create_task(self._run())
 
     async def _run(self) -> None:
         while True:

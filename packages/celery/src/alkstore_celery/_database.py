@@ -13,10 +13,12 @@ from alkstore_celery import _transactions as transactions
 from alkstore_celery._backlog import Backlog, backlog_of
 from alkstore_core import Closed, DatabaseError, InvalidArgument, NotSupported, open_store
 from alkstore_core.extensions import KeyValues, SecretUrl
-from alkstore_core.sync import SyncStore
+from alkstore_core.sync import OnDemandStore
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator
+
+    from alkstore_core.sync import SyncStore
 
     Write = Callable[[Any], Awaitable[object]]
 
@@ -74,7 +76,12 @@ class Database:
         return self.is_django and self.is_sqlite and _django_connection().is_in_memory_db()
 
     def store(self) -> SyncStore[Any]:
-        """Return this process's open store."""
+        """Return this process's store. Inside a Postgres transaction, it may not be open yet.
+
+        The transaction then opens it, and so needs no second connection.
+        """
+        if self.open_transaction() is not None and not self.is_sqlite:
+            return self._patiently(self._on_demand)
         return self._patiently(self._open)
 
     def backlog(self) -> Backlog:
@@ -180,15 +187,17 @@ class Database:
         return self._patiently(run)
 
     def _open(self) -> SyncStore[Any]:
+        store = self._on_demand()
+        _ = store.wrapped  # Opens it.
+        return store
+
+    def _on_demand(self) -> SyncStore[Any]:
         store: SyncStore[Any]
         if self.is_django:
             store = importlib.import_module("alkstore_core.django").app.store
             return store
         key = (os.getpid(), self.url)
-        store = _stores.get(key) or _stores.setdefault(key, SyncStore(open_store(self.url)))
-        if not store.is_open:
-            store.open()
-        return store
+        return _stores.get(key) or _stores.setdefault(key, OnDemandStore(open_store(self.url)))
 
     def _patiently(self, function: Callable[[], T]) -> T:
         def seconds() -> float:

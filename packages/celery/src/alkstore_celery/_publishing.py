@@ -92,7 +92,7 @@ class PublishingChannel(virtual.Channel):
             run_at=run_at(message),
             max_attempts=self.options.max_deliveries,
         )
-        store, tx = database.store().wrapped, database.transaction()
+        store, tx = database.store(), database.transaction()
 
         routed: set[str | None] = {routing_key}
         if (is_held := database.held_writes() is not None) and read_bindings is not None:
@@ -107,7 +107,7 @@ class PublishingChannel(virtual.Channel):
                 if name is None:
                     await broadcasts.publish(target, exchange, [payload], self.options)
                     continue
-                queue = store.queue(self._stored(name), self.options.queue_opts)
+                queue = store.queue(self._stored(name), self.options.queue_opts).wrapped
                 if isinstance(target, Store):
                     await queue.enqueue(payload, opts)
                 else:

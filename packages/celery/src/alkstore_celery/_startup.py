@@ -58,8 +58,6 @@ def prepare_worker(sender: Any, **_: object) -> None:
                 "survive the forks of Celery's prefork pool. Start the worker with --pool=threads "
                 "or --pool=solo, which enforce no time limits, or use Postgres."
             )
-        if database.is_django:
-            signals.task_prerun.connect(_open_before_task)
         # Creating a store imports its engine, without connecting. The pool's processes then share
         # those modules.
         with contextlib.suppress(AlkstoreError):
@@ -83,9 +81,3 @@ def add_worker_step(sender: Any, **_: object) -> None:
 def _databases(*urls: object) -> list[Database]:
     ours = {url for url in urls if isinstance(url, str) and url.startswith(SCHEME)}
     return [Database(url, waits=False) for url in ours]
-
-
-def _open_before_task(**_: object) -> None:
-    """Open the store now. Inside the task's `atomic` block, that would take a second connection."""
-    with contextlib.suppress(AlkstoreError):
-        Database(f"{SCHEME}django://", waits=False).store()

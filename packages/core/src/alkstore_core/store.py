@@ -45,8 +45,18 @@ class Store:
     on another loop or in a forked child. Bad names raise `InvalidName` or `ReservedName`.
     """
 
+    _opens_on_join: bool = False
+    """Whether a joined call can open the store; see `Opener`."""
+
     def __init__(self, engine: Engine) -> None:
         self._runtime = Runtime(engine)
+
+    def _commit_alone(self, write: Callable[[], Awaitable[T]]) -> Awaitable[T]:
+        """Run a write that commits once, and that an application's transaction can block.
+
+        A store may call `write` again if it has changed nothing, to free its connection meanwhile.
+        """
+        return write()
 
     async def open(self) -> None:
         """Open the store unless it is already open. A failed call can be retried.

@@ -30,13 +30,15 @@ from alkstore_postgres.migrations import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
 
     from alembic.script import ScriptDirectory
     from sqlalchemy import Connection
     from sqlalchemy.ext.asyncio import AsyncEngine
 
     from alkstore_core.sql.op import Op
+
+    Working = Callable[[], contextlib.AbstractContextManager[object]]
 
 _log = logging.getLogger(__name__)
 
@@ -79,12 +81,14 @@ async def ensure_schema(
     known: ScriptDirectory | None = None,
     time_limit: float | None = None,
     required: bool = False,
+    working: Working = contextlib.nullcontext,
 ) -> str:
     """Create or upgrade the schema in one transaction if `migrate` allows; return its revision.
 
     Concurrent callers wait for each other, for at most `LOCK_TIMEOUT`. `time_limit` limits the
     initial check, not the migration. Unless the upgrade is `required`, the caller gets a warning
     and uses the older schema if its role may not upgrade, or if open transactions are in the way.
+    `working` is entered around the slow steps that do not wait for a connection.
 
     Raises:
         DatabaseError: the schema is incompatible, it is missing and cannot be created, or the
@@ -95,7 +99,8 @@ async def ensure_schema(
     if known is None:
         if revision is not None and is_current(revision):
             return revision
-        known = scripts()
+        with working():
+            known = scripts()
     if revision is not None and not is_known(revision, known):
         needed = await revision_of(engine, schema, time_limit, VERSION_TABLE)
         if not is_known(needed, known):
@@ -106,7 +111,7 @@ async def ensure_schema(
     if not migrate:
         raise DatabaseError(f"schema {schema!r} does not exist: {_remedy(schema)}")
     optional = revision is not None and not required
-    return await _migrate(engine, schema, known, revision, time_limit, optional=optional)
+    return await _migrate(engine, schema, known, revision, time_limit, working, optional=optional)
 
 
 async def _migrate(
@@ -115,6 +120,7 @@ async def _migrate(
     known: ScriptDirectory,
     revision: str | None,
     time_limit: float | None,
+    working: Working,
     *,
     optional: bool,
 ) -> str:
@@ -134,9 +140,10 @@ async def _migrate(
                     (await connection.execution_options(isolation_level="READ COMMITTED")).begin(),
                 ):
                     await connection.execute(_READ_COMMITTED)
-                    await connection.run_sync(_lock, schema, wait)
-                    limit.reschedule(None)
-                    await connection.run_sync(_upgrade, schema, known, to)
+                    with working():
+                        await connection.run_sync(_lock, schema, wait)
+                        limit.reschedule(None)
+                        await connection.run_sync(_upgrade, schema, known, to)
             except exc.DBAPIError as error:
                 state, command = getattr(error.orig, "sqlstate", None), upgrade_command(schema)
                 if optional and state in _NOT_ALLOWED:

@@ -117,7 +117,8 @@ FROM job)) THEN $15::VARCHAR ELSE (SELECT overwritten.ref
 FROM overwritten) END AS anon_1, CASE WHEN ((EXISTS (SELECT *
 FROM job)) OR (SELECT overwritten.ref
 FROM overwritten) IS NOT NULL) THEN (SELECT CASE WHEN pg_try_advisory_xact_lock(7020103762184334181) THEN CASE WHEN ((SELECT count(pg_notify((channels.value #>> '{}'), '')) AS count_4
-FROM (SELECT each.value, each.key FROM json_array_elements(CAST($20::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_15) END AS anon_14;
+FROM (SELECT each.value, each.key FROM json_array_elements(CAST($20::VARCHAR AS JSON)) WITH ORDINALITY AS each(value, key)) AS channels) IS NOT NULL) THEN 0 END ELSE CAST(CAST(pg_current_xact_id() AS text) AS bigint) END AS anon_15) END AS anon_14
+WHERE set_config('lock_timeout', $21::VARCHAR, true) IS NOT NULL;
 
 -- IN_LINE
 WITH clock AS MATERIALIZED

@@ -127,14 +127,17 @@ class App(TaskRegistry):
 
     @property
     def store(self) -> SyncStore[Any]:
-        """The open store that the tasks use, for synchronous code: `app.store.stream("orders")`.
+        """The store that the tasks use, for synchronous code: `app.store.stream("orders")`.
 
         Read this property each time, because its value changes with `use_store` and `use_shard`,
-        inside a worker or a shard's job, and after a fork. The App closes the store.
+        inside a worker or a shard's job, and after a fork. The App opens and closes the store.
         """
-        from alkstore_core.sync._borrowed import borrow
+        from alkstore_core.sync._borrowed import borrow, borrow_unopened
 
-        return borrow(self._source.current().open_sync())
+        source = self._source.current()
+        if (opener := source.opener_sync()) is not None:
+            return borrow_unopened(opener)
+        return borrow(source.open_sync())
 
     @property
     def async_store(self) -> AsyncAppStore:

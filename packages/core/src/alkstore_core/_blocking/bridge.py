@@ -190,6 +190,15 @@ class Bridge:
             detach(portal, self._store)
 
 
+class OpeningBridge(Bridge):
+    """A bridge whose first call opens the store."""
+
+    def _reach(self) -> Portal:
+        if self._portal is None and not self._begun:
+            self.open()
+        return super()._reach()
+
+
 class _Pinned(Bridge):
     """Forwards calls to a bridge, but only in the process that created it."""
 

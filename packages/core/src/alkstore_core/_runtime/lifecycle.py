@@ -86,6 +86,11 @@ class Runtime:
         return self._state == "open"
 
     @property
+    def is_new(self) -> bool:
+        """Whether the store has yet to be opened."""
+        return self._state == "new"
+
+    @property
     def allows_direct_writes(self) -> bool:
         """Whether a synchronous caller may write from its own thread, bypassing `session`.
 

@@ -238,7 +238,7 @@ async def cancel(
     stop it, or return `None` if `stop` is false. `keep` describes the job's task, if this process
     has it.
     """
-    deleted = await _cancel(records, job, ttl, keep, stop=stop)
+    deleted = await records.commit_alone(lambda: _cancel(records, job, ttl, keep, stop=stop))
     if not deleted:
         return None if deleted is None else "requested"
     parents, running = [ref_of(job)], set[str]()

@@ -110,6 +110,10 @@ class Records:
                 SHORT_TRANSACTION.reset(token)
             yield await stack.enter_async_context(tx._use_session())  # noqa: SLF001
 
+    def commit_alone(self, write: Callable[[], Awaitable[T]]) -> Awaitable[T]:
+        """Run a write that an application's transaction can block; see `Store._commit_alone`."""
+        return self.store._commit_alone(write)  # noqa: SLF001 - internal to core
+
     def paced(self, items: Iterable[T]) -> AsyncIterator[T]:
         """Yield the items of a loop that writes, with pauses for other writers if it runs long."""
         return self.runtime.pacer().each(items)

@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._store import requests
+from alkstore_core.support.records_access import RecordsAccess
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -40,6 +41,10 @@ class TxOps(ABC):
     @abstractmethod
     def _runtime(self) -> Runtime:
         """The state shared by all handles of the store."""
+
+    async def _records_access(self) -> RecordsAccess:
+        """Return whether this transaction can read records before it writes."""
+        return RecordsAccess.UNSUPPORTED
 
     async def enqueue_tx(
         self, queue: str | Queue, payload: Any, opts: EnqueueOpts | None = None

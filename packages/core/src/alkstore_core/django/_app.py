@@ -89,7 +89,7 @@ class DjangoApp(App):
 
     @property
     def store(self) -> SyncStore[Any]:
-        """The open store on Django's database, for streams, locks and plain queues.
+        """The store on Django's database, for streams, locks and plain queues.
 
         Inside a `use_shard` block, or a job that runs on a shard, this is that shard's store.
         """

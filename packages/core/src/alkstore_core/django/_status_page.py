@@ -103,6 +103,7 @@ def _ask(place: Place, visit: Visit, method: str, page: str, query: str, form: s
     try:
         with app.use_shard(place.shard):
             store = app.store
+            store.open()
     except DatabaseError as error:
         return unavailable(TITLE, place, error)
     secret = salted_hmac(__name__, "outcomes", algorithm="sha256").hexdigest()

@@ -9,6 +9,7 @@ from alkstore_core.queues import unwrapped
 from alkstore_core.sql.joining.calls import JoinedCall
 from alkstore_core.sql.joining.owners import Owner, owner_of
 from alkstore_core.support.coroutines import run_blocking
+from alkstore_core.support.records_access import RecordsAccess
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Iterable
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.queues import Queue, Wrapper
     from alkstore_core.sql.engine import SqlEngine
+    from alkstore_core.sql.joining.calls import Opening
     from alkstore_core.store import Store
     from alkstore_core.values import EnqueueOpts, Job, StreamEvent
 
@@ -29,12 +31,18 @@ class JoinedTx(TxOps):
     """
 
     def __init__(
-        self, runtime: Runtime, engine: SqlEngine, target: object, store: Store | None = None
+        self,
+        runtime: Runtime,
+        engine: SqlEngine,
+        target: object,
+        store: Store | None = None,
+        opening: Opening | None = None,
     ) -> None:
         self._shared = runtime
         self._engine = engine
         self._owner = target if isinstance(target, Owner) else owner_of(target, engine)
-        self._call = JoinedCall(runtime, engine, self._owner)
+        self._opening = opening
+        self._call = JoinedCall(runtime, engine, self._owner, opening)
         self._store = store
 
     @property
@@ -44,8 +52,16 @@ class JoinedTx(TxOps):
 
     def _use_session(self) -> JoinedCall:
         if self._owner.is_per_thread:
-            return JoinedCall(self._shared, self._engine, self._owner)
+            return JoinedCall(self._shared, self._engine, self._owner, self._opening)
         return self._call
+
+    async def _learn(self) -> bool:
+        return await self._use_session().learn()
+
+    async def _records_access(self) -> RecordsAccess:
+        if self._engine.single_writer:
+            return RecordsAccess.UNSUPPORTED
+        return await self._use_session().records_access()
 
     @property
     def _runtime(self) -> Runtime:
@@ -59,16 +75,24 @@ class JoinedSyncTx:
     """
 
     def __init__(
-        self, runtime: Runtime, engine: SqlEngine, target: object, store: Store | None = None
+        self,
+        runtime: Runtime,
+        engine: SqlEngine,
+        target: object,
+        store: Store | None = None,
+        opening: Opening | None = None,
     ) -> None:
         # Reuse the async class. Its coroutines never suspend on a blocking connection, so they can
         # run without an event loop.
-        self._tx = JoinedTx(runtime, engine, target, store)
+        self._tx = JoinedTx(runtime, engine, target, store, opening)
 
     @property
     def in_transaction(self) -> bool:
         """Whether writes commit with the application's transaction. If not, each call commits."""
         return self._tx.in_transaction
+
+    def _learn(self) -> bool:
+        return run_blocking(self._tx._learn())  # noqa: SLF001 - the same handle
 
     def call(self, f: Callable[[JoinedTx], Awaitable[T]]) -> T:
         """Run an async function that awaits nothing but the `*_tx` calls of its argument."""

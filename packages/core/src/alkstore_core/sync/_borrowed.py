@@ -7,11 +7,13 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._store.joined import JoinedStore
+from alkstore_core.sync._on_demand import OnDemandStore
 from alkstore_core.sync._store import SyncStore
 from alkstore_core.tasks._stores.stores import block_on_store
 
 if TYPE_CHECKING:
     from alkstore_core._blocking.calls import Call
+    from alkstore_core._store.opener import Opener
     from alkstore_core.store import Store
 
 T = TypeVar("T")
@@ -27,7 +29,18 @@ def borrow(store: Store) -> SyncStore[Any]:
     return view
 
 
+def borrow_unopened(opener: Opener) -> SyncStore[Any]:
+    """Return a view like that of `borrow`, whose first call opens the store."""
+    view = OnDemandStore(opener.store)
+    view._bridge, view._opener = _Borrowed(opener.store, opener), opener
+    return view
+
+
 class _Borrowed(Bridge):
+    def __init__(self, store: Store, opener: Opener | None = None) -> None:
+        super().__init__(store)
+        self._opener = opener
+
     def make(self, call: Call[T]) -> T:
         store = self._store
         if isinstance(store, JoinedStore) and store.blocks and call._work is not None:
@@ -35,6 +48,7 @@ class _Borrowed(Bridge):
         return block_on_store(store, call)
 
     def open(self) -> None:
+        self._reach()
         self._store._runtime.check_open()
 
     def close(self) -> None:
@@ -44,4 +58,6 @@ class _Borrowed(Bridge):
         return self
 
     def _reach(self) -> Any:
+        if self._opener is not None and self._store._runtime.is_new:
+            self._opener.open()
         return self

@@ -68,6 +68,9 @@ class _Psycopg(PostgresAdapter):
             await self.command("SHOW transaction_isolation")
         return await super().prepare(mode, op)
 
+    def _is_encrypted(self) -> bool:
+        return bool(self._raw.pgconn.ssl_in_use)
+
     def _in_pipeline(self) -> bool:
         return bool(self._raw.pgconn.pipeline_status != PipelineStatus.OFF)
 

@@ -20,6 +20,7 @@ from alkstore_core.support.spawning import start_task
 from alkstore_core.support.untraced import untraced
 from alkstore_postgres._connection.batching import Coalescer, RefusedError
 from alkstore_postgres._connection.lease import GRACE
+from alkstore_postgres._connection.lock_waits import commit_sql
 from alkstore_postgres._connection.pool import (
     classify,
     lost_prepared_statements,
@@ -239,7 +240,7 @@ class AutoDriver(Driver):
             if op not in self._stepwise:
                 await self._plain(raw, self._connections.begin_call)
                 value = await drive_async(steps, partial(self._execute, raw))
-                await self._plain(raw, "COMMIT", commits)
+                await self._plain(raw, commit_sql(), commits)
             elif lease.bare:
                 value = await drive_async(steps, partial(self._execute, raw, commits=commits))
             else:
@@ -269,7 +270,7 @@ class AutoDriver(Driver):
     ) -> Result:
         await self._plain(raw, self._connections.begin_call)
         result = await self._execute(raw, request)
-        await self._plain(raw, "COMMIT", commits)
+        await self._plain(raw, commit_sql(), commits)
         return result
 
     async def _execute(

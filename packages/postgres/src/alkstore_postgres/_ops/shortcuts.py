@@ -17,6 +17,7 @@ from sqlalchemy import (
     insert,
     literal_column,
     select,
+    true,
     union_all,
     update,
 )
@@ -27,6 +28,7 @@ from alkstore_core.sql.ops.replacing import overwrite
 from alkstore_core.sql.ops.waits import as_waiting
 from alkstore_core.sql.refs import after_ref, has_ref, ref_in
 from alkstore_core.sql.tables import READY, dead_jobs, jobs, records, waiting_jobs
+from alkstore_postgres._connection.lock_waits import LOCK_TIMEOUT_MS
 from alkstore_postgres._notify.gate import NOTIFY_ALL, TRY_NOTIFY_ALL
 from alkstore_postgres._ops.expressions import materialized
 from alkstore_postgres._ops.latest_jobs import maybe_outdated, touched
@@ -94,9 +96,16 @@ _overwritten = (
     .cte("overwritten")
 )
 
+# Postgres evaluates this condition before the select list, which is what runs the writes.
+_with_lock_timeout = func.set_config(
+    literal_column("'lock_timeout'"), bindparam("lock_timeout", type_=Text), true()
+).is_not(None)
+
 
 @functools.cache
-def _unique(notify: Select[Any], *, lock: bool, timed: bool, replace: bool = False) -> Select[Any]:
+def _unique(
+    notify: Select[Any], *, lock: bool, timed: bool, replace: bool = False, brief: bool = False
+) -> Select[Any]:
     values = _timed if timed else _at_once
     row = select(*values.values()).where(_is_ours)
     job = insert(jobs).from_select(list(values), row).returning(ONE).cte("job")
@@ -105,15 +114,16 @@ def _unique(notify: Select[Any], *, lock: bool, timed: bool, replace: bool = Fal
     if replace:
         holder = select(_overwritten).scalar_subquery()
         changed |= holder.is_not(None)
-    return select(
+    statement = select(
         case((stored, _key["version"]), else_=holder), case((changed, notify.scalar_subquery()))
     )
+    return statement.where(_with_lock_timeout) if brief else statement
 
 
 # Named for the golden SQL file and the query plan tests.
 UNIQUE = _unique(TRY_NOTIFY_ALL, lock=False, timed=False)
 UNIQUE_LOCKING = _unique(NOTIFY_ALL, lock=True, timed=True)
-UNIQUE_REPLACING = _unique(TRY_NOTIFY_ALL, lock=True, timed=True, replace=True)
+UNIQUE_REPLACING = _unique(TRY_NOTIFY_ALL, lock=True, timed=True, replace=True, brief=True)
 
 _wait = as_waiting(argument("delay"), bindparam("reason", type_=Text), argument("since"))
 _waiting = insert(waiting_jobs).values(_timed | _wait).returning(waiting_jobs.c.id).cte("job")
@@ -137,9 +147,11 @@ def add_record_and_job(
     """Implement `Session.try_insert_unique`, or with `unless`, `Session.try_replace_unique`."""
     timed = (job.spec.delay, job.spec.run_at, job.spec.expires) != (None, None, None)
     notify = NOTIFY_ALL if wake.defer is None else TRY_NOTIFY_ALL
-    statement = _unique(notify, lock=lock, timed=timed, replace=unless is not None)
+    brief = (milliseconds := LOCK_TIMEOUT_MS.get()) is not None
+    statement = _unique(notify, lock=lock, timed=timed, replace=unless is not None, brief=brief)
+    waiting = {"lock_timeout": str(milliseconds)} if brief else {}
     replacing = {} if unless is None else {"unless": as_json(unless), "in_tx": in_tx}
-    result = yield statement, _given(wake, job, record=key) | replacing
+    result = yield statement, _given(wake, job, record=key) | replacing | waiting
     holder: str | None
     ((holder, xid),) = result.rows
     if xid and wake.defer is not None:

@@ -68,6 +68,16 @@ def is_current(revision: str) -> bool:
     return any(module.revision == revision for module in _packaged()[-1:])
 
 
+def is_packaged(revision: str) -> bool:
+    """Return whether a revision is one of this release's, without loading Alembic."""
+    return any(module.revision == revision for module in _packaged())
+
+
+def is_older(revision: str) -> bool:
+    """Return whether this release can upgrade a schema from a revision."""
+    return is_packaged(revision) and not is_current(revision)
+
+
 def head(known: ScriptDirectory) -> str:
     """Return the newest revision."""
     newest = known.get_current_head()

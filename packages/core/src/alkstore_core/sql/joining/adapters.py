@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import threading
 import weakref
 from abc import ABC, abstractmethod
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from sqlalchemy.util import await_only
+
 from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.sql.drivers.compile import Request
 from alkstore_core.sql.drivers.connections import execute_on
+from alkstore_core.support.background import wait_for_future
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -106,6 +110,18 @@ class Adapter(ABC):
     async def command(self, sql: str) -> None:
         """Execute a statement that has no parameters and returns no rows."""
         await self.execute(Request(sql, (), gives_rows=False))
+
+    async def wait(
+        self, work: concurrent.futures.Future[Any], seconds: float | None = None
+    ) -> bool:
+        """Wait for another thread's work, blocking only if the driver does. Return if it ended."""
+        if self.is_async:
+            await wait_for_future(work, seconds)
+        elif self.dialect.is_async:
+            await_only(wait_for_future(work, seconds))
+        else:
+            concurrent.futures.wait([work], seconds)
+        return work.done()
 
 
 class SqlAlchemyAdapter(Adapter):

@@ -252,17 +252,20 @@ class NewJob:
         try:
             if self._unique is self._group is None:
                 return await self._write_in_steps(await records.writer())
-            # Do not wait twice for a write lock.
-            if not records.runtime.engine.single_writer and (
-                holder := await self._write_at_once(await records.writer())
-            ):
-                return holder
-            async with records.transaction() as session:
-                return await self._write_in_steps(session)
+            return await records.commit_alone(lambda: self._commit_with_records(records))
         except DatabaseError as error:
             if stores.may_need_tx(records.store):
                 error.add_note("Inside a transaction, enqueue with task.using(tx=...).")
             raise
+
+    async def _commit_with_records(self, records: Records) -> str:
+        # Do not wait twice for a write lock.
+        if not records.runtime.engine.single_writer and (
+            holder := await self._write_at_once(await records.writer())
+        ):
+            return holder
+        async with records.transaction() as session:
+            return await self._write_in_steps(session)
 
     async def write(self, session: Session) -> str:
         """Write the job in the session's transaction."""

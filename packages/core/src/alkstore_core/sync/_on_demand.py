@@ -1,0 +1,53 @@
+"""A synchronous store that opens itself when it is first used."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._blocking.bridge import OpeningBridge
+from alkstore_core._store.opener import Opener
+from alkstore_core.sync._store import SyncStore
+
+if TYPE_CHECKING:
+    from alkstore_core.store import Store
+
+
+class OnDemandStore(SyncStore[Any]):
+    """A `SyncStore` that its first call opens.
+
+    On Postgres, a call in a joined transaction then needs only that transaction's connection.
+    """
+
+    def __init__(self, store: Store) -> None:
+        """Take ownership of a store that has not been opened."""
+        super().__init__(store)
+        self._bridge = OpeningBridge(store)
+        self._opener = Opener(store, self._bridge.open)
+
+    @property
+    def wrapped(self) -> Any:
+        """The asynchronous store. Reading this opens it."""
+        if self._is_new:
+            self._opener.open()
+        return self._wrapped
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the store accepts calls, which it does until it is closed."""
+        return self._is_new or self._store.is_open
+
+    @property
+    def join(self) -> Any:
+        """See `SyncStore.join`."""
+        if self._opener.opens_on_join:
+            return self._join_unopened
+        self._bridge.reopen_after_fork()
+        return self.wrapped.join
+
+    def _join_unopened(self, transaction: object, /) -> Any:
+        # The caller may have kept this method, so check again.
+        return (self._opener if self._opener.opens_on_join else self).join(transaction)
+
+    @property
+    def _is_new(self) -> bool:
+        return self._store._runtime.is_new  # noqa: SLF001 - internal to core.

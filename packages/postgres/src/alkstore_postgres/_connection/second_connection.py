@@ -1,0 +1,61 @@
+"""Limit how long a caller that holds a connection waits for the store to get another."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import time
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core import DatabaseError
+from alkstore_core.support.failed_writes import not_written
+
+if TYPE_CHECKING:
+    from collections.abc import Generator
+
+WAIT_SECONDS: Final = 5.0
+
+SAME_URL: Final = "give the store the same host, port, database and user as your own connections"
+
+
+def no_second_connection(describe: str, purpose: str, remedy: str) -> DatabaseError:
+    """Return the error for a caller that has waited for `WAIT_SECONDS`."""
+    return not_written(
+        DatabaseError(
+            f"the store needs a connection of its own to the {describe} {purpose}, and got none "
+            f"within {WAIT_SECONDS:g} s; open transactions may hold all of a pool's connections. "
+            f"Roll back and try again. To prevent this, {remedy}"
+        )
+    )
+
+
+class Deadline:
+    """The time at which all callers stop waiting for one attempt to get a connection.
+
+    Later callers then fail at once, so that the attempt gets its turn at the pooler.
+    """
+
+    def __init__(self) -> None:
+        self._at = math.inf
+
+    def start(self) -> None:
+        """Begin a new attempt."""
+        self._at = time.monotonic() + WAIT_SECONDS
+
+    def clear(self) -> None:
+        """End the attempt."""
+        self._at = math.inf
+
+    @property
+    def left(self) -> float:
+        """The seconds until the deadline. Negative once it has passed."""
+        return self._at - time.monotonic()
+
+    @contextlib.contextmanager
+    def paused(self) -> Generator[None]:
+        """Do not count the block's time, because it makes progress, as a migration does."""
+        left, self._at = self.left, math.inf
+        try:
+            yield
+        finally:
+            self._at = time.monotonic() + left

@@ -1,0 +1,60 @@
+"""When the way that a connection was made proves that it reaches a URL's database."""
+
+import pytest
+
+from alkstore_postgres._connection.routes import (
+    Login,
+    Route,
+    hosts_for,
+    is_same_name,
+    resolves_to_peer,
+)
+from alkstore_postgres._connection.urls import Place
+
+ROUTE = Route(Place("db.test", 5432), Login("shop", "ada", ""), "127.0.0.1", is_encrypted=False)
+
+
+@pytest.fixture(autouse=True)
+def no_defaults(monkeypatch):
+    """Remove libpq's variables from the environment."""
+    for name in ("PGHOST", "PGPORT", "PGUSER", "PGDATABASE", "PGSERVICE"):
+        monkeypatch.delenv(name, raising=False)
+
+
+@pytest.mark.parametrize(
+    ("url", "is_same"),
+    [
+        ("postgresql://ada@db.test/shop", True),
+        ("postgres://ada:secret@DB.test:5432/shop?sslmode=require", True),
+        ("postgresql:///shop?user=ada&host=db.test&port=5432", True),
+        ("postgresql://ada@other.test,db.test/shop", True),
+        ("postgresql://ada@127.0.0.1/shop", True),
+        ("postgresql://ada@db.test:6432/shop", False),
+        ("postgresql://ada@db.test/other", False),
+        ("postgresql://bob@db.test/shop", False),
+        ("postgresql://ada@other.test/shop", False),
+        ("postgresql://ada@db.test/shop?hostaddr=127.0.0.2", False),
+        ("postgresql://ada@db.test/shop?options=endpoint%3Dother", False),
+        ("postgresql://ada@db.test/shop?service=other", False),
+        ("postgresql://ada@/shop", False),
+    ],
+)
+def test_urls(url, is_same):
+    """The host, port, database, user and options must all be the connection's."""
+    assert any(is_same_name(ROUTE, host) for host in hosts_for(ROUTE, url)) is is_same
+
+
+def test_the_environment_supplies_defaults(monkeypatch):
+    """What the URL leaves out comes from libpq's variables."""
+    for name, value in {"PGHOST": "db.test", "PGUSER": "ada", "PGDATABASE": "shop"}.items():
+        monkeypatch.setenv(name, value)
+    assert hosts_for(ROUTE, "postgresql://") == ["db.test"]
+
+
+def test_two_names_with_tls_may_be_two_databases():
+    """A proxy can choose the database by the name in the TLS handshake."""
+    encrypted = ROUTE._replace(is_encrypted=True)
+    assert resolves_to_peer(ROUTE, "localhost")
+    assert not resolves_to_peer(encrypted, "localhost")
+    assert resolves_to_peer(encrypted._replace(place=Place("127.0.0.1", 5432)), "localhost")
+    assert not resolves_to_peer(ROUTE._replace(peer="127.0.0.9"), "localhost")
