@@ -50,9 +50,12 @@ def _measure(
             name, database, durability = entrant
             start, label = time.perf_counter(), f"{name} on {database}"
             reach = hosted if "hosted" in rows[0].groups else nullcontext
-            with factories[database]() as direct, reach(direct) as url:
+            # Django needs Postgres even if the jobs are stored elsewhere.
+            separate = "web" in rows[0].groups and database != "postgres"
+            site = factories["postgres"] if separate else nullcontext
+            with factories[database]() as direct, reach(direct) as url, site() as site_url:
                 try:
-                    request = (measure, url, durability, document["scale"])
+                    request = (measure, url, durability, document["scale"], site_url)
                     results[entrant].append(libraries[name].measure(*request))
                 except CommandError as error:
                     document["failed"][f"{label} in {measure}"] = str(error)
@@ -87,8 +90,10 @@ def _compare(rows: list[Row], args: argparse.Namespace) -> dict[str, Any]:
         libraries = {}
         for name in (*(OURS if args.baseline else ["alkstore"]), *sorted(peers)):
             print(f"Installing {name}", file=sys.stderr)
+            site = any("web" in row.groups and name in (*OURS, *row.peers) for row in rows)
             try:
-                libraries[name] = stack.enter_context(installed(name, python, args.baseline))
+                library = installed(name, python, args.baseline, site=site)
+                libraries[name] = stack.enter_context(library)
             except CommandError as error:
                 if name in OURS:
                     sys.exit(f"cannot install {name}: {error}")

@@ -21,8 +21,11 @@ REQUIREMENTS = {
 }
 """What to install for each peer. The first requirement is the peer itself."""
 
+SITE_REQUIREMENTS = ("django", "gunicorn", "psutil", "psycopg[binary]")
+"""What the web rows add to a library's environment, at the versions in `requirements.lock`."""
+
 TASK_PEERS = {"celery": "redis", "dramatiq": "redis", "huey": "sqlite", "procrastinate": "postgres"}
-"""The database of each peer in the task rows."""
+"""The database of each peer in the task and web rows."""
 
 
 @dataclass(frozen=True)
@@ -49,7 +52,8 @@ class Row:
 
     def database(self, library: str) -> str:
         """Return the kind of database on which a library is measured."""
-        return TASK_PEERS.get(library, self.engine) if "tasks" in self.groups else self.engine
+        has_tasks = "tasks" in self.groups or "web" in self.groups
+        return TASK_PEERS.get(library, self.engine) if has_tasks else self.engine
 
     def durability(self, library: str) -> str | None:
         """Return a library's `PRAGMA synchronous`, or None if the row does not set it."""
@@ -121,4 +125,15 @@ for _engine, _peers in (("postgres", ("dbos", "dbos_tuned")), ("sqlite", ())):
             ("sleeping", "idle worker, 100,000 sleeping workflows", (), "x usual CPU"),
         )
     ]
-LOWER_IS_BETTER = {"ms", "% of a core", "x time of 1,000", "x usual CPU"}
+WEB_PEERS = ("celery", "procrastinate")
+ROWS += [
+    Row("postgres", f"web-{_measure}", _title, WEB_PEERS, _unit, groups=["web"], part_of="web")
+    for _measure, _title, _unit in (
+        ("first-enqueue", "Django, CPU for a server's first enqueue", "ms"),
+        ("memory", "Django, private memory of a preloaded worker", "MB"),
+        ("connections", "Django, the library's own connections", "connections"),
+        ("start-up", "Django, manage.py check", "ms"),
+        ("later-enqueue", "Django, a later enqueue in atomic", "ms"),
+    )
+]
+LOWER_IS_BETTER = {"ms", "MB", "connections", "% of a core", "x time of 1,000", "x usual CPU"}

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from benchmarks.peers.catalog import OURS, REQUIREMENTS
+from benchmarks.peers.catalog import OURS, REQUIREMENTS, SITE_REQUIREMENTS
 
 ROOT = Path(__file__).parents[2]
 CACHE = ROOT / ".tox/bench/environments"
@@ -78,14 +78,20 @@ def _requirements(name: str, baseline: str) -> tuple[str, list[str]]:
 
 
 @contextmanager
-def installed(name: str, interpreter: str, baseline: str) -> Iterator[Library]:
-    """Install a library and start its process. Raise `CommandError` if it cannot run."""
+def installed(name: str, interpreter: str, baseline: str, *, site: bool) -> Iterator[Library]:
+    """Install a library and start its process. Raise `CommandError` if it cannot run.
+
+    With `site`, also install what the Django site needs.
+    """
     adapter = f"benchmarks.peers.adapters.{'alkstore' if name in OURS else name}"
     version, requirements = _requirements(name, baseline)
     home = CACHE / f"{name}-{zlib.crc32(repr((interpreter, requirements)).encode()):08x}"
     python = home / "bin/python"
     run(*UV, "venv", "--no-project", "--allow-existing", "--python", interpreter, home)
     run(*UV, "pip", "install", "--python", python, *requirements)
+    if site:
+        locked = ("--constraints=requirements.lock", *SITE_REQUIREMENTS)
+        run(*UV, "pip", "install", "--python", python, *locked)
     run(python, "-c", f"import {adapter}")
     command = [str(python), "-m", "benchmarks.peers.child", adapter]
     pipe = subprocess.PIPE

@@ -10,7 +10,7 @@ from random import Random
 from typing import Any
 
 from benchmarks.harness import PAYLOAD, WORKLOADS, Bench, fill, percentile, rate
-from benchmarks.peers import mixed_measurements, workflow_measurements
+from benchmarks.peers import mixed_measurements, web_measurements, workflow_measurements
 from benchmarks.peers.task_measurements import enqueue_and_drain
 from benchmarks.peers.trial import TIMEOUT, WARM_UP, Trial
 from benchmarks.processes import Group, in_processes
@@ -138,6 +138,7 @@ MEASUREMENTS: dict[str, Callable[[Trial], Coroutine[Any, Any, float | dict[str, 
         for kind, seconds in (("sleep", 0.02), ("empty", 0))
     },
     **mixed_measurements.MEASUREMENTS,
+    "web": web_measurements.django_site,
     "steps": workflow_measurements.steps,
     "fan-out": workflow_measurements.fan_out,
     "fan-out-growth": workflow_measurements.fan_out_growth,

@@ -25,6 +25,8 @@ def _ratio(row: dict[str, Any], other: str | None) -> str:
     rounds = row["rounds"]
     if not {"alkstore", other} <= rounds.keys():
         return ""
+    if min(*rounds["alkstore"], *rounds[other]) <= 0:  # A count or a difference can be zero.
+        return ""
     ratio = median(
         ours / theirs for ours, theirs in zip(rounds["alkstore"], rounds[other], strict=True)
     )
@@ -52,9 +54,21 @@ def _task_table(document: dict[str, Any]) -> str:
     return table(["Jobs per second", *columns.values()], lines) + "\n\n" if lines else ""
 
 
+def _web_table(document: dict[str, Any]) -> str:
+    """Return every library's figures in the web rows, or nothing if they were not measured."""
+    rows = [row for row in document["rows"] if row["name"].startswith("postgres-web-")]
+    names = sorted({name for row in rows for name in row["rounds"]})
+    lines = [[row["title"], row["unit"], *(_figure(row, name) for name in names)] for row in rows]
+    return table(["Web process", "Unit", *names], lines) + "\n\n" if lines else ""
+
+
 def _enqueue_targets(document: dict[str, Any]) -> list[str]:
-    """Return the ratios of the task enqueue rows to the peers that their targets name."""
-    peers = {"sqlite-task-enqueue": "huey", "postgres-task-enqueue": "celery"}
+    """Return the ratios of the enqueue rows to the peers that their targets name."""
+    peers = {
+        "sqlite-task-enqueue": "huey",
+        "postgres-task-enqueue": "celery",
+        "postgres-web-later-enqueue": "procrastinate",
+    }
     return [
         f"{row['title']}, against {peers[row['name']]}: {ratio}."
         for row in document["rows"]
@@ -87,7 +101,7 @@ def markdown(document: dict[str, Any]) -> str:
         notes.append(f"{key.capitalize()}: {facts}.")
     notes += [f"{name} cannot run here: {why}" for name, why in document["unavailable"].items()]
     notes += [f"{name} failed: {why}" for name, why in document["failed"].items()]
-    tables = f"{table(header, lines)}\n\n{_task_table(document)}"
+    tables = f"{table(header, lines)}\n\n{_task_table(document)}{_web_table(document)}"
     return tables + "".join(f"* {note}\n" for note in notes)
 
 
@@ -105,7 +119,7 @@ def svg(document: dict[str, Any]) -> str:
         parts.append(f'<text x="{x}" y="{y}">{escape(row["unit"])}, {direction} is better</text>')
         for name, value in medians.items():
             y += 20
-            width = round(220 * value / max(medians.values()))
+            width = round(220 * value / max(medians.values())) if value > 0 else 0
             color = {"alkstore": "#1f6fb2", "baseline": "#9cc3e4"}.get(name, "#999")
             parts += [
                 f'<text x="{x}" y="{y}">{escape(name)}</text>',

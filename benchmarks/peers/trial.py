@@ -16,6 +16,8 @@ class Trial:
     url: str
     synchronous: str | None
     scale: float
+    site_url: str | None = None
+    """Django's database in the web rows, if `url` is not a Postgres database."""
 
     def connect(self, **options: Any) -> Any:
         """Return the context manager that opens the library's client."""
