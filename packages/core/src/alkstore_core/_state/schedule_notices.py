@@ -30,6 +30,11 @@ def clock_reading(now: int) -> RecordWrite:
     return record(f"{_PREFIX}clock/{now:020d}/{new_id()}", now, _KEEP_S)
 
 
+def unknown_clock() -> RecordWrite:
+    """Build a `clock_reading` that makes a worker check every schedule, as a copied store needs."""
+    return clock_reading(2**62)
+
+
 class Notices(NamedTuple):
     """The latest `change_notice`, if any, and every `clock_reading`, oldest first."""
 
@@ -43,11 +48,8 @@ class Notices(NamedTuple):
         return cls(found.pop(_CHANGED, None), list(found.values()))
 
     def is_ahead(self, seconds: int) -> bool:
-        """Return whether a schedule may have been written more than `seconds` in the future.
-
-        That is also possible if there is no reading, as in a new copy of a store.
-        """
-        return all(_time(each) + _RENEW_S > each.read_at + seconds for each in self.readings[-1:])
+        """Return whether a schedule may have been written more than `seconds` in the future."""
+        return any(_time(each) + _RENEW_S > each.read_at + seconds for each in self.readings[-1:])
 
     async def renew(self, records: Records, now: int) -> None:
         """Store a clock reading unless there is a recent one."""

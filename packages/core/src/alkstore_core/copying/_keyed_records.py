@@ -11,7 +11,9 @@ import contextlib
 import functools
 from typing import TYPE_CHECKING, Final
 
+from alkstore_core._state import keys
 from alkstore_core._state.flows.layout import for_copy
+from alkstore_core._state.schedule_notices import unknown_clock
 from alkstore_core._store.records import PREVIEW_LENGTH, load_previews
 from alkstore_core.copying._report import CopyProgress
 from alkstore_core.copying._verify import Different
@@ -153,6 +155,8 @@ async def _add(page: list[StoredRecord], now: int, session: Session) -> None:
     for old in page:
         ttl = None if old.expires_at is None else max(old.expires_at - now, 1)
         writes.append(RecordWrite(old.key, old.value, old.version, ttl, old.owner))
+    if any(old.key.startswith(keys.DUE) for old in page):
+        writes.append(unknown_clock())  # The source's clock may have run ahead.
     await session.add_records(writes)
 
 

@@ -214,12 +214,17 @@ class TestSavedSchedules(OnEveryEngine):
                 await drain(app, advance=120)
         assert runs == [(1, 60), (1, 120)]
 
-    async def test_copy_from_a_clock_that_ran_ahead(self, app, report, runs, store, clock):
+    @pytest.mark.parametrize("saves_another", [False, True])
+    async def test_copy_from_a_clock_that_ran_ahead(
+        self, saves_another, app, report, runs, store, clock
+    ):
         await clock.advance(10 * DAY)
         await report.bind(1).schedule("n", every=60)
         async with MemStore(clock=ManualClock(START)) as target:
             await copy_store(store, target)
             with app.use_store(target):
+                if saves_another:
+                    await report.bind(2).schedule("other", every=DAY * 100)
                 await drain(app, advance=120)
         assert runs == [(1, 60), (1, 120)]
 
