@@ -33,11 +33,12 @@ class Bridge:
     store is open, a finalizer closes the store.
     """
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: Store, *, opens_on_use: bool = False) -> None:
         self._store = store
         self._portal: Portal | None = None
         self._begun = False
-        self._reopens = False
+        self._opens_on_use = opens_on_use
+        """Also becomes true in a forked child whose parent had opened the store."""
         self._lost: weakref.finalize[..., Bridge] | None = None
 
     def call(self, function: Callable[P, Awaitable[T]], *args: P.args, **kwargs: P.kwargs) -> T:
@@ -119,7 +120,7 @@ class Bridge:
     def close(self) -> None:
         """Close the store. Concurrent calls all wait until it is closed."""
         self._leave_parent()
-        self._reopens = False
+        self._opens_on_use = False
         if self._portal is None and self._begun:
             return
         if self._portal is not None and self._portal.forked:
@@ -131,11 +132,10 @@ class Bridge:
             self._begun = True
             self._settle(portal)
 
-    def reopen_after_fork(self) -> None:
-        """In a forked child, open the store again if its engine allows that."""
+    def is_due_to_open(self) -> bool:
+        """Return whether the next call has to open the store, as it does after a fork."""
         self._leave_parent()
-        if self._reopens and self._portal is None:
-            self.open()
+        return self._opens_on_use and self._portal is None
 
     def pinned(self) -> Bridge:
         """Return a bridge that raises if it is used in a forked child, instead of reopening.
@@ -151,14 +151,15 @@ class Bridge:
         with exclusively():
             runtime = self._store._runtime  # noqa: SLF001 # pyright: ignore[reportPrivateUsage]
             if self._portal is portal and runtime.reset_after_fork():
-                self._reopens, self._begun = True, False
+                self._opens_on_use, self._begun = True, False
                 self._portal = None
 
     def _reach(self) -> Portal:
         portal = self._portal
         if portal is not None and not portal.forked:
             return portal
-        self.reopen_after_fork()
+        if self.is_due_to_open():
+            self.open()
         portal = self._portal
         if portal is not None and not portal.forked:
             return portal
@@ -188,15 +189,6 @@ class Bridge:
                     self._lost.detach()
         for portal in surplus:
             detach(portal, self._store)
-
-
-class OpeningBridge(Bridge):
-    """A bridge whose first call opens the store."""
-
-    def _reach(self) -> Portal:
-        if self._portal is None and not self._begun:
-            self.open()
-        return super()._reach()
 
 
 class _Pinned(Bridge):

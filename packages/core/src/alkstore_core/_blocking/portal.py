@@ -178,6 +178,11 @@ def exclusively() -> contextlib.AbstractContextManager[object]:
     return _process.lock
 
 
+def is_on_portal() -> bool:
+    """Return whether the caller runs on the background event loop, which it must not block."""
+    return (portal := _process.portal) is not None and portal.is_current_thread
+
+
 def attach(store: Store) -> Portal:
     """Register `store` with the process's background event loop, starting it if necessary.
 

@@ -47,6 +47,8 @@ class JoinedStore(Store):
         self.blocks: bool = not isinstance(joined, TxOps)
         self._joined = joined
         self._tx = joined._tx if self.blocks else joined
+        if self._tx._runtime.is_new:
+            self._tx._opening.opener.open()  # This view copies the state of an open store.
         super().__init__(self._tx._runtime.engine)
         self.original: Store = self._tx._store or self
         self._runtime = _JoinedRuntime(self)

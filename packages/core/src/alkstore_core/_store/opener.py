@@ -53,7 +53,9 @@ class Opener:
         return self.store._opens_on_join and self.store._runtime.is_new
 
     def join(self, transaction: object, /) -> Any:
-        """Join a transaction. The handle's first call opens the store. Needs `opens_on_join`."""
+        """Join a transaction. The handle's first call opens the store, if it is still new."""
+        if not self.store._runtime.is_new:
+            self.store._runtime.check_open()
         return cast("Joinable", self.store)._join(transaction, self)
 
     async def learn(self, transaction: object) -> bool:

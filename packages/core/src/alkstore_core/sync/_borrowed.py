@@ -54,10 +54,13 @@ class _Borrowed(Bridge):
     def close(self) -> None:
         """Do nothing, because the App owns the store and closes it."""
 
+    def is_due_to_open(self) -> bool:
+        return self._opener is not None and self._store._runtime.is_new
+
     def pinned(self) -> Bridge:
         return self
 
     def _reach(self) -> Any:
-        if self._opener is not None and self._store._runtime.is_new:
+        if self._opener is not None and self.is_due_to_open():
             self._opener.open()
         return self

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._blocking.bridge import OpeningBridge
+from alkstore_core._blocking.bridge import Bridge
 from alkstore_core._store.opener import Opener
 from alkstore_core.sync._store import SyncStore
 
@@ -21,7 +21,7 @@ class OnDemandStore(SyncStore[Any]):
     def __init__(self, store: Store) -> None:
         """Take ownership of a store that has not been opened."""
         super().__init__(store)
-        self._bridge = OpeningBridge(store)
+        self._bridge = Bridge(store, opens_on_use=True)
         self._opener = Opener(store, self._bridge.open)
 
     @property
@@ -35,18 +35,6 @@ class OnDemandStore(SyncStore[Any]):
     def is_open(self) -> bool:
         """Whether the store accepts calls, which it does until it is closed."""
         return self._is_new or self._store.is_open
-
-    @property
-    def join(self) -> Any:
-        """See `SyncStore.join`."""
-        if self._opener.opens_on_join:
-            return self._join_unopened
-        self._bridge.reopen_after_fork()
-        return self.wrapped.join
-
-    def _join_unopened(self, transaction: object, /) -> Any:
-        # The caller may have kept this method, so check again.
-        return (self._opener if self._opener.opens_on_join else self).join(transaction)
 
     @property
     def _is_new(self) -> bool:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, Self, TypeVar, cast
 
 from alkstore_core._blocking.bridge import Bridge
+from alkstore_core._blocking.portal import is_on_portal
+from alkstore_core._store.opener import Opener
 from alkstore_core.store import Store
 from alkstore_core.sync._locks import SyncLock
 from alkstore_core.sync._outboxes import SyncOutbox
@@ -78,6 +80,7 @@ class SyncStore(Generic[S_co]):
         self._wrapped: S_co = store
         self._store: Store = store
         self._bridge = Bridge(store)
+        self._opener = Opener(store, self._bridge.open)
 
     @property
     def wrapped(self) -> S_co:
@@ -190,7 +193,10 @@ class SyncStore(Generic[S_co]):
 
         The calls run in your thread, on your connection. Only a `SqlStore` supports `join`.
         """
-        self._bridge.reopen_after_fork()
+        if self._bridge.is_due_to_open():
+            if self._opener.opens_on_join and not is_on_portal():
+                return cast("J", self._opener.join)
+            self._bridge.open()
         return self._wrapped.join
 
     # -- schedules and workers ------------------------------------------------------------

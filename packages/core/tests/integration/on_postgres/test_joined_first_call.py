@@ -273,11 +273,44 @@ async def test_a_missing_schema_does_not_block_the_event_loop(pooler, empty_url,
         handle = app.store.join(client.subject)
         call = asyncio.create_task(handle.enqueue_tx("raw", 1))
         assert not (await asyncio.wait([call], timeout=0.1))[0]
-        with pytest.raises(DatabaseError, match="in order to open") as raised:
+        with pytest.raises(DatabaseError, match="tables are missing") as raised:
             await call
     assert raised.value.not_written
     await mail.enqueue()
     assert queues(empty_url) == ["mail"]
+
+
+@pytest.mark.parametrize("kind", ["raw-psycopg", "raw-psycopg2", "raw-asyncpg", "scoped-asyncpg"])
+@pytest.mark.parametrize("url", ["empty_url", "pooled"])
+async def test_as_the_first_query_of_a_snapshot(kind, url, request, make_app):
+    """The transaction's snapshot includes the tables, even if the call has to create them."""
+    url = request.getfixturevalue(url)
+    async with connect(kind, url) as client, client.transaction():
+        await client.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        await make_app(url)[1].using(tx=client.subject).enqueue()
+    assert queues(url) == ["mail"]
+
+
+def test_a_blocking_call_on_the_background_loop(postgres_url, make_app):
+    """The store cannot open on an event loop that its caller blocks, and says so."""
+    app, mail = make_app(postgres_url)
+
+    async def blocking(call):
+        with pytest.raises(DatabaseError, match="would deadlock"):
+            call()
+
+    with SyncStore(open_store(postgres_url)) as other, transaction(postgres_url) as db:
+        other.call(blocking, mail.using(tx=db).enqueue_sync)
+        other.call(blocking, lambda store=app.store: store.join(db).enqueue_tx("raw", 1))
+
+
+def test_use_store_with_an_unopened_store(postgres_url, make_app):
+    """`use_store` accepts a joined transaction of the App's own store before its first call."""
+    app, mail = make_app(postgres_url)
+    with transaction(postgres_url) as db, app.use_store(app.store.join(db)):
+        app.store.open()
+        assert mail.enqueue_sync().status_sync().state == "pending"
+        assert queues(postgres_url) == []
 
 
 def test_another_database_is_rejected(postgres_url, databases, migrated, make_app):
@@ -326,6 +359,24 @@ def test_shards_before_and_after_a_restart(own_server, make_app):
     assert queues(direct) == ["mail"] * 3
 
 
+def test_shards_after_a_failover(own_server, pooled, make_app):
+    """A promoted standby is the same shard, even if it has been running for longer."""
+    make_app(own_server.url)[0].open_sync()
+    standby = own_server.standby()
+    try:
+        own_server.restart()
+        with PgBouncer(standby.url, ONE_CONNECTION) as second:
+            with PgBouncer(own_server.url, ONE_CONNECTION) as first:
+                both = f"{first.url.rpartition('/')[0]},{second.url.rpartition('@')[2]}"
+                app, mail = make_app(pooled, shards={"eu": both})
+                app.open_sync()
+            standby.promote()
+            with transaction(second.url) as db:
+                assert mail.using(tx=db).enqueue_sync().id.startswith("eu")
+    finally:
+        standby.stop()
+
+
 def test_after_a_restore_and_a_restart(own_server, make_app):
     """A database with new tables on a restarted server is still the store's."""
     make_app(own_server.url)[0].open_sync()
@@ -348,7 +399,7 @@ from alkstore_core.sync import SyncStore
 url = sys.argv[1]
 store = SyncStore(open_store(url))
 store.open()
-apps = [App(url), App(open_store(url))]
+apps = [App(url), App(open_store(url)), App(SyncStore(open_store(url)))]
 for app in apps:
     app.open_sync()
 if not os.fork():
@@ -366,7 +417,7 @@ def test_after_a_fork(pooled, postgres_url):
     """A store that was open before the fork needs no second connection in the child."""
     environment = os.environ | {"PYTHONWARNINGS": "ignore"}
     subprocess.run([sys.executable, "-c", FORKING, pooled], env=environment, check=True, timeout=50)
-    assert queues(postgres_url) == ["raw", "remote", "remote"]
+    assert queues(postgres_url) == ["raw"] + ["remote"] * 3
 
 
 DJANGO = """
@@ -408,6 +459,21 @@ for name in ("default", "eu"):
             call()
         app.close_sync()
 """
+
+
+SECOND_ALIAS = """
+with transaction.atomic("audit"):
+    connections["audit"].cursor().execute("SELECT 1")
+    mail.using(tx=connections["audit"]).enqueue_sync()
+"""
+
+
+def test_django_with_a_second_alias_of_the_database(pooled):
+    """A transaction on another alias of the store's database needs no connection of the first."""
+    script = DJANGO.partition("for name in")[0].replace('["eu"]', "[]").replace('"eu"', '"audit"')
+    command = [sys.executable, "-c", script + SECOND_ALIAS, pooled, pooled]
+    subprocess.run(command, check=True, timeout=50)
+    assert queues(pooled) == ["mail"]
 
 
 def test_django(pooler, pooled, databases, migrated):

@@ -78,6 +78,8 @@ def report(call):
         sys.exit("no error")
 
 report(idle.using(shard="eu").enqueue_sync)
+with app.use_shard("eu"):
+    report(app.store.queues)
 call_command("alkstore", "worker", "--burst", "--shard", "main", "--log-level", "debug")
 
 # Only Django's connection fails from here on, because OPTIONS has the open store's port.

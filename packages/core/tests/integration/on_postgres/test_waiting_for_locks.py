@@ -1,12 +1,15 @@
 """Calls that wait for another transaction leave the pool's connections to unrelated calls."""
 
 import asyncio
+from urllib.parse import urlsplit
 
 import asyncpg
 import pytest
+from pgbouncer import PgBouncer
 
 from alkstore_core import App, DatabaseError
 from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres._ops import stale_plans
 
 
 @pytest.fixture
@@ -60,6 +63,33 @@ async def test_unrelated_calls_go_on(call, url, pool_size, request, sql, make_ap
     assert await sql.fetchval("SELECT count(*) FROM alkstore.__alkstore_jobs") == 6
 
 
+async def test_a_pooler_keeps_a_connection(server_url, postgres_url, sql, make_app):
+    """Behind a pooler, no waiting call keeps the only server connection."""
+    with PgBouncer(server_url, {"default_pool_size": "1"}) as pooler:
+        url = urlsplit(pooler.url)._replace(path=urlsplit(postgres_url).path).geturl()
+        app, index = await make_app(url)
+        async with sql.transaction():
+            await index.using(unique_key=1, tx=sql).enqueue()
+            waiting = asyncio.gather(*(index.using(unique_key=1).enqueue() for _ in range(3)))
+            await asyncio.sleep(1)
+            await index.enqueue()
+            assert not waiting.done()
+        assert all(ref.duplicate for ref in await waiting)
+        await app.close()
+
+
+@pytest.mark.parametrize("url", ["postgres_url", "pgbouncer_url"])
+async def test_a_check_of_the_plan_does_not_end_the_wait(url, request, sql, make_app, monkeypatch):
+    """The query that checks a slow statement's plan commits, but does not count as a write."""
+    monkeypatch.setattr(stale_plans, "CHECK_SECONDS", 0)
+    _, index = await make_app(request.getfixturevalue(url))
+    async with sql.transaction():
+        await index.using(unique_key=1, tx=sql).enqueue()
+        waiting = asyncio.create_task(index.using(unique_key=1).enqueue())
+        await asyncio.sleep(0.5)
+    assert (await waiting).duplicate
+
+
 async def test_a_rollback_frees_the_key(postgres_url, sql, make_app):
     """After the holder rolls back, exactly one of the waiting calls enqueues its job."""
     _, index = await make_app(postgres_url)
@@ -86,15 +116,18 @@ async def test_cancels_and_signals_wait_too(postgres_url, sql, make_app):
     assert await waiting == [True, False]
 
 
-async def test_the_wait_ends_after_the_statement_timeout(postgres_url, sql, make_app):
-    """Each waiting call fails with an error that names the cause, and writes nothing."""
-    _, index = await make_app(postgres_url, statement_timeout=1)
+@pytest.mark.parametrize(("statement_timeout", "lock_timeout"), [(1, "0"), (600, "1s")])
+async def test_the_wait_is_limited(statement_timeout, lock_timeout, postgres_url, sql, make_app):
+    """After either timeout, each waiting call fails with the cause and has written nothing."""
+    name = await sql.fetchval("SELECT current_database()")
+    await sql.execute(f"ALTER DATABASE {name} SET lock_timeout = '{lock_timeout}'")
+    _, index = await make_app(postgres_url, statement_timeout=statement_timeout)
     async with sql.transaction():
         await index.using(unique_key=1, tx=sql).enqueue()
         calls = [index.using(unique_key=1).enqueue() for _ in range(3)]
         errors = await asyncio.gather(*calls, return_exceptions=True)
     assert all(isinstance(error, DatabaseError) and error.not_written for error in errors)
-    assert all("for a lock of another transaction" in str(error) for error in errors)
+    assert all("1 s for a lock of another transaction" in str(error) for error in errors)
 
 
 async def test_a_joined_call_keeps_its_lock_timeout(postgres_url, sql, make_app):

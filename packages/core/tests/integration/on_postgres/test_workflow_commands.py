@@ -61,7 +61,7 @@ async def test_commands(tmp_path, monkeypatch):
         await drain(app, collect_errors=True)
         shown = [await cli("jobs", "work", "--id", number) for number in "1235"]
         shown += [await cli("jobs", "work"), await cli("status"), await cli("doctor")]
-        assert not re.search(r"\x1b|\d{5}d\b", "".join(shown))
+        assert not re.search(r"\x1b|\b\d{5,}d\b", "".join(shown))
         assert re.search(r"waiting for +signal 'go'", shown[0])
         assert re.search(r"start +step +done +1 +null", shown[0])
         assert r"its turn in group '\x1b[31m'" in shown[1]

@@ -241,10 +241,11 @@ class AutoDriver(Driver):
                 await self._plain(raw, self._connections.begin_call)
                 value = await drive_async(steps, partial(self._execute, raw))
                 await self._plain(raw, commit_sql(), commits)
-            elif lease.bare:
-                value = await drive_async(steps, partial(self._execute, raw, commits=commits))
             else:
-                value = await drive_async(steps, partial(self._execute_and_commit, raw, commits))
+                run = self._execute if lease.bare else self._execute_and_commit
+                value = await drive_async(
+                    steps, lambda request: run(raw, request, None if plans.is_checking else commits)
+                )
         except BaseException as error:
             await self._recover(lease, error)
             raise
@@ -266,7 +267,7 @@ class AutoDriver(Driver):
             await lease.give_back()
 
     async def _execute_and_commit(
-        self, raw: asyncpg.Connection, commits: _Commits, request: Request
+        self, raw: asyncpg.Connection, request: Request, commits: _Commits | None = None
     ) -> Result:
         await self._plain(raw, self._connections.begin_call)
         result = await self._execute(raw, request)

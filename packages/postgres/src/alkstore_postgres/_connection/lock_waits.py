@@ -11,11 +11,16 @@ import math
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Final, TypeVar
 
+from sqlalchemy import Numeric, literal_column, select
+
 from alkstore_core import DatabaseError
 from alkstore_core.support.failed_writes import not_written
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+
+    from alkstore_core.sql.op import Op
+    from alkstore_postgres.opts import PostgresOpts
 
 T = TypeVar("T")
 
@@ -30,6 +35,10 @@ MAX_PAUSE_S: Final = 1.0
 
 _LOCK_NOT_AVAILABLE: Final = "55P03"
 
+LOCK_TIMEOUT = select(
+    literal_column("extract(epoch FROM current_setting('lock_timeout')::interval)", Numeric)
+)
+
 
 def commit_sql() -> str:
     """Return the SQL that commits the current call's transaction."""
@@ -37,17 +46,30 @@ def commit_sql() -> str:
     return "COMMIT" if LOCK_TIMEOUT_MS.get() is None else "SET LOCAL lock_timeout = DEFAULT; COMMIT"
 
 
+def read_lock_timeout() -> Op[float]:
+    """Return the `lock_timeout` of the role or database in seconds, or infinity if it has none."""
+    return float((yield LOCK_TIMEOUT, {}).rows[0][0]) or math.inf
+
+
 class LockWaits:
     """Repeats the writes that are blocked by a lock, with pauses.
 
     One of them at a time waits in the database instead. It resumes as soon as the lock is free, and
-    keeps its place among other transactions that keep taking the lock.
+    keeps its place among other transactions that keep taking the lock. A pooler's connections are
+    shared by many processes, so behind one, that write only waits longer than the others.
     """
 
-    def __init__(self, limit: float, pool_size: int) -> None:
-        """A write waits at most `limit` seconds in all."""
-        self._limit = limit
-        self._may_wait_in_database = pool_size > 1
+    def __init__(
+        self,
+        opts: PostgresOpts,
+        lock_timeout: Callable[[], Awaitable[float]],
+        is_direct: Callable[[], bool],
+    ) -> None:
+        """`lock_timeout` runs `read_lock_timeout`. That or `statement_timeout` limits a write."""
+        self._statement_timeout = opts.statement_timeout
+        self._lock_timeout = lock_timeout
+        self._is_direct = is_direct
+        self._may_wait_in_database = opts.pool_size > 1
 
     async def run(self, write: Callable[[], Awaitable[T]]) -> T:
         """Call `write`, which commits at most once, until no lock blocks it.
@@ -57,34 +79,47 @@ class LockWaits:
 
         """
         loop = asyncio.get_running_loop()
-        deadline, wait, pause = loop.time() + self._limit, FIRST_WAIT_S, FIRST_WAIT_S
-        in_database = False
+        began, limit = loop.time(), self._statement_timeout
+        wait, pause, in_database = FIRST_WAIT_S, 0.0, False
         try:
             while True:
                 try:
-                    return await _with_lock_timeout(write, min(wait, deadline - loop.time()))
+                    return await _with_lock_timeout(write, min(wait, began + limit - loop.time()))
                 except DatabaseError as error:
                     if not _was_blocked(error):
                         raise
-                    if loop.time() >= deadline:
-                        raise self._timed_out() from error.__cause__
-                if in_database or self._may_wait_in_database:
-                    in_database, self._may_wait_in_database, wait = True, False, math.inf
+                    cause = error.__cause__
+                if not pause:
+                    limit = await self._limit()
+                if (left := began + limit - loop.time()) <= 0:
+                    raise _timed_out(limit) from cause
+                pause = min(2 * pause or FIRST_WAIT_S, MAX_PAUSE_S)
+                if self._may_wait_in_database:
+                    in_database, self._may_wait_in_database = True, False
+                if in_database and self._is_direct():
+                    wait = math.inf
                 else:
-                    await asyncio.sleep(min(pause, deadline - loop.time()))
-                    wait, pause = LATER_WAIT_S, min(2 * pause, MAX_PAUSE_S)
+                    await asyncio.sleep(min(pause, left))
+                    wait = pause / 4 if in_database else LATER_WAIT_S
         finally:
             if in_database:
                 self._may_wait_in_database = True
 
-    def _timed_out(self) -> DatabaseError:
-        return not_written(
-            DatabaseError(
-                f"timed out after waiting {self._limit:g} s for a lock of another transaction, "
-                "such as one that has enqueued the same unique key; end that transaction sooner, "
-                "or raise statement_timeout"
-            )
+    async def _limit(self) -> float:
+        try:
+            return min(self._statement_timeout, await self._lock_timeout())
+        except DatabaseError as error:
+            raise not_written(error) from error.__cause__
+
+
+def _timed_out(limit: float) -> DatabaseError:
+    return not_written(
+        DatabaseError(
+            f"timed out after waiting {limit:g} s for a lock of another transaction, such as one "
+            "that has enqueued the same unique key; end that transaction sooner, or raise "
+            "statement_timeout and any lock_timeout"
         )
+    )
 
 
 async def _with_lock_timeout(write: Callable[[], Awaitable[T]], seconds: float) -> T:

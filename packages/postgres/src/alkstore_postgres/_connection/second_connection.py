@@ -15,7 +15,11 @@ if TYPE_CHECKING:
 
 WAIT_SECONDS: Final = 5.0
 
-SAME_URL: Final = "give the store the same host, port, database and user as your own connections"
+OTHER_ADDRESS: Final = (
+    "to check that the transaction is on that database",
+    "give the store the same host, port, database and user as your own connections",
+)
+"""The purpose and remedy if the store cannot tell where an application's connection leads."""
 
 
 def no_second_connection(describe: str, purpose: str, remedy: str) -> DatabaseError:

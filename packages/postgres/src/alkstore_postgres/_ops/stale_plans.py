@@ -71,6 +71,8 @@ class PlanMonitor:
     def __init__(self, schema: str) -> None:
         self._schema = schema.replace('"', '""')
         self._timings: defaultdict[Executable, _Timing] = defaultdict(_Timing)
+        self.is_checking = False
+        """Whether the statement that `run` has just yielded is its own, which changes no data."""
 
     @classmethod
     def of(cls, info: dict[str, Any], schema: str) -> PlanMonitor:
@@ -83,7 +85,7 @@ class PlanMonitor:
 
     def run(self, op: Callable[..., Op[T]], *args: Any) -> Op[T]:
         """Run an operation, and check for a stale plan before any statement that is often slow."""
-        steps = op(*args)
+        steps, self.is_checking = op(*args), False
         try:
             statement, given = next(steps)
             while True:
@@ -91,8 +93,9 @@ class PlanMonitor:
                 # Check before the statement runs. If a check failed afterwards, the caller would
                 # lose the result of a statement that has committed.
                 if timing.slow_seconds >= CHECK_SECONDS:
-                    timing.slow_seconds = 0.0
+                    timing.slow_seconds, self.is_checking = 0.0, True
                     yield from self._check(statement)
+                    self.is_checking = False
                 start = perf_counter()
                 result = yield statement, given
                 elapsed = perf_counter() - start
