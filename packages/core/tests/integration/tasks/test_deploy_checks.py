@@ -249,8 +249,8 @@ async def test_slow_second_worker(store):
 
 @in_memory
 @pytest.mark.parametrize("event", ["signal", "child"])
-async def test_failure_behind_the_wait(store, event):
-    """A check that takes the awaited event and then fails does not wait for it again."""
+async def test_failure_behind_the_wait(store, caplog, event):
+    """If a check finds that its wait has ended, a failure after that wait counts at once."""
     other = App(store)
     child = other.task(lambda: None, name="child")
 
@@ -266,6 +266,7 @@ async def test_failure_behind_the_wait(store, event):
     await (ref.signal("reply", "yes") if event == "signal" else drain(other))
     await deploy(store, bad)
     assert (await ref.status()).state == "failed"
+    assert "cannot replay" not in caplog.text
 
 
 @in_memory
