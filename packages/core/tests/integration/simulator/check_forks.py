@@ -108,7 +108,7 @@ def _live_waits(workflow, run):
             # In a race, an overdue wait gives its rivals the time that they would have had. With
             # asyncio, it waits for a replay to repeat the timers that came before.
             may_be_held = workflow.is_opaque or any(f["style"] == "race" for f, _, _ in forks)
-            late = min(ended, run.ended) - max(due, entered)
+            late = history.unlocked_seconds(max(due, entered), min(ended, run.ended))
             if late > 2 * history.margin and not (may_be_held and run is not workflow.job.runs[0]):
                 yield f"stayed at {name} for {late:.2f} s too long"
 
@@ -135,7 +135,8 @@ def _suspension(workflow, run):
     """A job frees its slot as soon as all its branches wait."""
     if run.ending == "suspended" and run.branches and not workflow.is_opaque:
         times = [at for at, *_ in (*run.entered.values(), *run.seen.values())]
-        idle = run.ended - max(times + [call.ended for call in run.calls])
+        since = max(times + [call.ended for call in run.calls])
+        idle = workflow.history.unlocked_seconds(since, run.ended)
         if idle > 2 * workflow.history.margin:
             yield f"was suspended {idle:.2f} s after its last branch had begun to wait"
 

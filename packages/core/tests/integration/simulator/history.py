@@ -37,6 +37,8 @@ class History:
         """The times of the client's requests, and of the runs and their checkpoints."""
         self.transactions = []
         """The client's long transactions. The value of each is its event."""
+        self.locked = []
+        """When each transaction took and released the write lock of a single-writer engine."""
         self.margin = 0.15 + 25 * scenario.get("latency", 0)
         """The time for the round trips of something that happens at once."""
         self.troubles = []
@@ -135,6 +137,12 @@ class History:
         """Record that a long transaction may have held up the workers."""
         if (now := self.now()) - began > 0.5 and (blocks_all or self.troubles):
             self.add_trouble(None, began, now)
+        if blocks_all:
+            self.locked.append((began, now))
+
+    def unlocked_seconds(self, began, ended):
+        """Return the seconds between two times in which a write did not have to wait its turn."""
+        return ended - began - sum(max(min(b, ended) - max(a, began), 0) for a, b in self.locked)
 
     def add_trouble(self, worker, began, ended, *, is_fatal=False):
         """Record a fault. Retries back off, also from one fault to the next."""
