@@ -81,9 +81,22 @@ def _stays_on(history, claims, unfit):
             and all(each.run.ended - each.started < longest for each in quick)
             and history.is_calm(recent[0].began - 2, last.began)
             and all(_ready_at(history, each) < recent[-17].began for each in recent[-4:])
+            and not _guards_share(history, claims, recent[-17].began, last)
         ):
             yield "prefetch stays on", f"{last.worker} has none at {last.began - 1000:.2f} s"
             return
+
+
+def _guards_share(history, claims, since, last):
+    """Return whether slow jobs wait in a queue that has its share of the slots, beside another."""
+    served, wall = {each.queue for each in claims}, history.wall_at(since)
+    later = (each for each in history.all_claims if since < each.began and each.queue in served)
+    waiting = [each for each in later if each.row.run_at <= wall]
+    queues = {each.queue for each in waiting}
+    running = sum(c.queue == last.queue and c.began <= last.began < c.settled for c in claims)
+    runs = (each.run for each in waiting if each.run and each.queue == last.queue)
+    has_share = len(queues) > 1 and running >= history.scenario.get("concurrency", 10) / len(queues)
+    return has_share and any(run.ended - run.began > QUICK_S for run in runs)
 
 
 def _ready_at(history, claim):
@@ -101,7 +114,7 @@ def _ready_at(history, claim):
 def _not_starved(history, claims):
     """A backlog of quick jobs does not keep a worker from the first job of another queue."""
     for claim in claims:
-        queue, at = claim.row.queue.rpartition("@")[2], claim.began
+        queue, at = claim.queue, claim.began
         served = [
             c.began for c in history.all_claims if c.row.queue.endswith(queue) and c.began < at
         ]
@@ -110,7 +123,7 @@ def _not_starved(history, claims):
         if not served or len(others) <= 64:
             continue
         # A queue whose running jobs have its share of the slots is not starved.
-        queues = {queue, *(each.row.queue.rpartition("@")[2] for each in others)}
+        queues = {queue, *(each.queue for each in others)}
         share = math.ceil(history.scenario.get("concurrency", 10) / len(queues))
         own = [each.run for each in claims if each.run and each.row.queue.endswith(queue)]
         passed = sum(sum(r.began < each.began < r.ended for r in own) < share for each in others)

@@ -62,6 +62,11 @@ class Claim:
         return self.row.queue.partition("@")[0]
 
     @property
+    def queue(self):
+        """The named queue, or the task if the job is in the task's own queue."""
+        return self.row.queue.rpartition("@")[2]
+
+    @property
     def action(self):
         return self.settlement and self.settlement.action
 
