@@ -241,9 +241,17 @@ class _Moment:
                 # A job that is cancelled after its claim ends in its slot, as if it had started.
                 has_ended = claim.action == "ack" and SENT_HEADER not in claim.row.headers
                 started = claim.held_until if has_ended else claim.started
-                count -= is_unsure or at - period < started < at
+                times = started, self._found_in_future(started, counts)
+                count -= is_unsure or any(at - period < each < at for each in times)
         if count <= reserved:
             yield POLL_S
+
+    def _found_in_future(self, started, counts):
+        """Return when a claim first found a start in the future. It counts as happening then."""
+        history, wall = self._history, self._history.wall_at(started)
+        claims = history.all_claims if history.went_back else ()
+        later = (each.began for each in claims if started < each.began and counts(each.row))
+        return next((at for at in later if history.wall_at(at) < wall), math.inf)
 
     def _has_room(self, worker, row):
         history = self._history
