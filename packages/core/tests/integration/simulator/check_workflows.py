@@ -9,6 +9,7 @@ from .model import (
     UNSAVED_RACES,
     Model,
     ancestors,
+    are_concurrent,
     enclosing,
     forks_around,
     stored_name,
@@ -225,11 +226,19 @@ def _redrives(workflow):
             or (fork["style"] == "race" and not _is_named(workflow, name, redrive))
             for fork, _, _ in forks_around(workflow.body, name)
         )
+        is_caught |= _went_on(workflow, name, before[-1])
         if is_caught or kind not in {"step", "transaction", "children"}:
             continue
         later = [seen for seen, run in pairs if run.began > redrive.began and not run.is_disturbed]
         if any(seen.failed for seen in later) and not _may_fail_anew(workflow, name, redrive.began):
             yield f"redrive of {kind}", f"{name} of {job} failed again without running"
+
+
+def _went_on(workflow, name, run):
+    """Return whether a run left a failure behind, as in an abandoned asyncio task, and went on."""
+    failed_at = run.seen[name].at if name in run.seen else math.inf
+    later = (other for other, (at, _) in run.entered.items() if at > failed_at)
+    return any(not are_concurrent(workflow.body, name, other) for other in later)
 
 
 def _is_named(workflow, name, redrive):
