@@ -225,6 +225,27 @@ async def test_typo_in_a_branch(store, kind):
 
 
 @in_memory
+async def test_rollback_of_a_wait_in_a_branch(store):
+    """The code that started a `map` may omit a checkpoint that other code has saved since."""
+
+    async def good(user: str) -> list[str]:
+        return await current_job().map("all", old, [user])
+
+    async def confirmed(user: str) -> None:
+        await old(user)
+        await current_job().wait_for("confirmation")
+
+    async def new(user: str) -> None:
+        await current_job().map("all", confirmed, [user])
+
+    ref = await suspended(store, good)
+    await ref.signal("reply", "yes")
+    await deploy(store, new)
+    await deploy(store, good)
+    assert (await ref.status()).state == "succeeded"
+
+
+@in_memory
 async def test_wait_of_release_0_3(store):
     """Its record has no version, and does not identify the run."""
     ref, records = await suspended(store), Records(store)

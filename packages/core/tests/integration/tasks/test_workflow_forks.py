@@ -14,7 +14,7 @@ from waiting import until
 from alkstore_core import StopToken
 from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
-from alkstore_core.worker._tasks.workflows.forks import batching, outcomes, scheduler
+from alkstore_core.worker._tasks.workflows.forks import batching, scheduler, strands
 from alkstore_core.worker._tasks.workflows.run_state import RunState
 from alkstore_mem.testing import drain
 
@@ -451,7 +451,7 @@ class TestRejected(OnEveryEngine):
     @pytest.mark.parametrize("keeps_name", [False, True])
     async def test_a_read_between_steps_after_a_deploy(self, app, store, monkeypatch, keeps_name):
         """It is not taken for the removal of a checkpoint. An empty step can replace that."""
-        monkeypatch.setattr(outcomes, "version_of", lambda _: "new")
+        monkeypatch.setattr(strands, "version_of", lambda _: "new")
         paid = []
 
         async def flow(job):

@@ -34,6 +34,8 @@ async def pass_through(
     if strand.has_outcome and point.kind != "branch":
         raise AlreadyEnded
     point.strand, point.fields["branch"] = strand, strand.name
+    if strand.fork.has_other_code:
+        point.fields["other_code"] = True  # The code that started the fork may run the job again.
     point.on_begin = functools.partial(_begin, strand)
     strand.point, strand.failures, entered_at = point, [], strand.moment
     strand.become(State.CALLING if point.kind == "branch" else State.STORING)

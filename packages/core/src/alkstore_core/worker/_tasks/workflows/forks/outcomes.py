@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from alkstore_core._attempts.exceptions import Snooze
-from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -53,16 +52,16 @@ async def check_success(fork: Fork, key: str) -> None:
 
 def check_return(strand: Strand, *, has_awaited: bool) -> None:
     """Fail the job if something that a strand has read made it skip its saved checkpoints."""
-    point = strand.fork.point
-    if strand.is_behind() and not strand.is_stopped:
-        version = (point.get("items") or {}).get("version")
-        # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
-        if has_awaited or version == version_of(strand.workflow.task.function):
-            point.fail(
-                f"branch {strand.key!r} returned before {strand.board.replay.last(strand.name)!r}, "
-                "which an earlier run had reached; read what it decides on in a step, or if a "
-                "deploy has removed that checkpoint, keep an empty step with its name"
-            )
+    fork, replay = strand.fork, strand.board.replay
+    if not strand.is_behind() or strand.is_stopped:
+        return
+    # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
+    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(strand.name)):
+        fork.point.fail(
+            f"branch {strand.key!r} returned before {replay.last(strand.name)!r}, "
+            "which an earlier run had reached; read what it decides on in a step, or if a "
+            "deploy has removed that checkpoint, keep an empty step with its name"
+        )
 
 
 def check_failure(strand: Strand, error: Exception) -> None:

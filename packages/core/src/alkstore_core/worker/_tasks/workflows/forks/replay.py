@@ -49,7 +49,7 @@ class Replay:
         """The steps, transactions and children that each branch has begun."""
         self._ordered: dict[str, list[str]] = {}
         self._steps: dict[str, list[str]] = {}
-        self._latest: dict[str, tuple[float, int, str]] = {}
+        self._latest: dict[str, tuple[float, int, str, bool]] = {}
         self._calls: dict[tuple[str, ...], set[str]] = {}
         self._mismatched: set[str] = set()
         numbered = {}
@@ -74,6 +74,10 @@ class Replay:
     def last(self, branch: str) -> str:
         """Return the name of the last checkpoint that a branch has saved."""
         return self._latest[branch][2]
+
+    def is_last_from_other_code(self, branch: str) -> bool:
+        """Return whether other code than that which started its fork has saved `last`."""
+        return self._latest[branch][3]
 
     def unreached_step(self, branch: str) -> str | None:
         """Return a step that a branch has saved, and has not got to in this run."""
@@ -114,7 +118,7 @@ class Replay:
         if part in {"value", "items"} and fields["kind"] != "wait_for":
             self._steps.setdefault(branch, []).append(name)
         self.branches.update((branch, *fields.get("losers", ())))
-        place = fields["to"] or fields["from"], fields["n"], name
+        place = fields["to"] or fields["from"], fields["n"], name, "other_code" in fields
         self._latest[branch] = max(self._latest.get(branch, place), place)
         if branch and part in {"value", "children", "items"}:
             self._calls.setdefault(_call_of(name, fields), set()).add(name)

@@ -16,6 +16,7 @@ from alkstore_core.worker._tasks.workflows.forks.batching import MAX_LENGTH, Bat
 from alkstore_core.worker._tasks.workflows.forks.replay import Moment, Replay
 from alkstore_core.worker._tasks.workflows.forks.turns import Turns
 from alkstore_core.worker._tasks.workflows.live_waits import LiveWaits
+from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -105,6 +106,9 @@ class Fork:
         """The strands that have returned or raised. The others count against the limit."""
         self.alive = 0
         self.saved = point.get("value")
+        version = (point.get("items") or {}).get("version")
+        self.has_other_code = version != version_of(point.workflow.task.function)
+        """Whether another version of the code has started it."""
         self.winner: str | None = self.saved["value"] if self.saved else None
         self.moment: Moment = self.owner.moment if self.owner else Moment(point.started_at)
         """That of the last strand to finish, at which the next one starts."""
