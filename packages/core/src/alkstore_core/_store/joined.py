@@ -37,6 +37,12 @@ def loop_is_running() -> bool:
     return True
 
 
+async def _open_store(tx: TxOps) -> None:
+    """Make a joined call that does nothing but open its store."""
+    async with tx._use_session():
+        pass
+
+
 class JoinedStore(Store):
     """A store whose calls run in the application's transaction, given `store.join(connection)`.
 
@@ -48,7 +54,11 @@ class JoinedStore(Store):
         self._joined = joined
         self._tx = joined._tx if self.blocks else joined
         if self._tx._runtime.is_new:
-            self._tx._opening.opener.open()  # This view copies the state of an open store.
+            # This view copies the state of an open store.
+            if self.blocks:
+                joined.call(_open_store)
+            else:
+                self._tx._opening.opener.open()
         super().__init__(self._tx._runtime.engine)
         self.original: Store = self._tx._store or self
         self._runtime = _JoinedRuntime(self)

@@ -304,10 +304,10 @@ def test_a_blocking_call_on_the_background_loop(postgres_url, make_app):
         other.call(blocking, lambda store=app.store: store.join(db).enqueue_tx("raw", 1))
 
 
-def test_use_store_with_an_unopened_store(postgres_url, make_app):
+def test_use_store_with_an_unopened_store(pooled, postgres_url, make_app):
     """`use_store` accepts a joined transaction of the App's own store before its first call."""
-    app, mail = make_app(postgres_url)
-    with transaction(postgres_url) as db, app.use_store(app.store.join(db)):
+    app, mail = make_app(pooled)
+    with transaction(pooled) as db, app.use_store(app.store.join(db)):
         app.store.open()
         assert mail.enqueue_sync().status_sync().state == "pending"
         assert queues(postgres_url) == []
