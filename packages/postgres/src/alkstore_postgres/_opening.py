@@ -1,0 +1,87 @@
+"""Get the facts that a store needs to open from whichever connection can read them first."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.support.spawning import start_task
+from alkstore_postgres._adapters.adapter import PostgresAdapter
+from alkstore_postgres._connection.second_connection import (
+    OTHER_ADDRESS,
+    Deadline,
+    no_second_connection,
+)
+from alkstore_postgres._facts import read_facts
+from alkstore_postgres._schema import upgrade_command
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Coroutine
+
+    from alkstore_core.sql.joining.adapters import Adapter
+    from alkstore_postgres._facts import Facts
+    from alkstore_postgres._identity import Home
+
+
+class FactSource:
+    """Races the store's own connection against those of the application's transactions.
+
+    Behind a pooler, those transactions may hold every server connection, so the store's own read
+    can finish only after they have ended. `learn` and `check` may be called from any thread.
+    """
+
+    def __init__(self, home: Home, describe: str, *, migrate: bool) -> None:
+        self.deadline = Deadline()
+        self._home = home
+        self._describe = describe
+        self._migrate = migrate
+        self._facts: Facts | None = None
+        self._on_facts: Callable[[], object] = lambda: None
+        self._reading: asyncio.Task[Facts] | None = None
+        self._is_address_known = False
+        """Whether the latest connection given to `learn` was sure to be on this database."""
+
+    async def get(self, read_own: Callable[[], Coroutine[Any, Any, Facts]]) -> Facts:
+        """Return the facts from `learn`, or else from `read_own`, which may go on afterwards."""
+        known = asyncio.Event()
+        self._on_facts = partial(asyncio.get_running_loop().call_soon_threadsafe, known.set)
+        if (facts := self._facts) is not None:
+            return facts
+        self.deadline.start()
+        reading = self._reading = start_task(read_own(), name="alkstore open")
+        reading.add_done_callback(lambda done: done.cancelled() or done.exception())
+        reading.add_done_callback(lambda _: known.set())
+        try:
+            await known.wait()
+        finally:
+            self.deadline.clear()
+        self._facts = self._facts or reading.result()
+        return self._facts
+
+    async def learn(self, adapter: Adapter, *, is_home: bool) -> bool:
+        """Read the facts on an application's connection, if it is sure to be on this database."""
+        if self._facts is None and isinstance(adapter, PostgresAdapter):
+            self._is_address_known = is_home = is_home or await self._home.is_reached_by(adapter)
+            if is_home and (facts := await read_facts(adapter, self._home, migrate=self._migrate)):
+                self._facts = facts
+                with contextlib.suppress(RuntimeError):  # The loop of a failed `get` is closed.
+                    self._on_facts()
+        return self._facts is not None
+
+    def check(self) -> None:
+        """Raise `DatabaseError` if `get` has waited too long for a connection."""
+        if self._facts is not None or self.deadline.left >= 0:
+            return
+        purpose, remedy = OTHER_ADDRESS
+        if self._is_address_known:
+            purpose = "because its tables are missing, outdated or unreadable for this role"
+            remedy = f"run `{upgrade_command(self._home.schema)}` (with Django, `migrate`) first"
+        remedy += ", or open the App when each process starts"
+        raise no_second_connection(self._describe, purpose, remedy)
+
+    async def stop(self) -> None:
+        """Cancel the store's own read, if it is still running."""
+        if self._reading is not None and self._reading.cancel():
+            await asyncio.wait([self._reading])
