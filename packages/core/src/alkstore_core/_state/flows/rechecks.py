@@ -51,9 +51,15 @@ class Progress:
 
     def expect_expiry(self, subject: str, jobs: Iterable[Job], now: int) -> None:
         """Ask for a check when the first of these jobs expires, because expiry writes nothing."""
-        if expiring := [job for job in jobs if (job.expires_at or now) > now]:
-            first = min(expiring, key=lambda job: job.expires_at or 0)
-            self.postpone(subject, (first.expires_at or 0) - now, now, first)
+        ends = [
+            # A job that is past its time expires with its claim, if its worker is lost.
+            (job.expires_at if job.expires_at > now else (job.claim_expires_at or 0) + 1, job)
+            for job in jobs
+            if job.expires_at
+        ]
+        if expiring := [each for each in ends if each[0] > now]:
+            at, first = min(expiring, key=lambda each: each[0])
+            self.postpone(subject, at - now, now, first)
 
 
 class Rechecks:
