@@ -9,6 +9,7 @@ from waiting import until
 
 from alkstore_core import InvalidArgument, open_store
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.rechecks import Progress
 from alkstore_core._store.records import Records
 from alkstore_core.copying import copy_store
 from alkstore_core.worker import App, Fail, current_job
@@ -90,6 +91,15 @@ class TestGroups(OnEveryEngine):
         await drain(app)
         assert calls == ["dies", "last"]
         assert await leftovers(store) == []
+
+    async def test_an_expired_job_is_checked_after_its_lost_claim(self, app, store, clock):
+        """Its group is checked again when the claim has expired, instead of at the next sweep."""
+        work = app.task(lambda: None, name="work", visibility_timeout=20)
+        ref = await work.using(expires=5).enqueue()
+        assert await store.queue("work").claim_one("killed")
+        await clock.advance(10)
+        (progress := Progress()).expect_expiry("g", [await stored_job(store, ref)], clock.now())
+        assert [check.seconds for check in progress.later] == [11]
 
     async def test_redriven_and_promoted_jobs_wait_their_turn(self, app, store):
         """A redriven job joins at the back, also before any worker has noticed its death."""
