@@ -158,13 +158,19 @@ async def test_a_claim_holds_no_queue_while_it_waits_for_one(store, sql, clock, 
     key = f"hashtextextended(unnest($1::text[]), {promotion._seed})"
     blocked = "SELECT count(*) FROM pg_locks WHERE pg_backend_pid() = ANY(pg_blocking_pids(pid))"
     used.clear()
-    async with asyncio.TaskGroup() as group, sql.transaction():
+    async with sql.transaction():
         await sql.execute(f"SELECT pg_advisory_xact_lock({key})", names[10:])
         if promotes:
             await sql.execute(f"UPDATE {JOBS} SET state='ready' WHERE queue = ANY($1)", names[10:])
-        waiting = group.create_task(claim(store, shares))
+        waiting = asyncio.create_task(claim(store, shares))
         await until(lambda: sql.fetchval(blocked))
+        # A commit frees its locks one at a time, so keep the awaited one until all others are free.
+        await sql.execute(
+            "SELECT pg_advisory_lock(classid::bigint << 32 | objid::bigint) FROM pg_locks "
+            "WHERE NOT granted AND pg_backend_pid() = ANY(pg_blocking_pids(pid))"
+        )
         locks = await sql.fetch(f"SELECT pg_try_advisory_xact_lock({key})", names)
         assert all(is_free for (is_free,) in locks)
-    assert waiting.result() == ids
+    await sql.execute("SELECT pg_advisory_unlock_all()")
+    assert await waiting == ids
     assert (used[promotion.PROMOTE_FEW], used[promotion.PROMOTE]) == (2, 1)
