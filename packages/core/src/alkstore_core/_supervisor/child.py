@@ -74,7 +74,11 @@ class Child:
         retiring = stopping = False
         beat_at = 0.0
         while True:
-            if (stuck := activity.stuck()) != reported:
+            stuck = activity.stuck()
+            if stopping:
+                # A worker forgets its jobs when it ends, but their threads and claims remain.
+                stuck = list(dict.fromkeys([*reported, *stuck]))
+            if stuck != reported:
                 self.report(stuck=(reported := stuck))
             if self.stop.stopped and not stopping:
                 self.report(stopping=(stopping := True))
