@@ -49,7 +49,7 @@ class _Schedule:
         history, name = self._history, self._name
         if all(seconds > -900 for _, seconds in history.jumps):
             for at, count in Counter(job.scheduled_at for job in self._jobs).items():
-                if count > 1:
+                if count > 1 + self._recreations(at):
                     yield "schedule repeats", f"{name} ran {count} times for {at}"
         for job in self._jobs:
             if job.runs[0].wall < job.scheduled_at or job.scheduled_at % 3:
@@ -66,6 +66,23 @@ class _Schedule:
             yield from self._pauses(timetable, len(spans))
         if len(spans) == 1 and spans[0][2].get("overlap") is False:
             yield from self._overlaps()
+
+    def _recreations(self, due):
+        """Count the new schedules of this name for which a time had come again.
+
+        A schedule that was deleted is forgotten, so its successor starts "at its next time from
+        now", even if the clock has been set back to before a time that had run.
+        """
+        history = self._history
+        changes = [each for each in history.schedules if each.name == self._name]
+        return sum(
+            self._wall(new.began) < due
+            and any(
+                when <= new.ended and due <= self._wall(when - 1e-6) for when, _ in history.jumps
+            )
+            for old, new in itertools.pairwise(changes)
+            if new.value and not old.value
+        )
 
     def _lateness(self, began, ended):
         """A job is enqueued within a second of its time, unless it catches up."""
