@@ -94,9 +94,13 @@ def _guards_share(history, claims, since, last):
     waiting = [each for each in later if each.row.run_at <= wall]
     queues = {each.queue for each in waiting}
     running = sum(c.queue == last.queue and c.began <= last.began < c.settled for c in claims)
-    runs = (each.run for each in waiting if each.run and each.queue == last.queue)
+    own = [each for each in waiting if each.queue == last.queue]
+    measured = {each.task for each in claims if each.run and each.run.ended < since}
     has_share = len(queues) > 1 and running >= history.scenario.get("concurrency", 10) / len(queues)
-    return has_share and any(run.ended - run.began > QUICK_S for run in runs)
+    return has_share and any(
+        each.task not in measured or (each.run and each.run.ended - each.run.began > QUICK_S)
+        for each in own
+    )
 
 
 def _ready_at(history, claim):

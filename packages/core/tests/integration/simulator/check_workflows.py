@@ -261,6 +261,7 @@ def _may_fail_anew(workflow, name, since):
         children = workflow.children(name)
         times += [each.began for child in children for each in (*child.runs, *child.cancels)]
         # A child that was still running at the redrive can fail afterwards.
+        times += [run.claim.settled for child in children for run in child.runs]
         times.append(next(seen.at for seen, _ in workflow.seen[name] if seen.failed))
     return any(at > since for at in times)
 
