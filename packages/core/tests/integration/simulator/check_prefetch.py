@@ -185,7 +185,9 @@ def _returns(history, job, claim, later):
     due += _margin(history, 4)
     if not history.is_calm(claim.began, due, claim.worker):
         return
-    if claim.held_until > due:
+    # A release waits for the write lock like any other write.
+    late = history.unlocked_seconds(due - _margin(history, 4), claim.held_until)
+    if claim.held_until == math.inf or (claim.held_until > due and late > _margin(history, 4)):
         yield "prefetch bound", f"{job} was held for {claim.held_until - claim.began:.3f} s"
     elif later and claim.started == math.inf and not (job.hurried or job.redrives):
         before, after = ((each.row.attempts, *_place(each)[:2]) for each in (claim, later))
