@@ -10,7 +10,7 @@ from typing import Any, Final, final, get_type_hints
 import attrs
 
 from alkstore_core import decode_payload, encode_payload
-from alkstore_core.testing_support import has_fields, unstructure
+from alkstore_core.testing_support import unstructure
 
 
 @final
@@ -64,7 +64,9 @@ def _closed(value: Any) -> Any:
     if isinstance(value, list):
         parts = [_closed(item) for item in value]
         return value if all(map(operator.is_, parts, value)) else parts
-    return _closed_fields(value) if has_fields(type(value)) else value
+    # A pydantic model cannot be built with `ANYTHING`, because it validates its fields.
+    is_record = attrs.has(type(value)) or dataclasses.is_dataclass(type(value))
+    return _closed_fields(value) if is_record else value
 
 
 def _closed_fields(value: Any) -> Any:
