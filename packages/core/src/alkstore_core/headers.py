@@ -17,6 +17,12 @@ MAX_HEADERS_BYTES = 4096
 REF_HEADER = "alkstore-ref"
 """Identifies a job across redrive and copy. It is encoded first, so that engines can index it."""
 
+UNSET_HEADER = "alkstore-unset"
+"""Describes the unset fields of the pydantic models in the payload; see `_codec/unset.py`.
+
+It grows with the payload, so it does not count towards `MAX_HEADERS_BYTES`.
+"""
+
 is_ref: Callable[[str], object] = re.compile(r"[0-9a-f]{32}").fullmatch
 
 _STR = frozenset({str})
@@ -45,12 +51,33 @@ def encode_headers(headers: Any) -> str | None:
         size = len(text.encode())
     except UnicodeEncodeError:
         raise CodecError("headers cannot be stored: they contain a lone surrogate") from None
-    if size > MAX_HEADERS_BYTES:
+    if size > MAX_HEADERS_BYTES and UNSET_HEADER in headers:
+        encode_headers(with_unset(headers, None))
+    elif size > MAX_HEADERS_BYTES:
         raise CodecError(
             f"headers are {size} bytes of JSON and the limit is {MAX_HEADERS_BYTES}; put the data "
             "into the payload"
         )
     return text
+
+
+def with_unset(headers: dict[str, str] | None, unset: Any) -> dict[str, str] | None:
+    """Return the headers for a new payload that has these unset fields, or none if `None`.
+
+    The given headers may come from another message, so their own description is dropped.
+    """
+    if type(headers) is not dict:
+        encode_headers(headers)  # Raises unless they are `None` or a subclass.
+    if unset is not None:
+        return {**(headers or {}), UNSET_HEADER: _text(unset)}
+    if headers and UNSET_HEADER in headers:
+        return {name: value for name, value in headers.items() if name != UNSET_HEADER} or None
+    return headers
+
+
+def unset_in(headers: dict[str, str] | None) -> Any:
+    """Return the description of unset fields that `with_unset` has added, or `None`."""
+    return json.loads(headers[UNSET_HEADER]) if headers and UNSET_HEADER in headers else None
 
 
 def encode_ref(ref: str) -> str:

@@ -17,6 +17,7 @@ from alkstore_core._codec.decoding import build_hooks
 from alkstore_core._codec.fields import difference, name_of
 from alkstore_core._codec.jsontree import MAX_DIGITS, encoder_for, to_plain
 from alkstore_core._codec.structuring import structure_value, unstructure
+from alkstore_core._codec.unset import unset_fields
 from alkstore_core.errors import CodecError, InvalidArgument
 
 T = TypeVar("T")
@@ -40,9 +41,13 @@ def encode_payload(value: Any) -> bytes:
             an integer of more than 4,300 digits.
 
     """
+    return _encode(value, encoder_for(value))
+
+
+def _encode(value: Any, encoder: str | None) -> bytes:
     try:
         tree = value
-        if (encoder := encoder_for(tree)) is None:
+        if encoder is None:
             encoder = encoder_for(tree := to_plain(value))
         try:
             data = accelerated.encode(tree) if encoder == "accelerated" else _text(tree).encode()
@@ -66,7 +71,16 @@ def encode_stored(value: Any) -> bytes:
             for notifications.
 
     """
-    data = encode_payload(value)
+    return _within_limit(encode_payload(value))
+
+
+def encode_message(value: Any) -> tuple[bytes, Any]:
+    """Like `encode_stored`, but also return the value's `unset_fields`."""
+    encoder = encoder_for(value)
+    return _within_limit(_encode(value, encoder)), None if encoder else unset_fields(value)
+
+
+def _within_limit(data: bytes) -> bytes:
     if len(data) > MAX_PAYLOAD_BYTES:
         detail = (
             f"the encoded payload is {len(data):,} bytes and the limit is {MAX_PAYLOAD_BYTES:,}; "
@@ -76,8 +90,8 @@ def encode_stored(value: Any) -> bytes:
     return data
 
 
-def encode_payloads(payloads: Iterable[Any]) -> list[bytes]:
-    """Encode each payload.
+def encode_messages(payloads: Iterable[Any]) -> tuple[list[bytes], list[Any]]:
+    """Return the encoded payloads, and the `unset_fields` of each.
 
     Raises:
         CodecError: one of them is not JSON.
@@ -87,13 +101,15 @@ def encode_payloads(payloads: Iterable[Any]) -> list[bytes]:
     if isinstance(payloads, (str, bytes, dict)) or not isinstance(payloads, Iterable):
         detail = f"payloads must be a sequence of payloads, not one {type(payloads).__name__}"
         raise InvalidArgument(detail) from TypeError(detail)
-    encoded: list[bytes] = []
+    encoded, descriptions = [], []
     for index, payload in enumerate(payloads):
         try:
-            encoded.append(encode_stored(payload))
+            data, unset = encode_message(payload)
         except CodecError as error:
             raise CodecError(f"payload {index}: {error}") from error.__cause__
-    return encoded
+        encoded.append(data)
+        descriptions.append(unset)
+    return encoded, descriptions
 
 
 def decode_payload(data: bytes) -> Any:
@@ -147,14 +163,20 @@ def to_json(value: Any, annotation: Any) -> Any:
         CodecError: the value does not match the annotation, or would be decoded differently.
 
     """
-    tree = to_plain(value if annotation is Any else unstructure(value, annotation))
-    problem = difference(value, from_json(tree, annotation))
-    if problem is not None:
-        raise CodecError(
-            f"cannot encode the value as {name_of(annotation)}: {problem}; convert the value or "
-            "annotate its exact type"
-        )
-    return tree
+    try:
+        tree = to_plain(value if annotation is Any else unstructure(value, annotation))
+        if (problem := difference(value, from_json(tree, annotation))) is None:
+            return tree
+    except CodecError:
+        raise
+    except RecursionError:
+        problem = "it is nested too deep"
+    except Exception as error:  # noqa: BLE001 - reading or comparing an object can raise anything.
+        problem = f"{type(error).__name__} while reading it"
+    raise CodecError(
+        f"cannot encode the value as {name_of(annotation)}: {problem}; convert the value or "
+        "annotate its exact type"
+    )
 
 
 def from_json(tree: Any, annotation: Any) -> Any:

@@ -11,11 +11,11 @@ from alkstore_core._job_records.schedule_runs import cancel_run, is_open, redriv
 from alkstore_core._job_records.watches import delete, group_of, redrive
 from alkstore_core._runtime.claim import claim
 from alkstore_core._runtime.transaction import atomically
+from alkstore_core._store.plain_jobs import Batch, encode_job
 from alkstore_core.completion import Attaching
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.jobs import JobHandle
-from alkstore_core.payload import encode_payloads, encode_stored
 from alkstore_core.spi import Topic
 from alkstore_core.support.durations import (
     unix_time,
@@ -344,9 +344,8 @@ class Queue(JobSource):
             CodecError: A payload cannot be encoded as JSON, or the headers are not valid.
 
         """
-        data = encode_stored(payload)
         runtime = self._runtime
-        spec = self.spec(opts, runtime)
+        data, spec = encode_job(payload, self.spec(opts, runtime))
         if runtime.slot.taken:
             await runtime.wait_to_write("enqueue", "enqueue_tx")
         session = runtime.session()
@@ -361,15 +360,13 @@ class Queue(JobSource):
             CodecError: A payload cannot be encoded as JSON, or the headers are not valid.
 
         """
-        data = encode_payloads(payloads)
         runtime = self._runtime
-        spec = self.spec(opts, runtime)
+        batch = Batch.encode(self._name, payloads, self.spec(opts, runtime))
         if runtime.slot.taken:
             await runtime.wait_to_write("enqueue_many", "enqueue_many_tx")
-        session = runtime.session()
-        if not data:
-            return []
-        return await session.insert_jobs(self._name, data, spec, wake=self._wake)
+        if batch.needs_transaction:
+            return await atomically(runtime, batch.insert)
+        return await batch.insert(runtime.session())
 
     def spec(self, opts: EnqueueOpts | None, runtime: Runtime) -> JobSpec:
         """Combine `opts` with this handle's options into the values stored with a job.

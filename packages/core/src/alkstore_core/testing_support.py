@@ -8,6 +8,7 @@ from alkstore_core._state.flows.layout import parent_of
 from alkstore_core._state.keys import TIMES_HEADER
 from alkstore_core._store.joined import JoinedStore, is_joined, loop_is_running
 from alkstore_core._store.records import Records, ref_of
+from alkstore_core.headers import with_unset
 from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.shards import in_shard
 from alkstore_core.tasks._definition.run_mode import RunMode
@@ -54,4 +55,5 @@ __all__ = [
     "running_job",
     "tracking",
     "unstructure",
+    "with_unset",
 ]

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 import attrs
 from attrs import field, frozen
 
+from alkstore_core._codec.unset import restore_unset
+from alkstore_core.headers import unset_in
 from alkstore_core.payload import structure
 from alkstore_core.support.durations import (
     optional_whole_seconds,
@@ -86,6 +88,7 @@ class _Payload:
 
     __slots__ = ()
     payload: bytes
+    headers: dict[str, str] | None
 
     @overload
     def payload_as(self, target: type[T], /) -> T: ...
@@ -101,7 +104,7 @@ class _Payload:
             CodecError: the payload is not JSON or not a `target`.
 
         """
-        return structure(self.payload, target)
+        return restore_unset(structure(self.payload, target), unset_in(self.headers))
 
 
 # `_filled` builds these classes quickly by reassigning the `__class__` of a mutable twin, so both

@@ -11,8 +11,8 @@ from alkstore_core._blocking.calls import Call
 from alkstore_core._blocking.direct import direct_writer
 from alkstore_core._blocking.portal import Portal, attach, detach, exclusively
 from alkstore_core._runtime.lifecycle import quietly
+from alkstore_core._store.plain_jobs import encode_job
 from alkstore_core.errors import Closed, DatabaseError
-from alkstore_core.payload import encode_stored
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -59,8 +59,7 @@ class Bridge:
         self._reach()
         runtime = self._store._runtime  # noqa: SLF001 # pyright: ignore[reportPrivateUsage]
         if (writer := direct_writer(runtime)) is not None:
-            data = encode_stored(payload)
-            job_id = writer.insert_job(queue.name, data, queue.spec(opts, runtime))
+            job_id = writer.insert_job(queue.name, *encode_job(payload, queue.spec(opts, runtime)))
             if job_id is not None:
                 return job_id
         return self.call(queue.enqueue, payload, opts)

@@ -29,12 +29,18 @@ from alkstore_core._codec.fields import (
     has_fields,
     is_choice,
     is_model,
+    is_pydantic_dataclass,
     name_of,
+    pydantic_config,
+    pydantic_fields,
+    state_of,
     unwrap,
 )
+from alkstore_core._codec.keys import decode_key, split_key_type
 from alkstore_core._codec.models import decode_model
 from alkstore_core._codec.text import FORMATS
 from alkstore_core._codec.unions import union_decoder
+from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -65,6 +71,8 @@ def build_hooks(annotation: Any, seen: list[Any]) -> None:
     parts = [] if get_origin(target) is Literal else list(get_args(target))
     if is_model(kind):
         kind.model_rebuild()
+    elif is_pydantic_dataclass(kind):
+        parts = []  # pydantic decodes the types that cattrs cannot.
     elif has_fields(kind):
         # Check only the required fields. A payload can always omit a field that has a default, and
         # a field with a converter is decoded by that converter.
@@ -114,11 +122,12 @@ def _is_guarded(target: Any) -> bool:
 def _guard(target: Any) -> Callable[[Any, Any], Any]:
     """Wrap cattrs' hook in a type check. Without it, a string would be decoded as a list."""
     wanted = _json_type(target)
-    _building.ids.add(id(target))
-    try:
-        inner = decoder.get_structure_hook(target, cache_result=False)
-    finally:
-        _building.ids.discard(id(target))
+    if is_pydantic_dataclass(class_of(target)):
+        inner = _pydantic_dataclass(target)
+    elif split := split_key_type(target):
+        inner = _with_typed_keys(*split)
+    else:
+        inner = _original_hook(target)
 
     def hook(value: Any, _: Any) -> Any:
         if type(value) not in wanted:
@@ -126,6 +135,72 @@ def _guard(target: Any) -> Callable[[Any, Any], Any]:
         return inner(value, target)
 
     return hook
+
+
+def _original_hook(target: Any) -> Callable[[Any, Any], Any]:
+    _building.ids.add(id(target))
+    try:
+        return decoder.get_structure_hook(target, cache_result=False)
+    finally:
+        _building.ids.discard(id(target))
+
+
+def _with_typed_keys(key_type: Any, untyped: Any) -> Callable[[Any, Any], Any]:
+    inner, key_hook = _original_hook(untyped), decoder.get_structure_hook(key_type)
+
+    def decode(tree: Any) -> Any:
+        return key_hook(tree, key_type)
+
+    def hook(value: Any, _: Any) -> Any:
+        typed = {decode_key(key, decode): item for key, item in value.items()}
+        if len(typed) != len(value):
+            raise CodecError("two keys have the same value")
+        return inner(typed, untyped)
+
+    return hook
+
+
+def _pydantic_dataclass(target: Any) -> Callable[[Any, Any], Any]:
+    """Decode it like any dataclass if possible, and otherwise like a model.
+
+    Stored payloads and older workers use the first form. The two differ in how they store bytes.
+    """
+    kind = class_of(target)
+    config = pydantic_config(kind)
+    takes_names = config.get("populate_by_name") or config.get("validate_by_name")
+
+    @functools.cache
+    def plain() -> Callable[[Any, Any], Any] | None:
+        if not takes_names and any(f.validation_alias for f in pydantic_fields(kind).values()):
+            return None  # The constructor would ignore the values that cattrs passes by name.
+        with contextlib.suppress(Exception):  # A field has a type that only pydantic supports.
+            return _original_hook(target)
+        return None
+
+    def hook(value: Any, _: Any) -> Any:
+        if (decode := plain()) is not None:
+            with contextlib.suppress(Exception):  # Validators can raise anything.
+                return decode(value, target)
+        built = decode_model(value, target)
+        if _has_own_bytes(built):  # pydantic would return the Base85 text itself.
+            raise CodecError(
+                f"{kind.__name__} has bytes, and also a field that only pydantic can decode; "
+                "make it a model"
+            )
+        return built
+
+    return hook
+
+
+def _has_own_bytes(value: Any) -> bool:
+    """Return whether a value has any bytes that are not inside a model."""
+    if has_fields(type(value)):
+        value = {} if is_model(type(value)) else state_of(value)
+    if isinstance(value, collections.abc.Mapping):
+        value = list(value.items())
+    if isinstance(value, str | bytes):
+        return isinstance(value, bytes) and bool(value)
+    return isinstance(value, _ARRAYS) and any(map(_has_own_bytes, value))
 
 
 def _exactly_none(value: Any, _: Any) -> None:

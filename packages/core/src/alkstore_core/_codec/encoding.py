@@ -26,14 +26,17 @@ from alkstore_core._codec.fields import (
     class_of,
     difference,
     fields_of,
+    generic_origin,
     has_fields,
     is_choice,
     is_data,
     is_model,
+    is_pydantic_dataclass,
     members_of,
     name_of,
 )
-from alkstore_core._codec.models import encode_model
+from alkstore_core._codec.keys import decode_key, key_text, split_key_type
+from alkstore_core._codec.models import decode_model, encode_model
 from alkstore_core._codec.text import FORMATS
 from alkstore_core._codec.unions import AmbiguousUnionError
 from alkstore_core.errors import CodecError
@@ -76,6 +79,8 @@ class Encoder(Converter):
             return _union_hook(type)
         if has_fields(kind):
             return _record_hook(type, kind)
+        if (split := split_key_type(type)) and split[0] is not _Inferred:
+            return _checked(type, kind, _with_text_keys(*split))
         return _checked(type, kind, super().get_unstructure_hook(type, cache_result))
 
 
@@ -129,6 +134,26 @@ def _checked(declared: Any, kind: Any, hook: Hook) -> Hook:
     return collection if is_mapping or is_array else hook
 
 
+def _with_text_keys(key_type: Any, untyped: Any) -> Hook:
+    convert, inner = encoder.get_unstructure_hook(key_type), encoder.get_unstructure_hook(untyped)
+
+    def decode(tree: Any) -> Any:
+        return decoder.structure(tree, key_type)
+
+    def text_of(key: Any) -> str:
+        if isinstance(tree := convert(key), str):
+            return tree
+        with contextlib.suppress(CodecError, TypeError, ValueError):
+            if difference(key, decode_key(text := key_text(tree), decode)) is None:
+                return text
+        raise CodecError(
+            f"a key of type {type(key).__name__} is declared as {name_of(key_type)} and would not "
+            "be decoded unchanged; convert it, or declare its exact type"
+        )
+
+    return lambda value: inner({text_of(key): item for key, item in value.items()})
+
+
 @functools.lru_cache(maxsize=1024)
 def _record_hook(declared: Any, kind: Any) -> Hook:
     fields = fields_of(kind) or ()
@@ -140,13 +165,18 @@ def _record_hook(declared: Any, kind: Any) -> Hook:
     # instances of a self-referencing class without the checks in `hook` below.
     @functools.cache
     def convert() -> Hook:
-        return encode_model if model else encoder.gen_unstructure_attrs_fromdict(declared)
+        if model:
+            return lambda value: encode_model(value, kind, decode_model)
+        if is_pydantic_dataclass(kind):
+            return _pydantic_dataclass_hook(declared)
+        return encoder.gen_unstructure_attrs_fromdict(declared)
 
     def hook(value: Any) -> Any:
         if value.__class__ is not kind:
             if model and (value is None or type(value) is dict):
                 return value
-            if not _is_unparametrized(value, kind):
+            # `Page[int]` and `Page` stand for each other if their fields are decoded unchanged.
+            if generic_origin(value.__class__) is not generic_origin(kind):
                 raise _mismatch(value, declared)
         tree = convert()(value)
         if undecorated:
@@ -158,9 +188,18 @@ def _record_hook(declared: Any, kind: Any) -> Hook:
     return hook
 
 
-def _is_unparametrized(value: Any, kind: Any) -> bool:
-    # Accept a plain `Page` where `Page[int]` is declared. pydantic makes `Page[int]` a subclass.
-    return is_model(kind) and kind.__name__.endswith("]") and kind.__base__ is type(value)
+def _pydantic_dataclass_hook(declared: Any) -> Hook:
+    """Encode it like any dataclass if that loses nothing, and otherwise like a model."""
+    plain = functools.cache(lambda: encoder.gen_unstructure_attrs_fromdict(declared))
+
+    def hook(value: Any) -> Any:
+        with contextlib.suppress(Exception):  # A field may have a type that only pydantic supports.
+            tree = plain()(value)
+            if difference(value, _decoded(tree, declared, NotImplemented)) is None:
+                return tree
+        return encode_model(value, declared, decoder.structure)
+
+    return hook
 
 
 def _check_attributes(value: Any, fields: set[str]) -> None:
@@ -229,7 +268,7 @@ def _runtime_class(member: Any) -> Any:
     kind = class_of(member)
     if issubclass(kind, dict):
         return dict
-    return () if kind is object or Protocol in kind.__bases__ else kind
+    return () if kind is object or Protocol in kind.__bases__ else generic_origin(kind)
 
 
 def _round_trips(value: Any, tree: Any, union: Any) -> bool:

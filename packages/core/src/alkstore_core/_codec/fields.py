@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import dataclasses
 import functools
+import sys
 import types
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from decimal import Decimal
 from enum import Enum
-from typing import Annotated, Any, Final, NamedTuple, Union, get_args, get_origin
+from typing import Annotated, Any, Final, NamedTuple, TypeGuard, Union, get_args, get_origin
 
 import attrs
 
@@ -29,6 +30,31 @@ class Field(NamedTuple):
 def is_model(kind: Any) -> bool:
     """Recognize a pydantic 2 or SQLModel class without importing pydantic."""
     return isinstance(kind, type) and hasattr(kind, "model_validate_json")
+
+
+def is_pydantic_dataclass(kind: Any) -> bool:
+    """Recognize a class that `pydantic.dataclasses.dataclass` has decorated."""
+    module = sys.modules.get("pydantic.dataclasses")
+    return bool(module and isinstance(kind, type) and module.is_pydantic_dataclass(kind))
+
+
+def pydantic_fields(kind: Any) -> Mapping[str, Any]:
+    """Return pydantic's `FieldInfo` of each field of its model or dataclass."""
+    fields: Mapping[str, Any] = kind.model_fields if is_model(kind) else kind.__pydantic_fields__
+    return fields
+
+
+def pydantic_config(kind: Any) -> Mapping[str, Any]:
+    """Return the configuration of a pydantic model or dataclass. It is empty for other classes."""
+    config: Mapping[str, Any] = getattr(
+        kind, "model_config" if is_model(kind) else "__pydantic_config__", {}
+    )
+    return config
+
+
+def generic_origin(kind: Any) -> Any:
+    """Return `Page` for the pydantic model `Page[int]`, which is a subclass, or else `kind`."""
+    return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin") or kind
 
 
 @functools.lru_cache(maxsize=1024)
@@ -102,11 +128,11 @@ def difference(sent: Any, received: Any, path: str = "$") -> str | None:
     field, because their `==` may compare identity or ORM state.
     """
     kind, other = type(sent), type(received)
-    if has_fields(kind) and kind is other:
-        sent, received = _state(sent), _state(received)
+    if has_fields(kind) and generic_origin(kind) is generic_origin(other):
+        sent, received = state_of(sent), state_of(received)
     if isinstance(sent, Mapping) and isinstance(received, Mapping) and set(sent) == set(received):
         parts = (difference(sent[key], received[key], f"{path}.{key}") for key in sent)
-    elif _is_array(sent) and _is_array(received) and len(sent) == len(received):
+    elif is_array(sent) and is_array(received) and len(sent) == len(received):
         pairs = enumerate(zip(sent, received, strict=True))
         parts = (difference(a, b, f"{path}[{index}]") for index, (a, b) in pairs)
     # Compare decimals and datetimes as text too: NaN, and a local time in the repeated hour of a
@@ -121,13 +147,17 @@ def difference(sent: Any, received: Any, path: str = "$") -> str | None:
     return next(filter(None, parts), None)
 
 
-def _is_array(value: Any) -> bool:
+def is_array(value: object) -> TypeGuard[Sequence[Any]]:
+    """Return whether a value is a sequence of items, as opposed to text or bytes."""
     return isinstance(value, Sequence) and not isinstance(value, str | bytes)
 
 
-def _state(record: Any) -> dict[str, Any]:
-    state = dict(record.model_extra or {}) if is_model(record.__class__) else {}
-    for field in fields_of(record.__class__) or ():
+def state_of(record: Any) -> dict[str, Any]:
+    """Return the values that a class with fields must keep, including pydantic's extra fields."""
+    kind, state = record.__class__, {}
+    if pydantic_config(kind).get("extra") == "allow" or is_model(kind):
+        state = dict((record.model_extra if is_model(kind) else vars(record)) or {})
+    for field in fields_of(kind) or ():
         value = getattr(record, field.name, None)
         if field.init or (field.compared and is_data(value)):
             state[field.name] = value

@@ -19,10 +19,14 @@ from alkstore_core._codec.fields import (
     class_of,
     difference,
     fields_of,
+    generic_origin,
     has_fields,
     is_model,
+    is_pydantic_dataclass,
     members_of,
     name_of,
+    pydantic_config,
+    pydantic_fields,
 )
 from alkstore_core._codec.jsontree import to_plain
 from alkstore_core._codec.structuring import structure_value, unstructure
@@ -68,7 +72,7 @@ def explain(value: Any, annotation: Any, name: str, error: CodecError, *, stored
             secret = secret or _hides_values(annotation)
             for step, part, kind in _parts(value, annotation, stored=stored):
                 found = None if _is_secret(kind) else _problem(part, kind, stored=stored)
-                if found is None and is_model(_record_class(annotation)):
+                if found is None and _is_pydantic(_record_class(annotation)):
                     # The type is right, so a constraint or validator has rejected it.
                     shown = _show(part, secret=secret or _is_secret(kind))
                     return f"{name}{step} is {shown}, which is not valid: {problem}"
@@ -104,7 +108,7 @@ def _has_shape(value: Any, annotation: Any, *, stored: bool) -> bool:
     if kind is object:
         return type(value) in {*SCALARS, list, dict}
     if not stored:
-        return isinstance(value, dict if hasattr(kind, "__total__") else kind)
+        return isinstance(value, dict if hasattr(kind, "__total__") else generic_origin(kind))
     if has_fields(kind) or issubclass(kind, Mapping):
         return type(value) is dict
     return type(value) is list and _is_array(kind)
@@ -129,7 +133,9 @@ def _parts(value: Any, annotation: Any, *, stored: bool) -> Iterator[tuple[str, 
     elif isinstance(value, Mapping):
         keys, items = arguments if len(arguments) == 2 else (Any, Any)  # noqa: PLR2004
         for key, item in value.items():
-            yield " has a key that", key, keys
+            # A stored key is text whatever its type, so check it as part of a dictionary.
+            if _problem({key: None}, dict[keys, Any], stored=stored):  # type: ignore[valid-type]
+                yield " has a key that", key, keys
             yield f"[{_short.repr(key)}]", item, items
     elif _is_array(type(value)):
         if kind is not tuple or not arguments or arguments[-1] is ...:
@@ -139,7 +145,7 @@ def _parts(value: Any, annotation: Any, *, stored: bool) -> Iterator[tuple[str, 
 
 
 def _fields(value: Any, kind: Any) -> Iterator[tuple[str, Any, Any]]:
-    if is_model(kind):
+    if _is_pydantic(kind):
         yield from _rejected_fields(value, kind)
         return
     converted = {field.name for field in fields_of(kind) or () if field.converter}
@@ -156,11 +162,15 @@ def _rejected_fields(value: Any, kind: Any) -> Iterator[tuple[str, Any, Any]]:
     # Yield only the fields that pydantic's error names. Checking each field against its annotation
     # would be too strict, because pydantic converts between types.
     problem = _problem(value, kind, stored=isinstance(value, dict)) or ""
-    for name, field in kind.model_fields.items():
+    for name, field in pydantic_fields(kind).items():
         for key in (field.alias, name):
             named = re.search(re.escape(f"{kind.__name__}.{key}") + r"\b", problem)
             if named and isinstance(value, dict) and key in value:
                 yield f".{key}", value[key], field.annotation
+
+
+def _is_pydantic(kind: Any) -> bool:
+    return is_model(kind) or is_pydantic_dataclass(kind)
 
 
 def _record_class(annotation: Any) -> Any:
@@ -172,7 +182,7 @@ def _is_secret(annotation: Any) -> bool:
 
 
 def _hides_values(annotation: Any) -> bool:
-    config = getattr(_record_class(annotation), "model_config", {})
+    config = pydantic_config(_record_class(annotation))
     return _is_secret(annotation) or bool(config.get("hide_input_in_errors"))
 
 

@@ -1,21 +1,32 @@
-"""Encode and decode pydantic and SQLModel models with their own serializers and validators."""
+"""Encode and decode pydantic's models and dataclasses with their serializers and validators."""
 
 from __future__ import annotations
 
 import functools
 import inspect
 import json
+import sys
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from alkstore_core._codec.fields import SCALARS, difference, is_model
+from alkstore_core._codec.fields import (
+    SCALARS,
+    class_of,
+    difference,
+    has_fields,
+    is_array,
+    is_model,
+    pydantic_config,
+    state_of,
+)
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Iterator
 
 
-def encode_model(model: Any) -> Any:
-    """Dump a model, and verify that validating the result gives the same fields.
+def encode_model(model: Any, declared: Any, decode: Callable[[Any, Any], Any]) -> Any:
+    """Dump a model or pydantic dataclass as JSON that `decode(tree, declared)` restores.
 
     Raises:
         CodecError: The fields differ, as for a masked `SecretStr` or an excluded field.
@@ -23,12 +34,9 @@ def encode_model(model: Any) -> Any:
     """
     _load_expired(model)
     problem = None
-    # Try field aliases first, as they are a model's usual JSON form. Fall back to field names,
-    # because a serialization-only alias cannot be read back.
-    for by_alias in (True, False):
-        tree = model.model_dump(mode="json", by_alias=by_alias, round_trip=True, warnings=False)
+    for tree in _dumps(model, declared):
         try:
-            problem = difference(model, decode_model(tree, type(model)))
+            problem = difference(model, decode(tree, declared))
         except CodecError as error:
             problem = f"its JSON fails validation: {error}"
         if problem is None:
@@ -36,17 +44,18 @@ def encode_model(model: Any) -> Any:
     raise CodecError(f"{problem}; declare a field type that keeps the value")
 
 
-def decode_model(tree: Any, kind: Any) -> Any:
-    """Validate decoded JSON as a model.
+def decode_model(tree: Any, declared: Any) -> Any:
+    """Validate decoded JSON as a model or pydantic dataclass.
 
     Raises:
         CodecError: validation failed. The message names fields, never values.
 
     """
+    kind = class_of(declared)
     try:
         if _is_table(kind):
             return kind.model_validate(tree)
-        model = kind.model_validate_json(json.dumps(tree), **_validation_options(kind))
+        model = _validator(declared)(json.dumps(tree))
         _validate_tables(model)
     except ValueError as error:
         if not hasattr(error, "errors"):
@@ -60,15 +69,57 @@ def decode_model(tree: Any, kind: Any) -> Any:
     raise CodecError(", ".join(places[:5]))
 
 
+def _dumps(model: Any, declared: Any) -> Iterator[Any]:
+    """Yield the JSON forms of a model, the preferred one first."""
+    if is_model(declared):
+        dump = model.model_dump
+    else:
+        dump = functools.partial(_adapter(declared).dump_python, model)
+    dump = functools.partial(dump, mode="json", round_trip=True, warnings=False)
+    # Try field aliases first, as they are a model's usual JSON form. Fall back to field names,
+    # because a serialization-only alias cannot be read back.
+    for by_alias in (True, False):
+        yield dump(by_alias=by_alias)
+    # pydantic does not validate defaults, so the default of `name: str = None` is valid only if it
+    # is left out.
+    if exclude := _unset_constants(model):
+        for by_alias in (True, False):
+            yield dump(by_alias=by_alias, exclude=exclude)
+
+
+def _unset_constants(value: Any) -> dict[Any, Any]:
+    """Return pydantic's `exclude` argument for the unset fields that have no default factory."""
+    if has_fields(kind := type(value)):
+        parts: Any = state_of(value).items()
+    elif isinstance(value, Mapping):
+        parts = value.items()
+    else:
+        parts = enumerate(value) if is_array(value) else ()
+    exclude: dict[Any, Any] = {key: each for key, part in parts if (each := _unset_constants(part))}
+    if is_model(kind):
+        for name, field in kind.model_fields.items():
+            if name not in value.model_fields_set and field.default_factory is None:
+                exclude[name] = True
+    return exclude
+
+
 @functools.lru_cache(maxsize=1024)
-def _validation_options(kind: Any) -> dict[str, bool]:
+def _adapter(declared: Any) -> Any:
+    return sys.modules["pydantic"].TypeAdapter(declared)
+
+
+@functools.lru_cache(maxsize=1024)
+def _validator(declared: Any) -> Callable[[str], Any]:
+    validate: Callable[..., Any] = (
+        declared.model_validate_json if is_model(declared) else _adapter(declared).validate_json
+    )
     # `by_name` was added in pydantic 2.11.
-    known = "by_name" in inspect.signature(kind.model_validate_json).parameters
-    return {"by_name": True} if known else {}
+    known = "by_name" in inspect.signature(validate).parameters
+    return functools.partial(validate, by_name=True) if known else validate
 
 
 def _is_table(kind: Any) -> bool:
-    return bool(kind.model_config.get("table"))
+    return bool(pydantic_config(kind).get("table"))
 
 
 def _tables(value: Any) -> Iterator[Any]:

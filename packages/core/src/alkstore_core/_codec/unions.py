@@ -18,8 +18,10 @@ from alkstore_core._codec.fields import (
     fields_of,
     has_fields,
     is_model,
+    is_pydantic_dataclass,
     members_of,
     name_of,
+    pydantic_fields,
 )
 from alkstore_core.errors import CodecError
 
@@ -51,7 +53,7 @@ def union_decoder(union: Any, converter: Converter) -> Callable[[Any, Any], Any]
 
     @functools.cache
     def discriminator() -> Callable[[Any], Any] | None:
-        if records == others and not any(map(is_model, records)):
+        if records == others and not any(map(_has_aliases, records)):
             with contextlib.suppress(TypeError, ValueError):
                 return create_default_dis_func(converter, *records)
         return None
@@ -69,6 +71,14 @@ def union_decoder(union: Any, converter: Converter) -> Callable[[Any, Any], Any]
         raise CodecError("no member of the union matches")
 
     return decode
+
+
+def _has_aliases(member: Any) -> bool:
+    """Return whether the keys of a class's JSON may differ from the names of its fields."""
+    kind = class_of(member)
+    if is_pydantic_dataclass(kind):
+        return any(field.alias for field in pydantic_fields(kind).values())
+    return is_model(kind)
 
 
 def _priority(member: Any) -> int:
@@ -113,7 +123,7 @@ def _distance(value: dict[str, Any], kind: Any) -> tuple[int, int] | None:
     if fields is None:
         return (0, sys.maxsize) if kind is object or issubclass(kind, Mapping) else None
     names = {field.name for field in fields}
-    if is_model(kind):
-        names.update(field.alias for field in kind.model_fields.values())
+    if _has_aliases(kind):
+        names.update(field.alias for field in pydantic_fields(kind).values())
     known = len(names & value.keys())
     return len(value) - known, len(fields) - known

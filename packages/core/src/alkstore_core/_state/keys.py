@@ -28,6 +28,8 @@ The value lists the options that the sender set explicitly, or is `NEEDS_HOOKS`.
 """
 NEEDS_HOOKS: Final = "hooks"
 """Says that no App's `on_enqueue` hooks have seen the job yet."""
+SQL_HEADER: Final = "alkstore-sql"
+"""Marks a job from the enqueue view, whose arguments may be in the database's own JSON forms."""
 
 CANCELS: Final = "cancel/"
 DUE: Final = "due/"

@@ -10,10 +10,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from alkstore_core._policy.interval import parse_every
 from alkstore_core._policy.options import OUTBOX, PLAIN
+from alkstore_core._store.plain_jobs import Batch, encode_job
 from alkstore_core.errors import PayloadTooLarge
-from alkstore_core.headers import encode_headers
+from alkstore_core.headers import encode_headers, with_unset
 from alkstore_core.integers import check_i64
-from alkstore_core.payload import encode_payload, encode_payloads, encode_stored
+from alkstore_core.payload import encode_message, encode_messages, encode_payload
 from alkstore_core.queues import Queue, unwrapped
 from alkstore_core.spi import Entry, ScheduleEntry, Topic
 from alkstore_core.support.names import backing_queue, check_label, check_name
@@ -30,7 +31,7 @@ SCHEDULES = Topic("schedules", "")
 
 
 class InsertJobs(NamedTuple):
-    """Arguments of `Session.insert_jobs`. Callers skip the call if `payloads` is empty."""
+    """Arguments of `Session.insert_jobs`."""
 
     queue: str
     payloads: Sequence[bytes]
@@ -92,15 +93,16 @@ def enqueue(
     If `queue` is a `Queue`, its options apply. If it is a name, the default options apply.
     """
     name, spec = _queue_and_spec(queue, opts, runtime)
-    return InsertJobs(name, (encode_stored(payload),), spec, (Topic("queue", name),))
+    data, spec = encode_job(payload, spec)
+    return InsertJobs(name, (data,), spec, (Topic("queue", name),))
 
 
 def enqueue_many(
     queue: str | Queue, payloads: Iterable[Any], opts: EnqueueOpts | None, runtime: Runtime
-) -> InsertJobs:
+) -> Batch:
     """Prepare several jobs, as `enqueue` does for one."""
     name, spec = _queue_and_spec(queue, opts, runtime)
-    return InsertJobs(name, encode_payloads(payloads), spec, (Topic("queue", name),))
+    return Batch.encode(name, payloads, spec)
 
 
 def _queue_and_spec(
@@ -114,15 +116,13 @@ def _queue_and_spec(
 def outbox_enqueue(outbox: str, payload: Any, opts: EnqueueOpts | None) -> InsertJobs:
     """Prepare one outbox message, with the default options of outboxes."""
     queue = backing_queue(check_name("outbox", outbox))
-    data = encode_stored(payload)
-    return InsertJobs(queue, (data,), OUTBOX.resolve(opts), (Topic("queue", queue),))
+    data, spec = encode_job(payload, OUTBOX.resolve(opts))
+    return InsertJobs(queue, (data,), spec, (Topic("queue", queue),))
 
 
 def publish(stream: str, payload: Any, headers: dict[str, str] | None) -> Append:
     """Prepare one event without a key."""
-    name = check_name("stream", stream)
-    entry = Entry(encode_stored(payload), None, encode_headers(headers))
-    return Append(name, (entry,), (Topic("stream", name),))
+    return publish_with_key(stream, None, payload, headers)
 
 
 def publish_with_key(
@@ -131,14 +131,18 @@ def publish_with_key(
     """Prepare one event with a key."""
     name = check_name("stream", stream)
     label = None if key is None else check_label("key", key)
-    entry = Entry(encode_stored(payload), label, encode_headers(headers))
+    data, unset = encode_message(payload)
+    entry = Entry(data, label, encode_headers(with_unset(headers, unset)))
     return Append(name, (entry,), (Topic("stream", name),))
 
 
 def publish_many(stream: str, payloads: Iterable[Any]) -> Append:
     """Prepare several events without a key."""
     name = check_name("stream", stream)
-    entries = [Entry(data) for data in encode_payloads(payloads)]
+    entries = [
+        Entry(data, None, unset and encode_headers(with_unset(None, unset)))
+        for data, unset in zip(*encode_messages(payloads), strict=True)
+    ]
     return Append(name, entries, (Topic("stream", name),))
 
 
@@ -199,8 +203,7 @@ def schedule(
     label = check_name("schedule", name)
     every = parse_every(spec)
     target = check_name("queue", queue)
-    data = encode_stored(payload)
-    resolved = PLAIN.resolve_scheduled(opts)
+    data, resolved = encode_job(payload, PLAIN.resolve_scheduled(opts))
     given = ScheduleOpts() if opts is None else opts
     return ScheduleEntry(
         name=label,

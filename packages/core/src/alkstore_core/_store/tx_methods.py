@@ -72,10 +72,9 @@ class TxOps(ABC):
             CodecError: the payload or headers cannot be encoded.
 
         """
-        runtime = self._runtime
-        name, data, spec, wake = requests.enqueue_many(queue, payloads, opts, runtime)
+        batch = requests.enqueue_many(queue, payloads, opts, self._runtime)
         async with self._use_session() as session:
-            return await session.insert_jobs(name, data, spec, wake=wake) if data else []
+            return await batch.insert(session)
 
     async def outbox_enqueue_tx(
         self, outbox: str, payload: Any, opts: EnqueueOpts | None = None

@@ -72,9 +72,9 @@ def insert(client, **columns):
 
 
 def comparable(job, **cleared):
-    """Return a job without its ids and times."""
+    """Return a job without its ids, its times and the mark of where it came from."""
     times = dict.fromkeys(("run_at", "created_at", "claimed_at", "claim_expires_at"), 0)
-    headers = job.headers | {"alkstore-ref": ""}
+    headers = job.headers | {"alkstore-ref": "", "alkstore-sql": ""}
     return attrs.evolve(job, id=0, worker_id=None, headers=headers, **times, **cleared)
 
 

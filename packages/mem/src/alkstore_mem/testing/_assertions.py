@@ -12,7 +12,14 @@ from alkstore_core.sql import JoinedSyncTx, JoinedTx
 from alkstore_core.support.durations import optional_seconds, round_up, unix_time
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
 from alkstore_core.sync import SyncStore
-from alkstore_core.testing_support import TIMES_HEADER, call, call_sync, loop_is_running, ref_of
+from alkstore_core.testing_support import (
+    TIMES_HEADER,
+    call,
+    call_sync,
+    loop_is_running,
+    ref_of,
+    with_unset,
+)
 from alkstore_core.worker import Task
 from alkstore_mem.testing._matching import ANYTHING, Anything, alike, pattern
 from alkstore_mem.testing._subjects import DjangoTask, TaskCalls, is_task, source_of, store_of
@@ -304,7 +311,7 @@ _OPTIONS: Final[dict[str, Callable[[Job], Any]]] = {
     "run_at": _run_at,
     "max_attempts": lambda job: job.max_attempts,
     "expires": lambda job: None if job.expires_at is None else job.expires_at - job.created_at,
-    "headers": lambda job: job.headers,
+    "headers": lambda job: with_unset(job.headers, None),
 }
 
 
@@ -321,7 +328,7 @@ def _event(event: StreamEvent) -> dict[str, Any]:
     return {
         "payload": decode_payload(event.payload),
         "key": event.key,
-        "headers": event.headers,
+        "headers": with_unset(event.headers, None),
     }
 
 

@@ -92,7 +92,7 @@ class Alert:
         return (FollowUp(self._queue, payload, spec),)
 
     def _payload(self, dead: DeadJob) -> bytes:
-        return encode_stored(self.task.signature.encode((dead,), {}))
+        return encode_stored(self.task.signature.encode((dead,), {})[0])
 
     def _spec(self, inherited: dict[str, str], keep: int | None) -> JobSpec:
         options, ours = self._options, {REF_HEADER: new_id(), ALERT_HEADER: "1"}

@@ -9,7 +9,7 @@ from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._enqueuing.option_values import check_option_values
-from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names
+from alkstore_core.tasks._enqueuing.producer import CallOptions, check_option_names, for_payload
 from alkstore_core.tasks._refs.refs import TaskRef
 from alkstore_core.tasks._running.context import direct_call
 
@@ -81,8 +81,9 @@ class Task(Generic[P, R, C]):
             TypeError: The arguments do not match the function's signature.
 
         """
-        payload = encode_stored(self._task.signature.encode(args, kwargs))
-        return Call(self._task, self._app, payload, self._options)
+        arguments, unset = self._task.signature.encode(args, kwargs)
+        options = for_payload(self._options, unset)
+        return Call(self._task, self._app, encode_stored(arguments), options)
 
     @log_if_dropped
     async def enqueue(self, /, *args: P.args, **kwargs: P.kwargs) -> TaskRef[R]:

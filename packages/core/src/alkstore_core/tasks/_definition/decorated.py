@@ -20,8 +20,8 @@ from inspect import Parameter
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._attempts.exceptions import InvalidCall
+from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core.errors import CodecError
-from alkstore_core.payload import decode_payload
 from alkstore_core.tasks._definition.annotations import ValueCodec, parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import layers_of, parameters_of
 from alkstore_core.tasks._definition.signature import CALL_KEY, Signature
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.tasks._definition.callables import Layer
     from alkstore_core.tasks._definition.forwarding import Call
+    from alkstore_core.tasks._definition.signature import Arguments, Encoded
 
 _PLAIN: Final = ValueCodec()
 _OWN: Final = "wrapper."
@@ -96,7 +97,7 @@ class DecoratedSignature(Signature):
             self._result, self._keeps_result = return_codec(inner), False
         self._plan = functools.lru_cache(maxsize=64)(self._make_plan)
 
-    def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
+    def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Encoded:
         """Validate a call, as far as the decorators' source allows, and return its payload."""
         plan = self._plan(len(args), tuple(kwargs))
         if plan.by_name:
@@ -107,6 +108,7 @@ class DecoratedSignature(Signature):
         if CALL_KEY in kwargs:
             raise InvalidCall(f"task {self._name!r}: unexpected argument {CALL_KEY!r}")
         payload: dict[str, Any] = {}
+        values: dict[str, Any] = {}
         call: dict[str, Any] = {"args": []}
         given: list[tuple[int | str, Any]] = [*enumerate(args), *kwargs.items()]
         for place, value in given:
@@ -119,18 +121,19 @@ class DecoratedSignature(Signature):
                     key = f"{key}.{place}"
                 call["args"].append(key)
             used, payload[key] = self._encode_first(key, value, codecs)
+            values[key] = value
             if used != (key if key in self._items else None):
                 call.setdefault("as", {})[key] = used
-        return {**payload, CALL_KEY: call}
+        return {**payload, CALL_KEY: call}, unset_fields(values)
 
-    def decode(self, payload: bytes) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """Return the positional and keyword arguments of a stored payload."""
-        given = decode_payload(payload)
-        if type(given) is not dict:
-            given = self._arguments(given)
+    def _type_of(self, key: str) -> Any:
+        is_inner = key not in self._codecs and key in self._items
+        return self._items[key].type if is_inner else super()._type_of(key)
+
+    def _call(self, given: dict[str, Any], unset: Any) -> Arguments:
         if CALL_KEY not in given:
             if self._required <= given.keys() <= self._codecs.keys():
-                return self._call(given)
+                return super()._call(given, unset)
             # The payload does not match the signature: it was written by hand, or by a producer
             # whose version of the function has other parameters.
             if unknown := given.keys() - self.names:
@@ -145,6 +148,7 @@ class DecoratedSignature(Signature):
             if codec is not None and codec not in self._items:
                 raise InvalidCall(f"task {self._name!r}: unexpected argument {codec!r}")
             given[key] = self._apply(self._codec(codec).decode, key, value)
+        restore_unset(given, unset)
         return tuple(given[key] for key in positional), {key: given[key] for key in named}
 
     def expected(self, key: str, value: object) -> Any:

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from inspect import Parameter
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from alkstore_core._attempts.exceptions import InvalidCall
+from alkstore_core._codec.sql_forms import from_sql
+from alkstore_core._codec.unset import restore_unset, unset_fields
+from alkstore_core._state.keys import SQL_HEADER
 from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.headers import unset_in
 from alkstore_core.payload import decode_payload
 from alkstore_core.tasks._definition.annotations import parameter_codecs, return_codec
 from alkstore_core.tasks._definition.callables import parameters_of
@@ -18,6 +22,11 @@ if TYPE_CHECKING:
 
 CALL_KEY: Final = "*"
 """The payload key that records how a decorated function was called; see `decorated.py`."""
+
+Arguments: TypeAlias = tuple[tuple[Any, ...], dict[str, Any]]
+"""The positional and keyword arguments of a call."""
+Encoded: TypeAlias = tuple[dict[str, Any], Any]
+"""A payload as JSON values, and the description of its unset fields or `None`."""
 
 _SCALARS = frozenset({str, int, float, bool})
 _NAMED = (Parameter.POSITIONAL_OR_KEYWORD, Parameter.KEYWORD_ONLY)
@@ -59,18 +68,22 @@ class Signature:
         except TypeError as error:
             raise TypeError(f"{error}; a periodic task is called without arguments") from None
 
-    def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
+    def encode(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> Encoded:
         """Check a call and return its payload, keyed by parameter name."""
-        given = self._bind(args, kwargs)
+        given, converted = self._bind(args, kwargs), {}
         for key, value in given.items():
             if type(value) is not self._scalars.get(key):
-                given[key] = self._convert(key, value)
-        return given
+                given[key], converted[key] = self._convert(key, value), value
+        return given, unset_fields(converted) if converted else None
 
-    def decode(self, payload: bytes) -> tuple[tuple[Any, ...], dict[str, Any]]:
-        """Return the positional and keyword arguments of a stored payload."""
+    def decode(self, payload: bytes, headers: dict[str, str] | None = None) -> Arguments:
+        """Return the arguments of a job that has this payload and these headers."""
+        if headers and SQL_HEADER in headers:
+            payload = from_sql(payload, self._type_of)
         given = decode_payload(payload)
-        return self._call(given if type(given) is dict else self._arguments(given))
+        if type(given) is not dict:
+            given = self._arguments(given)
+        return self._call(given, unset_in(headers))
 
     def without_call(self, payload: Any) -> Any:
         """Return a parsed payload without its `CALL_KEY` entry, leaving only the arguments."""
@@ -105,20 +118,34 @@ class Signature:
             raise InvalidCall(f"task {self._name!r}: the payload is not an object of arguments")
         return {}
 
-    def _call(self, given: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+    def _type_of(self, key: str) -> Any:
+        return self._codecs[key].type if key in self._codecs else Any
+
+    def _call(self, given: dict[str, Any], unset: Any) -> Arguments:
         for key, value in given.items():
             if type(value) is not self._scalars.get(key):
                 given[key] = self._convert(key, value, stored=True)
         if len(given) < len(self._codecs) and (missing := self._required - given.keys()):
             raise InvalidCall(f"task {self._name!r}: missing argument {min(missing)!r}")
+        if unset:
+            restore_unset(given, unset)
         return ((), given) if self._by_keyword else self._spread(given)
 
-    def _spread(self, given: dict[str, Any]) -> tuple[tuple[Any, ...], dict[str, Any]]:
+    def _spread(self, given: dict[str, Any]) -> Arguments:
         if self._by_keyword:
             return (), given
         bound = self._signature.bind_partial()
         bound.arguments.update(given)
-        bound.apply_defaults()
+        # An argument that the caller left out stays left out, because a decorator may supply it.
+        # Only a gap before an argument that cannot be passed by name needs its default.
+        is_needed = False
+        for name, parameter in reversed([*self._signature.parameters.items()]):
+            if is_needed:
+                bound.arguments.setdefault(name, parameter.default)
+            elif parameter.kind is Parameter.POSITIONAL_ONLY:
+                is_needed = name in given
+            elif parameter.kind is Parameter.VAR_POSITIONAL:
+                is_needed = bool(given.get(name))
         return bound.args, bound.kwargs
 
     def _bind(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import copy
-from typing import TYPE_CHECKING, Final, Literal, TypedDict
+from typing import TYPE_CHECKING, Any, Final, Literal, TypedDict
 
 from attrs import evolve
 
@@ -18,7 +18,7 @@ from alkstore_core._state.unique import held_by, reserve_key, take_keys
 from alkstore_core._state.waits import PLACEHOLDERS
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import DatabaseError, InvalidArgument
-from alkstore_core.headers import REF_HEADER, encode_ref
+from alkstore_core.headers import REF_HEADER, encode_ref, with_unset
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
@@ -114,6 +114,13 @@ def check_option_names(caller: str, options: CallOptions) -> None:
     if unknown := options.keys() - CallOptions.__optional_keys__:
         known = ", ".join(sorted(CallOptions.__optional_keys__))
         raise TypeError(f"{caller}() has no option {min(unknown)!r}; use {known}")
+
+
+def for_payload(options: CallOptions, unset: Any) -> CallOptions:
+    """Return a call's options, with the header that describes its arguments' unset fields."""
+    if unset is None and "headers" not in options:
+        return options
+    return {**options, "headers": with_unset(options.get("headers"), unset)}
 
 
 class NewJob:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Generic, TypeVar
 from attrs import field, frozen
 
 from alkstore_core._attempts.exceptions import ResultUnavailable, TaskCancelled, TaskFailed
+from alkstore_core._codec.unset import restore_unset
 from alkstore_core._state.status import (
     TaskStatus,
     cancel,
@@ -231,4 +232,4 @@ class TaskRef(Generic[R_co]):
             raise ResultUnavailable(f"{label} is not committed, or its result has expired")
         stored = outcome["result"]
         result: R_co = task.signature.decode_result(stored) if task else stored
-        return result
+        return restore_unset(result, outcome.get("unset"))

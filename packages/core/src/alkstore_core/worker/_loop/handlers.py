@@ -12,6 +12,8 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar
 
 from alkstore_core._codec.structuring import structure_value
+from alkstore_core._codec.unset import restore_unset
+from alkstore_core.headers import unset_in
 from alkstore_core.jobs import JobHandle
 from alkstore_core.payload import check_decodable, decode_payload
 from alkstore_core.store import Store
@@ -222,8 +224,10 @@ class Callee:
         unchanged = dict if annotation in (dict, dict[str, Any]) else None
 
         def payload(item: Any) -> Any:
-            value = decode_payload(carrier(item).payload)
-            return value if type(value) is unchanged else structure_value(value, annotation)
+            message = carrier(item)
+            if type(value := decode_payload(message.payload)) is unchanged:
+                return value
+            return restore_unset(structure_value(value, annotation), unset_in(message.headers))
 
         return payload
 

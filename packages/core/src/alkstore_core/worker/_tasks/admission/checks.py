@@ -381,6 +381,8 @@ def _adopted(run: Run) -> Settlement:
     if is_run:
         headers[RUN_HEADER] = "1"
     given = headers.pop(keys.SENT_HEADER, "priority").split(",")
+    if _is_from_sql(given, headers):
+        headers[keys.SQL_HEADER] = "1"
     if _task_of(run).hooks.on_enqueue and (not run.ref or keys.NEEDS_HOOKS in given):
         headers = late_headers(_task_of(run), headers)
     options = EnqueueOpts(
@@ -398,6 +400,16 @@ def _adopted(run: Run) -> Settlement:
     records = replacement_records(job, headers[REF_HEADER]) if is_run else ()
     copy = FollowUp(job.queue, job.payload, spec)
     return Settlement(job.queue, claim, "ack", records=records, jobs=(copy,))
+
+
+def _is_from_sql(given: list[str], headers: dict[str, str]) -> bool:
+    """Return whether the enqueue view wrote a job whose `SENT_HEADER` lists `given`.
+
+    Two other writers ask for hooks. A schedule sets `SCHEDULED_HEADER`, and a rerun gives
+    `max_attempts`, for which the view has no column.
+    """
+    is_other = keys.SCHEDULED_HEADER in headers or "max_attempts" in given
+    return keys.NEEDS_HOOKS in given and not is_other
 
 
 def _dead(run: Run, error: str) -> Settlement:

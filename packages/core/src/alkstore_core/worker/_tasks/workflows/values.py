@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import json
 import pkgutil
-from typing import TYPE_CHECKING, Any, Final
+from types import NoneType
+from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
 
+from alkstore_core._codec.fields import generic_origin, is_union
+from alkstore_core._codec.unset import restore_unset, unset_record
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
@@ -29,7 +32,7 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
     if not isinstance(value[0] if type(value) is list and value else value, TaskRef):
         codec = return_codec(function)
         try:
-            return codec.encode(value), {}
+            return codec.encode(value), unset_record(value)
         except CodecError as error:
             rejection = None if codec.type is Any else str(error)
     try:
@@ -39,14 +42,14 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
         raise CodecError(rejection or problem) from None
     if rejection and not refs:
         raise CodecError(rejection)
-    return encode_stored(data).decode(), {"types": types}
+    return encode_stored(data).decode(), {"types": types, **unset_record(value)}
 
 
 def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition) -> Any:
     """Rebuild a value from the fields of its record, in a job of `task`."""
     if "types" in saved:
         return decode_typed(saved, task)
-    return return_codec(function).decode(saved["value"])
+    return restore_unset(return_codec(function).decode(saved["value"]), saved.get("unset"))
 
 
 def encode_typed(value: object) -> tuple[str, dict[str, Any]]:
@@ -55,12 +58,12 @@ def encode_typed(value: object) -> tuple[str, dict[str, Any]]:
         data, types = _describe(value, [])
     except RecursionError:
         raise CodecError("it is nested too deep") from None
-    return encode_stored(data).decode(), {"types": types}
+    return encode_stored(data).decode(), {"types": types, **unset_record(value)}
 
 
 def decode_typed(saved: dict[str, Any], task: Definition) -> Any:
     """Rebuild a value that was saved with its types."""
-    return _build(saved["value"], saved["types"], task)
+    return restore_unset(_build(saved["value"], saved["types"], task), saved.get("unset"))
 
 
 def encode_error(error: Exception, task: Definition) -> tuple[str, dict[str, Any]]:
@@ -68,7 +71,7 @@ def encode_error(error: Exception, task: Definition) -> tuple[str, dict[str, Any
     kind = type(error)
     # The file name of an `OSError` is not among its `args`.
     args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
-    text, fields = encode_typed([f"{kind.__module__}:{kind.__qualname__}", args, vars(error)])
+    text, fields = encode_typed([_name_of(kind), args, vars(error)])
     copy = decode_error({"value": json.loads(text), **fields}, task)
     if type(copy) is not kind or storable_error(copy) != storable_error(error):
         raise CodecError(f"a {kind.__name__} cannot be rebuilt from its attributes")
@@ -101,7 +104,36 @@ def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
     if kind in _COLLECTIONS.values():
         items = [_describe(item, refs) for item in value]
         return [data for data, _ in items], [kind.__name__, *(types for _, types in items)]
-    return codec_of(kind).to_json(value), f"{kind.__module__}:{kind.__qualname__}"
+    data = codec_of(kind).to_json(value)
+    return data, _name_of(kind) if generic_origin(kind) is kind else ["generic", _spelling(kind)]
+
+
+def _name_of(kind: type) -> str:
+    return f"{kind.__module__}:{kind.__qualname__}"
+
+
+def _spelling(annotation: Any) -> Any:
+    """Describe a type such as `Page[list[Item]]`, which cannot be imported by its name."""
+    if annotation is NoneType or annotation is ...:
+        return repr(annotation)
+    if is_union(annotation):
+        return ["typing:Union", *map(_spelling, get_args(annotation))]
+    origin, arguments = get_origin(annotation) or annotation, get_args(annotation)
+    if generic_origin(origin) is not origin:
+        origin, arguments = generic_origin(origin), origin.__pydantic_generic_metadata__["args"]
+    if origin is Annotated or not isinstance(origin, type):
+        raise CodecError(
+            f"cannot save the type {annotation}; give the function a return annotation"
+        )
+    return [_name_of(origin), *map(_spelling, arguments)]
+
+
+def _spelled(spelling: Any) -> Any:
+    if isinstance(spelling, str):
+        return ... if spelling == repr(...) else None
+    name, *arguments = spelling
+    origin: Any = Union if name == "typing:Union" else _class_named(name)
+    return origin[tuple(map(_spelled, arguments))] if arguments else origin
 
 
 def _build(data: Any, types: Any, task: Definition) -> Any:
@@ -115,6 +147,8 @@ def _build(data: Any, types: Any, task: Definition) -> Any:
             return TaskRef(app._tasks.get(name), app, data, duplicate)
         case ["dict", pairs]:
             return dict(_build(data.items() if isinstance(data, dict) else data, pairs, task))
+        case ["generic", spelling]:
+            return codec_of(_spelled(spelling)).decode(data)
         case [kind, *items]:
             return _COLLECTIONS[kind](_build(*pair, task) for pair in zip(data, items, strict=True))
     return codec_of(_class_named(types)).decode(data)
@@ -126,7 +160,7 @@ def _class_named(name: str) -> type:
         classes: list[type] = [object]
         for each in classes:
             classes += type.__subclasses__(each)
-            found = each if f"{each.__module__}:{each.__qualname__}" == name else found
+            found = each if _name_of(each) == name else found
     else:
         try:
             found = pkgutil.resolve_name(name)

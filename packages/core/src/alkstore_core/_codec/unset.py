@@ -1,0 +1,96 @@
+"""Record which fields of pydantic models were not set, and restore that after decoding.
+
+A model's JSON has all of its fields, so that no default factory runs again and any reader can use
+it. Decoding that JSON marks every field as set. The unset ones are therefore stored beside the
+value, as JSON that follows the value's shape and leaves out each part that has none:
+
+* For a class with fields or a dictionary, it is an object with those fields or keys. A model's
+  object also lists its own unset fields under `"*"`.
+* For a sequence, it is a list of `[count, description]` pairs, each for a run of similar items.
+* For a set, it is an object whose keys are the JSON of the items.
+
+This format is stored data.
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Set as AbstractSet
+from typing import Any, Final, TypeVar
+
+from alkstore_core._codec.fields import SCALARS, has_fields, is_array, is_model, state_of
+from alkstore_core._codec.jsontree import encoder_for
+from alkstore_core._codec.structuring import unstructure
+
+T = TypeVar("T")
+
+_OWN: Final = "*"
+
+
+def unset_fields(value: object) -> Any:
+    """Describe the unset fields of the models in a storable value, or return `None`."""
+    if "pydantic" not in sys.modules or encoder_for(value):
+        return None
+    return _describe(value)
+
+
+def unset_record(value: object) -> dict[str, Any]:
+    """Return the fields to add to a record that holds a value. They are empty for most values."""
+    unset = unset_fields(value)
+    return {"unset": unset} if unset else {}
+
+
+def restore_unset(value: T, unset: Any) -> T:
+    """Mark the described fields as unset in a value that has just been decoded, and return it.
+
+    Parts of the description that the value lacks are ignored, because its classes may have changed.
+    """
+    if isinstance(unset, list) and is_array(value):
+        each = (description for count, description in unset for _ in range(count))
+        for item, description in zip(value, each, strict=False):
+            restore_unset(item, description)
+    elif isinstance(unset, dict):
+        if is_model(type(value)):
+            model: Any = value
+            model.model_fields_set.difference_update(unset.get(_OWN, ()))
+        for name, part in _named_parts(value):
+            restore_unset(part, unset.get(name))
+    return value
+
+
+def _describe(value: Any) -> Any:
+    if type(value) in SCALARS:
+        return None
+    if is_array(value):
+        runs = [[len(list(run)), each] for each, run in itertools.groupby(map(_describe, value))]
+        return runs if any(each for _, each in runs) else None
+    found = {name: each for name, part in _named_parts(value) if (each := _describe(part))}
+    if is_model(kind := type(value)):
+        given = value.model_fields_set
+        if names := [name for name in kind.model_fields if name not in given]:
+            found[_OWN] = names
+    return found or None
+
+
+def _named_parts(value: Any) -> Iterator[tuple[str, Any]]:
+    """Yield the parts that may hold a model, with a name that is the same in every process."""
+    if has_fields(type(value)):
+        yield from state_of(value).items()
+    elif isinstance(value, Mapping):
+        yield from ((_name(key), item) for key, item in value.items() if type(item) not in SCALARS)
+    elif isinstance(value, AbstractSet):
+        yield from ((_name(item), item) for item in _containers(value))
+
+
+def _containers(items: Iterable[Any]) -> Iterator[Any]:
+    return (item for item in items if has_fields(type(item)) or isinstance(item, tuple | frozenset))
+
+
+def _name(value: object) -> str:
+    tree = unstructure(value)
+    if isinstance(tree, list | dict):
+        return json.dumps(tree, default=str, sort_keys=True)
+    return str(tree)

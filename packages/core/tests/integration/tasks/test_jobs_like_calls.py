@@ -1,0 +1,277 @@
+"""A job's function gets, and its caller gets back, the same values as in a direct call."""
+
+# ruff: noqa: ARG005 - the lambdas are only signatures.
+import collections
+import enum
+import functools
+from dataclasses import fields, is_dataclass, make_dataclass
+from datetime import UTC, date, datetime, time, timedelta, timezone
+from decimal import Decimal
+from pathlib import Path
+from typing import Generic, NamedTuple, TypedDict, TypeVar
+from uuid import UUID, uuid4
+
+import attrs
+import pydantic
+import pytest
+from hypothesis import given, seed, settings
+from hypothesis import strategies as st
+
+from alkstore_core import App
+from alkstore_mem.testing import drain
+
+T = TypeVar("T")
+Colour = enum.Enum("Colour", {"RED": "red", "BLUE": 2})
+Level = enum.IntEnum("Level", {"LOW": 1, "HIGH": 2})
+
+
+class Change(pydantic.BaseModel, frozen=True, extra="forbid"):
+    """Has each kind of default. That of `age` is valid only if it is left out."""
+
+    name: str | None = pydantic.Field(None, alias="Name")
+    age: int = None
+    token: UUID = pydantic.Field(default_factory=uuid4)
+
+
+class Page(pydantic.BaseModel, Generic[T]):
+    """A generic model."""
+
+    item: T
+    cursor: int = 0
+
+
+@pydantic.dataclasses.dataclass
+class Hook:
+    """Has an alias, and a type that only pydantic supports."""
+
+    url: pydantic.HttpUrl = pydantic.Field(alias="URL")
+
+
+@pydantic.dataclasses.dataclass
+class Upload:
+    """Has bytes, which are not UTF-8."""
+
+    data: bytes
+
+
+TEXT = st.text(max_size=3)
+ZONES = st.sampled_from([None, UTC, timezone(timedelta(hours=5, minutes=30))])
+CHANGES = st.fixed_dictionaries(
+    {}, optional={"Name": st.none() | TEXT, "age": st.integers(0, 9), "token": st.uuids()}
+).map(Change.model_validate)
+KEYS = {
+    str: TEXT,
+    int: st.integers(),
+    bool: st.booleans(),
+    float: st.floats(allow_nan=False, allow_infinity=False),
+    Decimal: st.decimals(allow_nan=False, allow_infinity=False),
+    UUID: st.uuids(),
+    date: st.dates(),
+    Level: st.sampled_from(Level),
+}
+MODEL_LEAVES = KEYS | {
+    datetime: st.datetimes(timezones=ZONES),
+    time: st.times(timezones=ZONES),
+    timedelta: st.timedeltas(timedelta(-9999), timedelta(9999)),
+    Path: st.sampled_from([Path("a/b"), Path()]),
+    Colour: st.sampled_from(Colour),
+    Change: CHANGES,
+    frozenset[Change]: st.frozensets(CHANGES.filter(lambda each: each.age), max_size=2),
+    Hook: st.builds(Hook, URL=st.just("https://example.org")),
+}
+OTHER_KEYS = {bytes: st.binary(max_size=3), tuple[int, str]: st.tuples(st.integers(), TEXT)}
+OTHER_LEAVES = OTHER_KEYS | {
+    Upload: st.builds(Upload, st.binary(max_size=3)),
+    set[Change]: st.sets(CHANGES, max_size=2),
+    collections.Counter[int]: st.lists(st.integers(0, 3)).map(collections.Counter),
+}
+
+
+def in_containers(inner, keys):
+    """Draw `(annotation, strategy of values)` for a container of what `inner` draws."""
+
+    def mapping(key, item):
+        return dict[key[0], item[0]], st.dictionaries(key[1], item[1], max_size=2)
+
+    return st.one_of(
+        inner.map(lambda t: (list[t[0]], st.lists(t[1], max_size=3))),
+        inner.map(lambda t: (tuple[t[0], int], st.tuples(t[1], st.just(1)))),
+        inner.map(lambda t: (t[0] | None, st.none() | t[1])),
+        st.builds(mapping, st.sampled_from([*keys.items()]), inner),
+    )
+
+
+def in_models(inner):
+    """Draw a container or a model of what `inner` draws."""
+
+    def generic(item):
+        kind = Page[item[0]]
+        return kind, st.builds(kind, item=item[1]) | st.builds(
+            kind, item=item[1], cursor=st.just(0)
+        )
+
+    return in_containers(inner, KEYS) | inner.map(generic)
+
+
+def in_classes(inner):
+    """Draw a container or another class of what `inner` draws."""
+
+    def holder(make, item):
+        kind = make(item[0])
+        return kind, item[1].map(lambda value: kind(x=value))
+
+    def named_tuple(kind):
+        class Named(NamedTuple):
+            x: kind
+
+        return Named
+
+    makers = [
+        lambda kind: make_dataclass("Data", [("x", kind)]),
+        lambda kind: attrs.make_class("Attrs", {"x": attrs.field(type=kind)}),
+        named_tuple,
+        lambda kind: TypedDict("Typed", {"x": kind}),
+    ]
+    classes = st.builds(holder, st.sampled_from(makers), inner)
+    return in_containers(inner, KEYS | OTHER_KEYS) | classes
+
+
+CHANGE = st.just((Change, CHANGES))
+MODELS = st.recursive(st.sampled_from([*MODEL_LEAVES.items()]) | CHANGE, in_models, max_leaves=3)
+TYPED = st.recursive(MODELS | st.sampled_from([*OTHER_LEAVES.items()]), in_classes, max_leaves=3)
+
+
+def behaviour(value):
+    """Return what a program can tell about a value: types, digits, order and set fields."""
+    kind = type(value)
+    if isinstance(value, pydantic.BaseModel):
+        return kind, sorted(value.model_fields_set), behaviour(dict(value))
+    if is_dataclass(value) or attrs.has(kind):
+        declared = fields(value) if is_dataclass(value) else attrs.fields(kind)
+        return kind, [behaviour(getattr(value, each.name)) for each in declared]
+    if isinstance(value, set | frozenset):
+        return kind, sorted(map(repr, map(behaviour, value)))
+    if isinstance(value, dict | list | tuple):
+        return kind, [*map(behaviour, value.items() if isinstance(value, dict) else value)]
+    return kind, str(value)
+
+
+def run_as_job(function, *args, **kwargs):
+    """Enqueue a call, run it, and return its stored result."""
+    app = App("mem:")
+    try:
+        ref = app.task(function, name="t", keep_result=60).enqueue_sync(*args, **kwargs)
+        drain(app)
+        return ref.result_sync(5)
+    finally:
+        app.close_sync()
+
+
+@seed(1)
+@settings(max_examples=200, deadline=None, database=None)
+@given(TYPED, st.data())
+def test_every_supported_type(typed, data):
+    """An argument and a result are equal to those of a direct call, and behave like them."""
+    value, received = data.draw(typed[1]), []
+
+    def echo(value):
+        received.append(value)
+        return value
+
+    echo.__annotations__ = {"value": typed[0], "return": typed[0]}
+    result = run_as_job(echo, value)
+    assert received == [value] == [result]
+    assert behaviour(received[0]) == behaviour(value) == behaviour(result)
+
+
+def spy(function):
+    """Return the arguments as the wrapper gets them, which an injecting decorator depends on."""
+
+    @functools.wraps(function)
+    def wrapper(*args, **kwargs):
+        function(*args, **kwargs)
+        return [list(args), kwargs]
+
+    return wrapper
+
+
+@pytest.mark.parametrize(
+    ("function", "args", "kwargs"),
+    [
+        (lambda key, service=None, **options: None, ["k"], {"subject": "s"}),
+        (lambda key, service=None, retries=1, **options: None, ["k"], {"retries": 2}),
+        (lambda key, *more, service=None: None, ["k", 1], {}),
+        (lambda key, service=None, *more: None, ["k"], {}),
+        (lambda key, service=None, /: None, ["k"], {}),
+    ],
+)
+def test_an_omitted_argument_stays_omitted(function, args, kwargs):
+    """The worker does not fill in defaults, whatever kinds of parameter the function has."""
+    assert run_as_job(spy(function), *args, **kwargs) == [args, kwargs]
+
+
+def test_a_gap_before_a_positional_argument_gets_its_default():
+    """Arguments that are sent by name can leave out one that precedes `*args`."""
+    app = App("mem:")
+    app.task(lambda first=1, second=2, /, third=3, *more: [first, second, third, *more], name="t")
+    app.send_sync("t", {"second": 20})
+    app.send_sync("t", {"more": [40]})
+    assert [each.result for each in drain(app)] == [[1, 20, 3], [1, 2, 3, 40]]
+    app.close_sync()
+
+
+class Matrix(list):
+    """Cannot be compared, like an array of numpy."""
+
+    __hash__ = None
+
+    def __eq__(self, other):
+        raise ValueError("the truth value is ambiguous")
+
+
+@pydantic.dataclasses.dataclass
+class SignedHook:
+    """Has bytes beside a type that only pydantic supports."""
+
+    url: pydantic.HttpUrl
+    secret: bytes
+
+
+@pydantic.dataclasses.dataclass(config={"extra": "allow"})
+class Open:
+    """Accepts fields that it does not declare."""
+
+    x: int
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "message"),
+    [
+        (object, Matrix([1]), "ValueError while reading it|expected a JSON value"),
+        (dict[int, int], {"7": 1}, "has a key that is the str '7', expected an int"),
+        (dict[int | str, int], {7: 1}, "a key of type int is declared as int | str"),
+        (dict, {7: 1}, "a key of type int"),
+        (Page[int], Page[str](item="a"), r"int_parsing at Page\[int\].item"),
+        (Page, Page(item=Change(age=1)), "would be decoded as dict"),
+        (Hook, Upload(b""), "expected a Hook"),
+        (SignedHook, SignedHook("https://example.org", b"a"), "make it a model"),
+        (Open, Open(1, y=2), "would be decoded as a different value"),
+    ],
+)
+def test_a_value_that_would_change_is_rejected(annotation, value, message):
+    """The error is ours and names the argument, whichever library found the problem."""
+
+    def take(value): ...
+
+    take.__annotations__ = {"value": annotation}
+    with pytest.raises(TypeError, match=f"task 't', argument 'value': .*({message})"):
+        App("mem:").task(take, name="t").bind(value)
+
+
+def test_a_generic_model_needs_no_parameters():
+    """`Page(item=...)` is accepted where `Page[Change]` is declared."""
+
+    def first(page: Page[Change] | None) -> list:
+        return sorted(page.item.model_fields_set)
+
+    assert run_as_job(first, Page(item=Change(age=1))) == ["age"]

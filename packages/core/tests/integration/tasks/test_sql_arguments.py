@@ -1,0 +1,160 @@
+"""A job from SQL accepts the JSON that its database writes for each column type."""
+
+import contextlib
+import sqlite3
+from dataclasses import dataclass
+from datetime import UTC, date, datetime, time, timedelta
+from decimal import Decimal
+from typing import NamedTuple
+from uuid import UUID
+
+import psycopg
+import pydantic
+import pytest
+from task_rig import url_for
+
+from alkstore_core import App
+from alkstore_core.fleet import Fleet
+from alkstore_mem.testing import drain
+
+ID = UUID(int=7)
+AMOUNT = "12345678901234567890.10"
+
+
+@dataclass
+class Line:
+    """A row as a dataclass."""
+
+    paid: bool
+    price: Decimal
+
+
+class Row(pydantic.BaseModel):
+    """A row as a model, whose own JSON has bytes as UTF-8."""
+
+    price: Decimal = pydantic.Field(alias="Price")
+    data: bytes
+    period: timedelta
+
+
+class Pair(NamedTuple):
+    """An array with a type for each item."""
+
+    paid: bool
+    count: int
+
+
+ACCEPTED = {
+    "sqlite": [
+        ("TRUE", bool, True),
+        ("FALSE", bool | None, False),
+        ("1", bool | int, 1),
+        ("19.9", Decimal, Decimal("19.9")),
+        ("20", Decimal, Decimal(20)),
+        ("19.9", float, 19.9),
+        ("'\\x' || hex(x'00ff')", bytes, b"\0\xff"),
+        ("datetime(0, 'unixepoch')", datetime, datetime(1970, 1, 1)),  # noqa: DTZ001
+        (f"'{ID.hex}'", UUID, ID),
+        ("json_array(1, 1)", Pair, Pair(paid=True, count=1)),
+        ("json_array(json_object('paid', 0, 'price', 5))", list[Line], [Line(False, Decimal(5))]),
+        ("'{\"7\": 1}'", dict[int, bool], {7: True}),
+        ("'[1]'", list[int] | str, "[1]"),
+    ],
+    "postgres": [
+        (AMOUNT, Decimal, Decimal(AMOUNT)),
+        ("19.90", Decimal | int, Decimal("19.90")),
+        ("19.90::text", Decimal, Decimal("19.90")),
+        ("ARRAY[1.10, 2]", tuple[Decimal, ...], (Decimal("1.10"), Decimal(2))),
+        ("'\\x00ff'::bytea", bytes, b"\0\xff"),
+        ("''::bytea", bytes, b""),
+        ("'VPX'::text", bytes, b"ab"),
+        ("interval '0'", timedelta, timedelta()),
+        ("interval '2 days'", timedelta, timedelta(2)),
+        ("interval '100 hours 0.5 s'", timedelta, timedelta(hours=100, seconds=0.5)),
+        ("interval '-1 day 2 hours'", timedelta, timedelta(-1, hours=2)),
+        ("interval '1 day -1 minute'", timedelta, timedelta(1, minutes=-1)),
+        ("date '2026-01-02'", date, date(2026, 1, 2)),
+        ("timetz '03:04:05.5Z'", time, time(3, 4, 5, 500_000, UTC)),
+        ("to_timestamp(0)", datetime, datetime(1970, 1, 1, tzinfo=UTC)),
+        (f"uuid '{ID}'", UUID, ID),
+        (
+            (
+                f"(SELECT r FROM (SELECT {AMOUNT} \"Price\", 'hi'::bytea data, "
+                "interval '2 days' period) r)"
+            ),
+            Row,
+            Row(Price=AMOUNT, data=b"hi", period=timedelta(2)),
+        ),
+    ],
+}
+REJECTED = {
+    "sqlite": [("2", bool), ("1", str), ("86400", timedelta), ("19.9", Decimal | str)],
+    "postgres": [("interval '1 month'", timedelta), ("1.5", int), ("'\\x0'::text", bytes)],
+}
+
+
+@pytest.fixture(params=["sqlite", "postgres"])
+def url(request):
+    """The URL of a database that other programs can reach."""
+    return url_for(request.param, request)
+
+
+def insert(url, task, expression):
+    """Enqueue a job whose argument `value` is the database's JSON for an SQL expression."""
+    if url.startswith("sqlite"):
+        client, build = sqlite3.connect(url.removeprefix("sqlite:///"), timeout=60), "json_object"
+    else:
+        client, build = psycopg.connect(url, options="-c search_path=alkstore"), "json_build_object"
+    with contextlib.closing(client):
+        client.execute(
+            "INSERT INTO __alkstore_enqueue (task, arguments, run_at) "
+            f"VALUES ('{task}', {build}('value', {expression}), '2000-01-01')"
+        )
+        client.commit()
+
+
+def echo(app, name, annotation):
+    """Define a task that returns the `repr` of its argument."""
+
+    async def function(value):
+        return repr(value)
+
+    function.__annotations__ = {"value": annotation}
+    return app.task(name=name, keep_finished=600)(function)
+
+
+async def error_of(app, store):
+    """Run the one job that is ready, and return the error that it has stored."""
+    (attempt,) = await drain(app)
+    return (await store.queue(attempt.job.queue).get_job(attempt.job.id)).last_error
+
+
+async def test_column_types_arrive_exactly(url, store):
+    """Each value has its annotated type and all of its digits, also when it is run again."""
+    cases, app = ACCEPTED[url.partition(":")[0].removesuffix("ql")], App(store)
+    for index, (expression, annotation, _) in enumerate(cases):
+        echo(app, f"t{index:02}", annotation)
+        insert(url, f"t{index:02}", expression)
+    expected = sorted(repr(value) for _, _, value in cases)
+    assert sorted(each.result for each in await drain(app)) == expected
+    for job in await Fleet(store).search():
+        await Fleet(store).rerun(job.ref)
+    assert sorted(each.result for each in await drain(app)) == expected
+
+
+async def test_other_values_are_not_converted(url, store):
+    """A value without one exact meaning fails with the argument's name."""
+    app = App(store)
+    for index, (expression, annotation) in enumerate(
+        REJECTED[url.partition(":")[0].removesuffix("ql")]
+    ):
+        echo(app, f"t{index}", annotation)
+        insert(url, f"t{index}", expression)
+        assert f"task 't{index}', argument 'value'" in await error_of(app, store)
+
+
+async def test_jobs_from_python_stay_strict(store):
+    """A float that another service sends does not become an amount of money."""
+    echo(app := App(store), "charge", Decimal)
+    await App(store).send("charge", {"value": 0.1 + 0.2})
+    assert "expected a Decimal as text" in await error_of(app, store)
