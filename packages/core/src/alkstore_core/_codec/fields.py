@@ -128,7 +128,7 @@ def difference(sent: Any, received: Any, path: str = "$") -> str | None:
     field, because their `==` may compare identity or ORM state.
     """
     kind, other = type(sent), type(received)
-    if has_fields(kind) and generic_origin(kind) is generic_origin(other):
+    if has_fields(kind) and (kind is other or generic_origin(kind) is generic_origin(other)):
         sent, received = state_of(sent), state_of(received)
     if isinstance(sent, Mapping) and isinstance(received, Mapping) and set(sent) == set(received):
         parts = (difference(sent[key], received[key], f"{path}.{key}") for key in sent)
@@ -155,8 +155,10 @@ def is_array(value: object) -> TypeGuard[Sequence[Any]]:
 def state_of(record: Any) -> dict[str, Any]:
     """Return the values that a class with fields must keep, including pydantic's extra fields."""
     kind, state = record.__class__, {}
-    if pydantic_config(kind).get("extra") == "allow" or is_model(kind):
-        state = dict((record.model_extra if is_model(kind) else vars(record)) or {})
+    if is_model(kind):
+        state = dict(record.model_extra or {})
+    elif pydantic_config(kind).get("extra") == "allow":
+        state = dict(vars(record))
     for field in fields_of(kind) or ():
         value = getattr(record, field.name, None)
         if field.init or (field.compared and is_data(value)):

@@ -53,9 +53,11 @@ def restore_unset(value: T, unset: Any) -> T:
         for item, description in zip(value, each, strict=False):
             restore_unset(item, description)
     elif isinstance(unset, dict):
-        if is_model(type(value)):
+        if _OWN in unset and is_model(type(value)):
             model: Any = value
-            model.model_fields_set.difference_update(unset.get(_OWN, ()))
+            model.model_fields_set.difference_update(unset[_OWN])
+            if len(unset) == 1:
+                return value
         for name, part in _named_parts(value):
             restore_unset(part, unset.get(name))
     return value

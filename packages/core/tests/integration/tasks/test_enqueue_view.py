@@ -186,7 +186,7 @@ async def test_same_job_as_from_the_command(client, store, url):
             assert 4 == await task.ref(job.headers["alkstore-ref"]).result()
     first, *others = (comparable(job, queue="") for job in retried)
     assert [first, first] == others
-    assert {"alkstore-ref": "", "own": "1", "hook": "yes"} == first.headers
+    assert {"alkstore-ref": "", "alkstore-sql": "", "own": "1", "hook": "yes"} == first.headers
     kept = client.execute("SELECT task, queue, priority FROM __alkstore_finished_jobs").fetchall()
     assert [("t", "q", 7)] * 3 == kept
 
