@@ -1,9 +1,11 @@
 """What others have stored never speaks to the terminal, and no password is told."""
 
 import json
+import logging
 import sys
 
 import pytest
+from click.testing import CliRunner
 
 from alkstore_core.cli._render.escaping import (
     payload_fields,
@@ -12,6 +14,8 @@ from alkstore_core.cli._render.escaping import (
     safe,
     shown,
 )
+from alkstore_core.cli._root import root
+from alkstore_core.cli._worker_logging import configure_logging
 
 
 @pytest.mark.parametrize(
@@ -118,3 +122,34 @@ def test_a_huge_payload_is_cut_in_tables():
     line = payload_line(b'"' + "ä".encode() * 500_000 + b'"', 20)
 
     assert '"' + "ä" * 19 + "…" == line
+
+
+@pytest.mark.parametrize(
+    "start",
+    [
+        lambda: configure_logging("warning", supervised=True),
+        lambda: CliRunner().invoke(root, ["web", "--help"]),
+    ],
+    ids=["worker", "other commands"],
+)
+def test_the_log_escapes_control_characters(start, monkeypatch, capsys):
+    """Without a handler of the application's, messages and tracebacks are escaped line by line."""
+    with monkeypatch.context() as patch:
+        patch.setattr(logging.root, "handlers", [])
+        patch.setattr(logging.root, "level", logging.WARNING)
+        patch.setattr(logging.lastResort, "formatter", None)
+        start()
+        error = ExceptionGroup("several", [ValueError("Zoë\x1b[2J\r")])
+        logging.getLogger("shop").error("no customer %s", "Zoë\x9b2J", exc_info=error)
+    first, *rest = capsys.readouterr().err.split("\n")
+    assert first.endswith(r"no customer Zoë\x9b2J")
+    assert r"    | ValueError: Zoë\x1b[2J\r" in rest
+
+
+def test_the_log_of_an_application_is_not_escaped(monkeypatch, capsys):
+    """A handler that the application has configured keeps its colours."""
+    with monkeypatch.context() as patch:
+        patch.setattr(logging.root, "handlers", [logging.StreamHandler()])
+        configure_logging("warning", supervised=False)
+        logging.getLogger("shop").error("\x1b[31mred")
+    assert "\x1b[31mred\n" == capsys.readouterr().err

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import logging
 import sys
 from typing import TYPE_CHECKING, Any, Final
 
@@ -27,7 +28,7 @@ from alkstore_core.cli._commands.web import web
 from alkstore_core.cli._commands.worker import worker
 from alkstore_core.cli._errors import BROKEN_PIPE, NotWritten, silence, status_of
 from alkstore_core.cli._params import database_options, typed_options
-from alkstore_core.cli._render.escaping import escape_unencodable
+from alkstore_core.cli._render.escaping import EscapingFormatter, escape_unencodable
 from alkstore_core.cli._render.output import checked_stdout
 
 if TYPE_CHECKING:
@@ -64,6 +65,9 @@ class Root(click.Group):
                 return run()
 
         escape_unencodable()
+        # This handler prints the warnings of the commands that configure no logging, such as `web`.
+        if logging.lastResort and not logging.lastResort.formatter:
+            logging.lastResort.setFormatter(EscapingFormatter())
         sys.exit(status_of(run_checked))
 
     def resolve_command(

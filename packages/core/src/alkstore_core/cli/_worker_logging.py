@@ -6,6 +6,7 @@ import logging
 import sys
 from typing import TYPE_CHECKING
 
+from alkstore_core.cli._render.escaping import EscapingFormatter
 from alkstore_core.support.log_handlers import handlers_of
 
 if TYPE_CHECKING:
@@ -22,11 +23,9 @@ def configure_logging(level: str, *, supervised: bool) -> None:
     console = logging.StreamHandler()
     console.addFilter(lambda record: not _prints(record, set(handlers_of(record.name)) - {console}))
     process = "[%(process)d] " if supervised else ""
-    logging.basicConfig(
-        level=level.upper(),
-        format=f"%(asctime)s {process}%(levelname)s %(name)s: %(message)s",
-        handlers=[console],
-    )
+    layout = f"%(asctime)s {process}%(levelname)s %(name)s: %(message)s"
+    console.setFormatter(EscapingFormatter(layout))
+    logging.basicConfig(level=level.upper(), handlers=[console])
     for noisy in ("alembic.runtime.plugins", "watchfiles.main"):
         logging.getLogger(noisy).setLevel(logging.WARNING)
 

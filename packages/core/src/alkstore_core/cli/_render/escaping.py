@@ -6,6 +6,7 @@ import base64
 import contextlib
 import io
 import json
+import logging
 import sys
 from typing import Any
 
@@ -44,6 +45,14 @@ def safe(text: str) -> str:
 def lines(text: str) -> str:
     """Escape text like `shown`, but keep its newlines."""
     return "\n".join(map(shown, text.split("\n")))
+
+
+class EscapingFormatter(logging.Formatter):
+    """Escapes a log record's message and traceback like `lines`."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        """Return the escaped text. Other handlers still get the record as it was."""
+        return lines(super().format(record))
 
 
 def payload_line(data: bytes, most: int = 200) -> str:
