@@ -136,6 +136,15 @@ def test_windows_files_are_stored_unchanged(run, tmp_path, value):
     assert (0, value, "") == run("kv", "get", "--data-dir", tmp_path, "k")
 
 
+def test_an_oversized_value_is_not_read_to_its_end(run, tmp_path):
+    """The largest value is stored, and reading stops one byte after it."""
+    put = ("kv", "put", "--data-dir", tmp_path, "k", "-")
+    assert 0 == run(*put, given=bytes(24_576))[0]
+    status, _, error = run(*put, given=bytes(30_000))
+    assert (1, 24_577) == (status, sys.stdin.buffer.tell())
+    assert "limit of 24576 bytes" in error
+
+
 def test_a_script_with_crlf_creates_no_second_store(run, tmp_path):
     """The error names the carriage return."""
     status, _, error = run("kv", "put", "k", "v", "--data-dir", f"{tmp_path}/data\r")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import re
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -79,12 +80,12 @@ def status_of(call: Callable[[], object]) -> int:
     except click.ClickException as error:
         message = io.StringIO()
         error.show(message)
-        say(message.getvalue().rstrip("\n"))
+        _report(message.getvalue().rstrip("\n"))
         return error.exit_code
     except (click.Abort, KeyboardInterrupt):
         return INTERRUPTED
     except AlkstoreError as error:
-        say(f"Error: {error}")
+        _report(f"Error: {error}")
         return _status_of_error(error)
     # Click returns the status after `ctx.exit()`, and otherwise the command's return value.
     return result if isinstance(result, int) else OK
@@ -94,6 +95,12 @@ def silence(stream: TextIO) -> None:
     """Redirect a broken stream to the null device, so that the flush at exit cannot fail."""
     with contextlib.suppress(OSError, ValueError), Path(os.devnull).open("wb") as nothing:
         os.dup2(nothing.fileno(), stream.fileno())
+
+
+def _report(error: str) -> None:
+    """Print an error without the middle of a very long line, such as one that quotes a document."""
+    # Mask first: a URL that has lost its `@` would show its password.
+    say(re.sub(r"(?m)^(.{300}).{1400,}(.{300})$", r"\1 ... \2", safe(error)))
 
 
 def _status_of_error(error: AlkstoreError) -> int:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import codecs
+import contextlib
 import io
+import itertools
 import re
 import sys
 from typing import TYPE_CHECKING, Any, Final
@@ -12,15 +14,23 @@ import click
 
 from alkstore_core import CodecError, decode_payload, encode_payload
 from alkstore_core.cli._errors import Refused, say
+from alkstore_core.payload import MAX_PAYLOAD_BYTES
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
+    from collections.abc import Callable, Generator, Iterator
 
 # Characters to strip around a payload. Besides whitespace, concatenated files can contain byte
 # order marks, and Windows' `copy` appends Ctrl-Z.
 _PADDING: Final = " \t\r\n\f\v\ufeff\x1a"
-_STRING: Final = re.compile(r'"(?:[^"\\]|\\.)*+"')
+_CHUNK: Final = 2**20
+# The closing quote is optional. Otherwise each escaped quote in a truncated string would start
+# another scan to the end of the input.
+_STRING: Final = re.compile(r'"(?:[^"\\]++|\\.?)*+"?')
 _SPLIT_ARRAY: Final = "for one job per element, pipe it through jq -c '.[]'"
+_TOO_LARGE: Final = (
+    "check that this is the right file, or store the data elsewhere and send its key"
+)
+_TRUNCATED: Final = "an array or object is not closed, so the input may be truncated"
 _MISTAKES: Final = {
     r"^```": "remove the Markdown code fence",
     r"[\u201c\u201d\u201e]": "replace the typographic quotes with straight double quotes",
@@ -45,30 +55,35 @@ def stdin_payload() -> Any:
     """Parse all of standard input as one payload.
 
     Raises:
-        CodecError: it is empty or not JSON.
+        CodecError: it is empty, too large or not JSON.
 
     """
-    return parse_json("".join(_lines(_stdin())))
+    with _text_of(_stdin()) as text:
+        return parse_json(_read(text.read))
 
 
 def stdin_payloads() -> Iterator[tuple[int, Any]]:
     """Parse standard input lazily as JSON Lines, and yield each line's number and payload."""
-    return _numbered(_lines(_stdin()))
+    return _numbered(_stdin())
 
 
-def _numbered(lines: Iterator[str]) -> Iterator[tuple[int, Any]]:
+def _numbered(stream: io.BufferedReader) -> Iterator[tuple[int, Any]]:
     count, payload = 0, None
-    for number, line in enumerate(lines, 1):
-        if not line.strip(_PADDING):
-            continue
-        try:
-            payload = parse_json(line)
-            # Some valid JSON cannot be stored. Check now, while the line number is known.
-            encode_payload(payload)
-        except CodecError as error:
-            raise CodecError(f"line {number}: {_unfinished(line) or error}") from None
-        count += 1
-        yield number, payload
+    with _text_of(stream) as text:
+        for number in itertools.count(1):
+            line = ""
+            try:
+                if not (line := _read(text.readline, until="\n")):
+                    break
+                if not line.strip(_PADDING):
+                    continue
+                payload = parse_json(line)
+                # Some valid JSON cannot be stored. Check now, while the line number is known.
+                encode_payload(payload)
+            except CodecError as error:
+                raise CodecError(f"line {number}: {_unfinished(line) or error}") from None
+            count += 1
+            yield number, payload
     # Empty input and a single array are valid JSON Lines, but usually a mistake, so warn.
     if count == 0:
         say("standard input is empty; nothing was enqueued")
@@ -79,11 +94,17 @@ def _numbered(lines: Iterator[str]) -> Iterator[tuple[int, Any]]:
 def _unfinished(line: str) -> str | None:
     syntax = _STRING.sub('""', line).strip(_PADDING)
     rule = "does not end on this line, and --lines takes one payload per line"
-    if syntax.startswith("[") and syntax.count("[") > syntax.count("]"):
+    if not (line.endswith("\n") and _is_open(syntax)):
+        return None
+    if syntax.startswith("["):
         return f"a JSON array {rule}; {_SPLIT_ARRAY}"
-    if syntax.startswith("{") and syntax.count("{") > syntax.count("}"):
-        return f"a JSON object {rule}; for indented JSON, pass - instead of --lines"
-    return None
+    return f"a JSON object {rule}; for indented JSON, pass - instead of --lines"
+
+
+def _is_open(syntax: str) -> bool:
+    """Return whether JSON text, with its strings emptied, is an array or object without an end."""
+    opened, closed = (sum(map(syntax.count, brackets)) for brackets in ("[{", "]}"))
+    return syntax.startswith(("[", "{")) and opened > closed
 
 
 def parse_json(text: str) -> Any:
@@ -97,8 +118,12 @@ def parse_json(text: str) -> Any:
         raise CodecError(f"character {error.start} is not UTF-8; save the input as UTF-8") from None
     except CodecError as error:
         syntax = _STRING.sub('""', text)
-        hints = [hint for pattern, hint in _MISTAKES.items() if re.search(pattern, syntax)]
-        raise CodecError("; ".join([str(error), *hints[:1]])) from None
+        hint = None
+        if _is_open(syntax):
+            # The start shows any other mistake, and a comma at the cut is none.
+            syntax, hint = syntax[:_CHUNK].rstrip(f",{_PADDING}"), _TRUNCATED
+        hint = next((h for pattern, h in _MISTAKES.items() if re.search(pattern, syntax)), hint)
+        raise CodecError(f"{error}; {hint}" if hint else str(error)) from None
 
 
 def _stdin() -> io.BufferedReader:
@@ -108,16 +133,33 @@ def _stdin() -> io.BufferedReader:
     return stream if isinstance(stream, io.BufferedReader) else io.BufferedReader(stream)
 
 
-def _lines(stream: io.BufferedReader) -> Iterator[str]:
+def _read(read: Callable[[int], str], until: str | None = None) -> str:
+    """Read the text of one payload, but stop as soon as it is certain to exceed the limit."""
+    chunks, size = [read(_CHUNK)], 0
+    while len(chunk := chunks[-1]) == _CHUNK and chunk[-1] != until:
+        # Indentation is not stored, and an escape of six characters may be stored as one byte.
+        size += _CHUNK - sum(map(chunk.count, " \t\n")) - 5 * chunk.count("\\u")
+        if size > MAX_PAYLOAD_BYTES:
+            raise CodecError(
+                f"the payload is larger than {MAX_PAYLOAD_BYTES:,} bytes; {_TOO_LARGE}"
+            )
+        chunks.append(read(_CHUNK))
+    return "".join(chunks)
+
+
+@contextlib.contextmanager
+def _text_of(stream: io.BufferedReader) -> Generator[io.TextIOWrapper]:
+    """Decode a stream, and convert the errors of reading it in the block."""
     try:
         head = stream.peek()
-        if not head:
-            return
         encoding = encoding_of(head)
         # Invalid UTF-8 becomes surrogates, so that `parse_json` reports it on the right line.
         errors = "surrogateescape" if encoding == "utf-8-sig" else "strict"
-        with io.TextIOWrapper(stream, encoding, errors) as text:
-            yield from text
+        # A terminal reports the end of input only once, so do not read again after it.
+        with io.TextIOWrapper(stream if head else io.BytesIO(), encoding, errors) as text:
+            yield text
+    except MemoryError:
+        raise CodecError(f"the payload does not fit in memory; {_TOO_LARGE}") from None
     except UnicodeDecodeError as error:
         raise CodecError(f"standard input is not valid {error.encoding}: {error.reason}") from None
     except OSError as error:

@@ -153,6 +153,13 @@ def test_refused(refused, options, variables, status, said):
     assert (status, True) == (ended, said in told), told
 
 
+def test_a_large_token_file_is_rejected(refused, tmp_path):
+    """The wrong file is a usage error, even if it would pass for a token."""
+    (tmp_path / "dump").write_bytes(b"x" * (2**20 + 1))
+    ended, told = refused("--token-file", str(tmp_path / "dump"), "--url", "mem:")
+    assert (2, True) == (ended, "too large to be a token file" in told), told
+
+
 def test_port_in_use(refused):
     """A port that somebody listens at is said to be taken."""
     with socket.create_server(("127.0.0.1", 0)) as taken:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from alkstore_localstores._commands.output import show_json, show_table
 from alkstore_localstores._kv.store import LocalKv
+from alkstore_localstores._kv.validation import VALUE_LIMIT
 from alkstore_localstores.errors import INVALID_INPUT, LocalStoreError
 
 if TYPE_CHECKING:
@@ -112,7 +113,11 @@ def _value(options: argparse.Namespace) -> bytes:
     if options.value == "-":
         if not sys.stdin:
             raise LocalStoreError(INVALID_INPUT, "the value is - but standard input is closed")
-        return sys.stdin.buffer.read()
+        if len(value := sys.stdin.buffer.read(VALUE_LIMIT + 1)) > VALUE_LIMIT:
+            raise LocalStoreError(
+                INVALID_INPUT, f"the value exceeds the limit of {VALUE_LIMIT} bytes"
+            )
+        return value
     return str(options.value).encode("utf-8", "surrogateescape")
 
 

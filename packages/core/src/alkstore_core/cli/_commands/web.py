@@ -21,6 +21,7 @@ from alkstore_core.cli._target import target, url_of
 from alkstore_core.support.shards import MAIN
 
 TOKEN: Final = "ALKSTORE_WEB_TOKEN"  # noqa: S105 - the variable's name.
+_MAX_TOKEN_FILE: Final = 2**20
 
 
 @click.command(
@@ -77,7 +78,10 @@ def web(
     token = os.environ.get(TOKEN) or None
     if token_file is not None:
         try:
-            data = token_file.read_bytes()
+            with token_file.open("rb") as file:
+                data = file.read(_MAX_TOKEN_FILE + 1)
+            if len(data) > _MAX_TOKEN_FILE:
+                raise click.UsageError(f"{token_file} is too large to be a token file")
             token = data.decode(encoding_of(data)).strip()
         except (OSError, UnicodeDecodeError) as error:
             raise click.UsageError(f"cannot read a token from {token_file}: {error}") from None
