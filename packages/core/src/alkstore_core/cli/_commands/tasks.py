@@ -19,6 +19,7 @@ from alkstore_core.cli._render.output import emit, show
 from alkstore_core.cli._render.tables import Column, Sheet
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._task_summaries import ORDERS, PERIODS, arrange
+from alkstore_core.support.quoting import quoted
 
 if TYPE_CHECKING:
     from alkstore_core.fleet import TaskSummary
@@ -63,7 +64,7 @@ def tasks(
         columns += [Column(title, right=True) for title in numbers]
         show(Sheet(f"Tasks in the last {period}", columns, map(_row, listed)))
     else:
-        say(f"no task matches {text!r}" if found else "no live worker declares a task")
+        say(f"no task matches {quoted(text)}" if found else "no live worker declares a task")
 
 
 async def _read(url: str | None, period: int) -> tuple[list[TaskSummary], int]:
