@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import math
 import re
@@ -139,7 +140,10 @@ def _equal(one: Any, other: Any) -> bool:
 
 def _has_text(job: JobSummary, text: str) -> bool:
     # Text that was copied from a list may span a name and its value, or lines of an error.
-    printed = json.dumps(job.arguments, ensure_ascii=False) if {*text} & {*'",[]{}'} else ""
+    printed = ""
+    if {*text} & {*'",[]{}'}:
+        with contextlib.suppress(RecursionError):  # No list shows such arguments.
+            printed = json.dumps(job.arguments, ensure_ascii=False)
     found = _texts([printed, job.error or "", job.arguments])
     # A part of a random id would match by chance.
     return text == (job.task_id or "").lower() or any(text in _folded(each) for each in found)

@@ -16,6 +16,7 @@ from alkstore_core._state.status import TASK_STATES, AttemptError, TaskStatus, r
 from alkstore_core._state.task_names import WORKERS
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._reasons import explain
+from alkstore_core.fleet._summaries import kept_arguments
 from alkstore_core.fleet._values import (
     HistoryPoint,
     JobDetails,
@@ -139,5 +140,5 @@ def is_selected(details: JobDetails, selection: Selection) -> bool:
 def _kept_job(row: FinishedJob) -> KeptJob:
     fields = row._asdict()
     del fields["ref"], fields["details"]
-    fields.update(arguments=json.loads(row.arguments), headers=json.loads(row.headers))
+    fields.update(arguments=kept_arguments(row.arguments), headers=json.loads(row.headers))
     return KeptJob(id=fields.pop("job_id"), **fields)

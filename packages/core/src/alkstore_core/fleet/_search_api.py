@@ -19,6 +19,7 @@ from alkstore_core.fleet._filter import JobFilter
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, Cursor, Found, Search, SearchTimeout
+from alkstore_core.fleet._summaries import showable
 from alkstore_core.headers import is_ref
 from alkstore_core.integers import check_i64
 from alkstore_core.support.quoting import quoted
@@ -170,7 +171,7 @@ class FleetSearch(FleetAccess):
         shard, times = shard_of(self._store), await self._times_of_dead(jobs)
         return [
             evolve(
-                summary,
+                showable(summary, job.payload),
                 ref=summary.ref and public_id(shard, summary.ref),
                 engine_queue=job.queue,
                 waiting_for=next(reasons) if summary.state in LIVE else None,

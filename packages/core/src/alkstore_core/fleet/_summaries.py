@@ -5,8 +5,9 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
-from attrs import frozen
+from attrs import evolve, frozen
 
+from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._job_records.cancellation import django_call
 from alkstore_core._state import keys
 from alkstore_core._state.frameworks import TASK_ID_HEADER, call_in, envelope
@@ -58,16 +59,22 @@ class JobSummary:
     """The id that Celery has given the task."""
     kept: bool = False
     """Whether this is an entry in the table of finished jobs."""
+    unreadable: str | None = None
+    """Why the arguments cannot be shown, such as invalid JSON or more than 500 levels.
+
+    `arguments` is then the stored text, or `None` for a Celery task.
+    """
 
 
 def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSummary:
     """Describe a live or dead job. `task` and `queue` are those that its stored queue implies."""
-    ref, standing, arguments = ref_of(job), job.standing(now), _decoded(job.payload)
+    ref, standing = ref_of(job), job.standing(now)
+    arguments, unreadable = _decoded(job.payload)
     if task is None:
         task, queue = (job.queue, None) if ref else (None, outbox_behind(job.queue) or job.queue)
     if message := call_in(job.payload):
         queue, task, arguments = job.queue, message.task, message.arguments
-        job = message.with_retries(job)
+        job, unreadable = message.with_retries(job), None
     elif call := django_call(arguments):
         queue, (task, arguments) = job.queue, call
     return JobSummary(
@@ -86,12 +93,14 @@ def summarize(job: Job, task: str | None, queue: str | None, now: int) -> JobSum
         worker=job.worker_id if standing in TASK_STATES else None,
         error="expired" if standing == "expired" else job.last_error,
         task_id=message.id if message else None,
+        unreadable=unreadable,
     )
 
 
 def summarize_finished(job: FinishedJob) -> JobSummary:
     """Describe a finished job."""
     headers = {} if job.headers == "{}" else json.loads(job.headers)
+    arguments, unreadable = _decoded(job.arguments.encode())
     return JobSummary(
         ref=job.ref,
         id=job.job_id,
@@ -99,7 +108,7 @@ def summarize_finished(job: FinishedJob) -> JobSummary:
         queue=job.queue,
         engine_queue=task_queue(job.task, job.queue),
         state=job.state,
-        arguments=_without_call(_decoded(job.arguments.encode())),
+        arguments=_without_call(arguments),
         headers=headers,
         enqueued_at=job.enqueued_at,
         started_at=attempt_start(job),
@@ -109,19 +118,48 @@ def summarize_finished(job: FinishedJob) -> JobSummary:
         error=job.error,
         task_id=headers.get(TASK_ID_HEADER),
         kept=True,
+        unreadable=unreadable,
     )
 
 
 def names_its_task(payload: bytes) -> bool:
     """Return whether a payload is of a queue that carries the jobs of many tasks."""
-    return bool(envelope(payload) or django_call(_decoded(payload)))
+    return bool(envelope(payload) or django_call(_decoded(payload)[0]))
 
 
-def _decoded(payload: bytes) -> Any:
+def showable(summary: JobSummary, payload: bytes) -> JobSummary:
+    """Mark a summary as unreadable if its arguments, though decoded, cannot be written as JSON."""
+    if (problem := _problem_with(summary.arguments)) is None:
+        return summary
+    # A Celery message may have values that its sender has redacted.
+    text = None if summary.task_id else payload.decode(errors="replace")
+    return evolve(summary, arguments=text, unreadable=problem)
+
+
+def kept_arguments(text: str) -> Any:
+    """Decode the arguments of a finished job, or return their text if they cannot be shown."""
+    arguments, _ = _decoded(text.encode())
+    return text if _problem_with(arguments) else arguments
+
+
+def _decoded(payload: bytes) -> tuple[Any, str | None]:
+    """Return a payload's value, or else its text and the reason."""
     try:
-        return decode_payload(payload)
-    except CodecError:
-        return payload.decode(errors="replace")
+        return decode_payload(payload), None
+    except CodecError as error:
+        return payload.decode(errors="replace"), str(error).partition(": ")[2]
+
+
+def _problem_with(value: Any) -> str | None:
+    # The decoder stops only at Python's recursion limit. A value just below that would make its
+    # readers fail, depending on the depth of their stack, so apply the limit of `enqueue` instead.
+    if encoder_for(value) is None:
+        return "it is nested too deep"
+    try:
+        json.dumps(value, allow_nan=False)
+    except ValueError:
+        return "it has a number that is too large"
+    return None
 
 
 def _without_call(arguments: Any) -> Any:

@@ -247,7 +247,9 @@ def _row(job: JobSummary) -> list[str]:
         iso_time(int(job.enqueued_at)),
         iso_time(None if job.finished_at is None else int(job.finished_at)),
         job.worker or "-",
-        json.dumps(job.arguments, ensure_ascii=False)[:1000],
+        f"cannot be shown: {job.unreadable}"
+        if job.unreadable
+        else json.dumps(job.arguments, ensure_ascii=False)[:1000],
         str(job.waiting_for or job.error or "-")[:1000],
     ]
 

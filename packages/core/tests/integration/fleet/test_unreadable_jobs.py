@@ -1,0 +1,127 @@
+"""A job that another program has stored, and that cannot be read, affects no other job."""
+
+import base64
+import json
+import re
+
+import httpx
+import pytest
+from attrs import evolve
+
+from alkstore_core._job_records.finished import finished_job
+from alkstore_core._store.records import Records, new_id
+from alkstore_core.cli._commands import search
+from alkstore_core.fleet import Fleet
+from alkstore_core.web import status_app
+from alkstore_core.worker import App
+
+TOKEN = "a-token-of-sixteen-characters"
+
+
+def nested(depth):
+    """Return arguments with this many levels in all."""
+    return b'{"order":7,"body":' + b"[" * (depth - 1) + b"]" * (depth - 1) + b"}"
+
+
+# Python 3.11 decodes a little under 1,000 levels, and later versions up to 10,000 or more.
+UNREADABLE = {
+    **{nested(depth): "nested too deep" for depth in (501, *range(900, 1000, 10), 9990)},
+    b'{"body":': "Expecting value at character 8",
+    b'{"body":"\xff"}': "byte 9 is not UTF-8",
+    b'{"body":1e999}': "number that is too large",
+    b'{"body":' + b"9" * 5000 + b"}": "more than 4300 digits",
+}
+
+
+async def insert(store, payloads):
+    """Store jobs of the task `hook` without any check."""
+    writer, spec = await Records(store).writer(), store.queue("hook")._spec
+    for payload in payloads:
+        headers = json.dumps({"alkstore-ref": new_id()}, separators=(",", ":"))
+        await writer.insert_jobs("hook", (payload,), evolve(spec, headers=headers))
+
+
+@pytest.fixture
+async def get(store):
+    """Return a function that loads a page of the status page."""
+    async with httpx.AsyncClient(
+        transport=httpx.ASGITransport(status_app(store, token=TOKEN)),
+        base_url="http://page.test",
+        headers={"authorization": f"Bearer {TOKEN}"},
+    ) as client:
+
+        async def load(url):
+            return (await client.get(url)).raise_for_status().text
+
+        yield load
+
+
+async def test_lists_say_which_arguments_cannot_be_shown(store, get, capsys):
+    """Search results, the Jobs page and the command have every job, and a reason for each."""
+    await insert(store, [nested(500), b'{"body":"\\ud800"}', *UNREADABLE])
+    fleet = Fleet(store)
+    deepest, surrogate, *jobs = found = (await fleet.search(timeout=None))[::-1]
+    assert (deepest.unreadable, surrogate.arguments) == (None, {"body": "\ud800"})
+    for job, (payload, reason) in zip(jobs, UNREADABLE.items(), strict=True):
+        assert reason in job.unreadable
+        assert job.arguments == payload.decode(errors="replace")
+    assert len(await fleet.search(text='"body":', timeout=None)) >= len(found) - 10
+    assert (await get("jobs")).count("Cannot be shown: ") == len(UNREADABLE)
+    search._print(found, as_json=False)
+    assert capsys.readouterr().out.count("cannot be shown: ") == len(UNREADABLE)
+    search._print(found, as_json=True)
+    lines = capsys.readouterr().out.splitlines()
+    assert len([json.loads(line, parse_constant=pytest.fail) for line in lines]) == len(found)
+
+
+async def test_other_arguments_still_match(store):
+    """A job that can run is found by its arguments, even if one of them cannot be shown."""
+    await insert(store, [nested(600)])
+    assert await Fleet(store).count_matching(arguments={"order": 7}) == 1
+
+
+async def test_a_celery_message_is_not_shown_instead_of_its_arguments(store):
+    """Its body may have values that the sender has redacted, so the result has no text."""
+    body = base64.b64encode(b"[[1e999],{},{}]").decode()
+    message = {"body": body, "content-type": "application/json"}
+    message["headers"] = {"task": "proj.add", "id": "1"}
+    message["properties"] = {"delivery_info": {}, "body_encoding": "base64"}
+    await store.queue("celery").enqueue(message)
+    (job,) = await Fleet(store).search(timeout=None)
+    assert (job.arguments, job.unreadable) == (None, "it has a number that is too large")
+
+
+@pytest.mark.parametrize("depth", [501, 990])
+async def test_a_kept_job_shows_deep_arguments_as_text(store, get, depth):
+    """Its details and its page have the stored text."""
+    await insert(store, [b"{}"])
+    (job,) = await store.queue("hook").jobs()
+    await store.queue("hook").cancel(job.id)
+    row = finished_job(job, "succeeded", "hook", None, 60, None, job.run_at)
+    text = nested(depth).decode()
+    await Records(store).reader().keep_finished([row._replace(arguments=text)])
+    assert (await Fleet(store).task_job(row.ref)).kept.arguments == text
+    assert "[[[[" in await get(f"job?ref={row.ref}")
+    assert "Cannot be shown: it is nested too deep" in await get("jobs")
+
+
+async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
+    """They die with an error that names the cause once no deploy can help, and other jobs run."""
+    app, ran = App(store, keep_finished=60), []
+
+    @app.task(name="hook")
+    async def hook(body: str, order: int = 0) -> None:
+        ran.append(body)
+
+    await insert(store, [*UNREADABLE, b'{"body":"fine"}'])
+    for _ in range(3):
+        await app.run(burst=True)
+        await clock.advance(3600)
+    dead = await store.queue("hook").dead_jobs()
+    assert (ran, len(dead)) == (["fine"], len(UNREADABLE))
+    for job in dead:
+        assert re.fullmatch(
+            r"(cannot decode the payload: |task .hook., argument .body.: ).{,80}", job.last_error
+        )
+    assert (await get("jobs?state=dead")).count("Cannot be shown: ") == len(UNREADABLE)
+    assert "cannot decode the payload" in await get("errors")
