@@ -1008,7 +1008,11 @@ def test_options_of_another_type_are_refused(store, option, value):
         ("lease", None, "lease must be an int, not None"),
         ("lease", 2, "lease must be at least 3 seconds, not 2"),
         ("lease", 2**63, "lease must be at most 2**63-1, not 0x8000000000000000"),
-        ("grace", "x", "grace must be a number of seconds, not 'x'"),
+        (
+            "grace",
+            "-1s",
+            "grace must be a number of seconds, not '-1s': a duration cannot be negative",
+        ),
         ("grace", math.nan, "grace must be at least 0 seconds, not nan"),
         ("on_poison", "ignore", "on_poison must be 'stop' or 'skip', not 'ignore'"),
         ("on_poison", None, "on_poison must be 'stop' or 'skip', not None"),

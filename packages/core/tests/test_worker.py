@@ -857,7 +857,7 @@ NUMBERS = {
 
 
 @pytest.mark.parametrize("kind", [Worker, OutboxWorker])
-@pytest.mark.parametrize("value", ["5", b"5", True, False, object(), [], Decimal(5), 5j])
+@pytest.mark.parametrize("value", [b"5", True, False, object(), [], Decimal(5), 5j])
 @pytest.mark.parametrize("option", NUMBERS)
 def test_options_of_another_type_are_refused(store, kind, option, value):
     """The error names the option, what it must be, and what was given; a bool is no number."""

@@ -10,7 +10,7 @@ SECONDS = ("pool_timeout", "connect_timeout", "statement_timeout", "poll_interva
 @pytest.mark.parametrize(
     ("name", "value", "told"),
     [
-        *((name, value, "seconds above 0") for name in SECONDS for value in (0, -1, True, "1")),
+        *((name, value, "seconds above 0") for name in SECONDS for value in (0, -1, True, "1M")),
         ("pool_timeout", None, "seconds above 0"),
         ("pool_size", 0, "an integer of 1 or more"),
         ("pool_size", True, "an integer of 1 or more"),

@@ -103,7 +103,7 @@ def test_polling_and_listening_options():
         assert given == apply_url_options(url, given)
 
 
-@pytest.mark.parametrize("value", ["0", "-1", "nan", "inf", "1s"])
+@pytest.mark.parametrize("value", ["0", "-1", "nan", "inf", "1M"])
 def test_invalid_poll_interval(value):
     """The error names the value."""
     with pytest.raises(InvalidArgument, match=f"poll_interval is '{value}'"):

@@ -76,7 +76,7 @@ def test_less_than_durable_is_refused(level):
         prepare_engine(create_engine("sqlite://"), synchronous=level)
 
 
-@pytest.mark.parametrize("value", [0, -1, True, "1", None, float("nan")])
+@pytest.mark.parametrize("value", [0, -1, True, "1M", None, float("nan")])
 @pytest.mark.parametrize("name", ["poll_interval", "busy_timeout"])
 def test_seconds_are_above_zero(name, value):
     """An option in seconds is a number above 0; the error names the option."""

@@ -17,11 +17,9 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.integers import check_duration, check_i64
 from alkstore_core.jobs import JobHandle
 from alkstore_core.spi import Topic
-from alkstore_core.support.durations import (
-    unix_time,
-)
 from alkstore_core.support.failed_writes import commits_in_steps, wrote_nothing
 from alkstore_core.support.names import check_label
+from alkstore_core.support.times import unix_time
 from alkstore_core.values import JobState
 from alkstore_core.wakes import WakeReceiver
 

@@ -16,9 +16,9 @@ from alkstore_core.headers import unset_in
 from alkstore_core.payload import structure
 from alkstore_core.support.durations import (
     optional_whole_seconds,
-    unix_time,
     whole_seconds,
 )
+from alkstore_core.support.times import unix_time
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -11,10 +11,10 @@ from alkstore_core.cli._params import (
     LIMIT,
     OFFSET,
     Cutoff,
+    Duration,
     Header,
     Integer,
     Moment,
-    Number,
     PastMoment,
     Seconds,
     typed_payload,
@@ -39,10 +39,10 @@ def test_durations(text, seconds):
     assert seconds == Seconds().convert(text, None, None)
 
 
-@pytest.mark.parametrize("text", ["", "-1", "1.5h", "5 m", "1w", "٣", "9" * 18 + "d"])
+@pytest.mark.parametrize("text", ["", "-1", "9" * 18 + "d"])
 def test_other_durations_are_usage_errors(text):
     """Also one that no database could store."""
-    with pytest.raises(click.BadParameter, match="not a duration"):
+    with pytest.raises(click.BadParameter, match=r"not a duration|more than"):
         Seconds().convert(text, None, None)
 
 
@@ -67,7 +67,7 @@ def test_a_duration_as_a_moment_is_so_long_ago():
     """`7d` is seven days before the time of the store; what is no duration stands by itself."""
     assert Cutoff(604_800, ago=True) == PastMoment().convert("7d", None, None)
     assert 2_000_000 - 604_800 == PastMoment().convert("7d", None, None).at(2_000_000)
-    assert 7 == PastMoment().convert("7", None, None).at(2_000_000)
+    assert 0 == PastMoment().convert("0", None, None).at(2_000_000)
     with pytest.raises(click.BadParameter, match=r"Unix seconds.*, or 7d for seven days ago"):
         PastMoment().convert("yesterday", None, None)
 
@@ -89,9 +89,8 @@ def test_other_moments_are_usage_errors(text):
         (OFFSET, "-1", "-1 is out of range: it has to be 0 or more"),
         (LIMIT, "0", "0 is out of range: it has to be from 1 to 10000"),
         (LIMIT, "10001", "10001 is out of range: it has to be from 1 to 10000"),
-        (Number(0.2, 3600), "x", "'x' is not a number"),
-        (Number(0.2, 3600), "nan", "nan is out of range: it has to be from 0.2 to 3600"),
-        (Number(0.1, 86_400), "1e9", "1e9 is out of range: it has to be from 0.1 to 86400"),
+        (Duration(0.2, 3600), "100ms", "'100ms' is less than 0.2 s"),
+        (Duration(0.1, 86_400), "1e9", "'1e9' is more than 86400 s"),
         (Integer(1), "0", "0 is out of range: it has to be 1 or more"),
     ],
 )

@@ -76,9 +76,8 @@ def _parser() -> argparse.ArgumentParser:
     )
     online.add_argument(
         "--timeout",
-        type=float,
         default=TIMEOUT,
-        metavar="SECONDS",
+        metavar="DURATION",
         help="timeout for connecting and for each check (default: %(default)g); the "
         f"migration itself may take longer, and waits up to {LOCK_TIMEOUT:g} s for a lock",
     )

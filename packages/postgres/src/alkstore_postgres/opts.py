@@ -7,7 +7,8 @@ from typing import Final
 import attrs
 from attrs.validators import optional
 
-from alkstore_core.support.durations import optional_seconds, to_seconds
+from alkstore_core.support.durations import duration_problem, optional_seconds, to_seconds
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.urls import SecretUrl
 
 LONGEST_NAME: Final = 63
@@ -16,7 +17,8 @@ LONGEST_NAME: Final = 63
 def _seconds(_: object, attribute: attrs.Attribute[float], value: object) -> None:
     if isinstance(value, bool) or not isinstance(value, int | float) or not value > 0:
         message = (
-            f"PostgresOpts.{attribute.name} is {value!r}; it must be a number of seconds above 0"
+            f"PostgresOpts.{attribute.name} is {quoted(value)}; it must be a number of seconds "
+            f"above 0{duration_problem(value)}"
         )
         raise ValueError(message)
 

@@ -6,7 +6,8 @@ from typing import Literal, get_args
 
 import attrs
 
-from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.durations import duration_problem, to_seconds
+from alkstore_core.support.quoting import quoted
 
 Synchronous = Literal["FULL", "NORMAL"]
 
@@ -14,7 +15,8 @@ Synchronous = Literal["FULL", "NORMAL"]
 def _positive(_: object, attribute: attrs.Attribute[float], value: object) -> None:
     if isinstance(value, bool) or not isinstance(value, int | float) or not value > 0:
         message = (
-            f"SqliteOpts.{attribute.name} is {value!r}; it must be a number of seconds above 0"
+            f"SqliteOpts.{attribute.name} is {quoted(value)}; it must be a number of seconds "
+            f"above 0{duration_problem(value)}"
         )
         raise ValueError(message)
 

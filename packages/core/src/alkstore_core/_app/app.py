@@ -365,7 +365,7 @@ class App(TaskRegistry):
         exclude_queues: Iterable[str] = (),
         in_order: bool = False,
         shards: Iterable[str | None] | None = None,
-        wait_for_database: float | timedelta | None = None,
+        wait_for_database: float | timedelta | str | None = None,
         burst: bool = False,
     ) -> None:
         """Run the tasks, handlers and schedules until `stop` or a signal; see `run`.

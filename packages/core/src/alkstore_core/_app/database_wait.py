@@ -9,16 +9,17 @@ import os
 import sqlite3
 import ssl
 import time
-from datetime import timedelta
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from alkstore_core._process.timers import Retrier
-from alkstore_core.support.durations import to_seconds
+from alkstore_core.support.durations import duration_problem, to_seconds
 from alkstore_core.support.logs import event
+from alkstore_core.support.quoting import quoted
 from alkstore_core.support.spawning import as_future
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
+    from datetime import timedelta
 
     from alkstore_core.errors import DatabaseError
     from alkstore_core.store import Store
@@ -35,26 +36,25 @@ _UNAVAILABLE: Final = ("08", "53300", "57P01", "57P02", "57P03")
 _log = logging.getLogger("alkstore_core.worker._service")
 
 
-def wait_limit(given: float | timedelta | None) -> float:
+def wait_limit(given: float | timedelta | str | None) -> float:
     """Return the seconds to wait: those given, those in the environment, or the default.
 
     Raises:
-        ValueError: The value is not a number of seconds.
+        ValueError: The value is not a duration.
 
     """
     name, value = "wait_for_database", given
     if value is None:
-        return _seconds(VARIABLE, os.environ.get(VARIABLE) or DEFAULT_S)
-    return _seconds(name, to_seconds(value) if isinstance(value, timedelta) else value)
-
-
-def _seconds(name: str, value: str | float) -> float:
+        name, value = VARIABLE, os.environ.get(VARIABLE) or DEFAULT_S
     try:
-        seconds = float(value)
+        seconds = float(to_seconds(value))
     except (TypeError, ValueError):
         seconds = math.nan
     if isinstance(value, bool) or not 0 <= seconds < math.inf:
-        raise ValueError(f"{name} must be a number of seconds, 0 or more, not {value!r}")
+        raise ValueError(
+            f"{name} must be a number of seconds, 0 or more, not {quoted(value)}"
+            f"{duration_problem(value)}"
+        )
     return seconds
 
 

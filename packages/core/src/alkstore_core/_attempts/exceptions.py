@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Final
 from alkstore_core.errors import AlkstoreError, CodecError
 from alkstore_core.integers import check_i64
 from alkstore_core.support.durations import (
+    check_duration_text,
+    round_up,
     to_seconds,
     whole_seconds,
 )
@@ -32,7 +34,7 @@ class Retry(AlkstoreError):
     is marked as dead instead.
 
     Raises:
-        InvalidArgument: `delay` is not a 64-bit integer or a `timedelta`.
+        InvalidArgument: `delay` is not a 64-bit integer, a `timedelta` or text such as `"5m"`.
 
     """
 
@@ -42,10 +44,13 @@ class Retry(AlkstoreError):
     reason: Any = None
     delay: int | None = None
 
-    def __init__(self, reason: Any = None, delay: int | timedelta | None = None) -> None:
+    def __init__(self, reason: Any = None, delay: int | timedelta | str | None = None) -> None:
         super().__init__(reason, delay)
         self.reason = reason
-        self.delay = None if delay is None else check_i64("delay", whole_seconds(delay))
+        check_duration_text("delay", delay)
+        if delay is not None:
+            seconds = round_up(delay) if isinstance(delay, str) else whole_seconds(delay)
+            self.delay = check_i64("delay", seconds)
 
     def __str__(self) -> str:
         return "the handler wants to try again" if self.reason is None else str(self.reason)
@@ -72,8 +77,9 @@ class Snooze(AlkstoreError):
 
     __module__ = _HANDLERS
 
-    def __init__(self, delay: float | timedelta) -> None:
+    def __init__(self, delay: float | timedelta | str) -> None:
         super().__init__(delay)
+        check_duration_text("delay", delay)
         self.delay: int = check_i64("delay", math.ceil(to_seconds(delay)))
 
 

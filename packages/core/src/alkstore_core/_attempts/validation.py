@@ -11,6 +11,7 @@ from alkstore_core.outboxes import Outbox
 from alkstore_core.queues import JobSource
 from alkstore_core.streams import StreamHandle
 from alkstore_core.support.durations import (
+    duration_problem,
     to_seconds,
     whole_seconds,
 )
@@ -72,7 +73,8 @@ def check_options(**options: object) -> None:
         if value is None and rule.optional:
             continue
         if isinstance(value, bool) or not isinstance(value, rule.kinds):
-            raise TypeError(f"{name} must be {rule.kind}, not {quoted(value)}")
+            problem = duration_problem(value) if rule.convert else ""
+            raise TypeError(f"{name} must be {rule.kind}, not {quoted(value)}{problem}")
         if isinstance(value, int) and value > I64_MAX:
             raise ValueError(f"{name} must be at most 2**63-1, not {value:#x}")
         if not rule.fits(value):

@@ -11,6 +11,7 @@ from typing import Final
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.times import MONTHS
 
 FIELDS: Final = 5
 ALIASES: Final = {
@@ -24,25 +25,24 @@ ALIASES: Final = {
 }
 
 _WEEKDAYS: Final = ("SUNDAY", "MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY")
-_MONTHS: Final = (
-    *("JANUARY", "FEBRUARY", "MARCH", "APRIL", "MAY", "JUNE"),
-    *("JULY", "AUGUST", "SEPTEMBER", "OCTOBER", "NOVEMBER", "DECEMBER"),
-)
 _LONG_NAME: Final = re.compile(r"[A-Za-z]{4,}")
 _RANGE: Final = re.compile(r"([A-Z]{3}|[0-9])-([A-Z]{3}|0)(/[0-9]+)?")
 
 
 def standard_cron(text: str) -> str:
-    """Rewrite `@DAILY`, `?`, `monday` and `SAT-SUN` as `@daily`, `*`, `MON` and `6,0`."""
+    """Rewrite `@DAILY`, `?`, `monday`, `SAT-SUN` and `1, 3` in their standard spellings.
+
+    Those are `@daily`, `*`, `MON`, `6,0` and `1,3`.
+    """
     if (alias := text.strip().lower()) in ALIASES:
         return alias
-    fields = text.split()
+    fields = re.sub(r" ?(,) ?| ([-/]) ", r"\1\2", " ".join(text.split())).split()
     if len(fields) != FIELDS:
-        return text
+        return " ".join(fields)
     minute, hour, day, month, weekday = fields
     day, weekday = ("*" if field == "?" else field for field in (day, weekday))
-    standard = [minute, hour, day, _field(month, _MONTHS, 1), _field(weekday, _WEEKDAYS, 0)]
-    return text if standard == fields else " ".join(standard)
+    standard = [minute, hour, day, _field(month, MONTHS, 1), _field(weekday, _WEEKDAYS, 0)]
+    return text if standard == text.split() else " ".join(standard)
 
 
 def find_zone(name: str) -> ZoneInfo:

@@ -30,6 +30,7 @@ from alkstore_core._state.limit_usage import (
     stored_usage,
 )
 from alkstore_core._store.records import new_id, record, segment
+from alkstore_core.support.durations import duration_problem, parse_duration
 from alkstore_core.support.logs import OutageLog, event
 from alkstore_core.support.quoting import quoted
 
@@ -63,9 +64,7 @@ MARGIN_S: Final = 0.01
 UNCHECKED_REFS: Final = 200
 """If a limit's record lists more running jobs than this, reload it to drop those that ended."""
 
-_RATE: Final = re.compile(
-    r"([1-9][0-9]*) */ *([1-9][0-9]*)? *(s|m|h|d|(?:sec|second|min|minute|hour|day)s?)"
-)
+_RATE: Final = re.compile(r"([1-9][0-9]{0,99}) */ *(.+)")
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -111,12 +110,16 @@ def parse_rate(text: object, option: str = "rate_limit") -> Rate | None:
     """Return the rate that a text such as `5/s` describes, or raise `ValueError`."""
     if text is None:
         return None
-    match = _RATE.fullmatch(str(text).strip())
-    if match is None:
-        raise ValueError(
-            f"invalid {option} {quoted(text)}; write it like '5/s', '100/10m' or '1000/h'"
-        )
-    return Rate(int(match[1]), int(match[2] or 1) * _UNITS[match[3][0]])
+    problem = "write it like '5/s', '100/10m' or '1000/h'"
+    if match := _RATE.fullmatch(str(text).strip()):
+        period = f"1{match[2]}" if match[2].isalpha() else match[2]
+        if cause := duration_problem(period):
+            problem += f"; the period is not a duration{cause}"
+        elif (seconds := parse_duration(period)) >= 1 and seconds % 1 == 0:
+            return Rate(int(match[1]), int(seconds))
+        else:
+            problem += ", with a period of whole seconds"
+    raise ValueError(f"invalid {option} {quoted(text)}; {problem}")
 
 
 class Limiter:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import functools
-import re
+import math
 from collections import Counter
+from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 import click
@@ -14,8 +15,10 @@ from click.core import ParameterSource
 from alkstore_core import CodecError
 from alkstore_core.cli._input import parse_json
 from alkstore_core.cli._target import TARGET, choose
-from alkstore_core.support.durations import parse_time, whole_seconds
+from alkstore_core.support.durations import parse_duration, whole_seconds
 from alkstore_core.support.platforms import EXAMPLE_JSON
+from alkstore_core.support.quoting import quoted
+from alkstore_core.support.times import parse_past_time, parse_time
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -29,6 +32,7 @@ else:
     FloatParam = IntParam = PairParam = CutoffParam = click.ParamType
 
 F = TypeVar("F", bound="Callable[..., Any]")
+T = TypeVar("T")
 
 I64_MAX: Final = 2**63 - 1
 _TYPED: Final = "alkstore_core.cli.typed"
@@ -42,7 +46,6 @@ _DATABASE_OPTIONS: Final = {
     "--app": ("MODULE:APP", "Use this App's store and shards. Default: ALKSTORE_APP."),
     "--shard": ("NAME", "Use this shard of the App, or with 'main' its own store."),
 }
-_UNITS: Final = {"": 1, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 
 def typed_payload(data: bytes) -> Any:
@@ -86,76 +89,68 @@ class Integer(IntParam):
         return f"{self._least} or more" if self._least >= 0 else "-2**63 or more"
 
 
-class Number(FloatParam):
-    """A floating-point number within a range."""
+I64: Final = Integer()
+OFFSET: Final = Integer(0)
+LIMIT: Final = Integer(1, 10_000)
 
-    name = "number"
 
-    def __init__(self, least: float, most: float) -> None:
+def _parsed(
+    parse: Callable[[str], T],
+    value: object,
+    param: click.Parameter | None,
+    ctx: click.Context | None,
+) -> T:
+    """Parse a duration or a time, or fail with the cause."""
+    try:
+        return parse(str(value))
+    except ValueError as error:
+        kind = "duration" if parse is parse_duration else "time"
+        raise click.BadParameter(f"{quoted(value)} is not a {kind}: {error}", ctx, param) from None
+
+
+class Duration(FloatParam):
+    """A duration such as `90`, `0.5s` or `1h30m`, within a range of seconds."""
+
+    name = "duration"
+
+    def __init__(self, least: float = 0, most: float = math.inf) -> None:
         self._least = least
         self._most = most
 
     def convert(
         self, value: Any, param: click.Parameter | None, ctx: click.Context | None
     ) -> float:
-        """Parse the number and check its range."""
-        try:
-            number = float(value)
-        except ValueError:
-            self.fail(f"{value!r} is not a number", param, ctx)
-        if not self._least <= number <= self._most:
-            rule = f"from {self._least:g} to {self._most:g}"
-            self.fail(f"{value} is out of range: it has to be {rule}", param, ctx)
-        return number
-
-
-I64: Final = Integer()
-OFFSET: Final = Integer(0)
-LIMIT: Final = Integer(1, 10_000)
-
-
-class Seconds(IntParam):
-    """A duration such as `90`, `90s`, `15m`, `2h` or `7d`."""
-
-    name = "duration"
-
-    def __init__(self, *, least: int = 0) -> None:
-        self._least = least
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
         """Return the duration in seconds."""
-        if isinstance(value, int):
-            return value
-        match = re.fullmatch(r"(\d{1,18})([smhd]?)", str(value), re.ASCII)
-        if match is None or int(match[1]) * _UNITS[match[2]] > I64_MAX:
-            self.fail(f"{value!r} is not a duration such as 90, 90s, 15m, 2h or 7d", param, ctx)
-        seconds = int(match[1]) * _UNITS[match[2]]
+        seconds = _parsed(parse_duration, value, param, ctx)
         if seconds < self._least:
-            self.fail(f"{value!r} is less than {self._least} s", param, ctx)
+            self.fail(f"{quoted(value)} is less than {self._least} s", param, ctx)
+        if seconds > self._most:
+            self.fail(f"{quoted(value)} is more than {self._most} s", param, ctx)
         return seconds
 
 
+class Seconds(Duration):
+    """A duration that is rounded up to whole seconds."""
+
+    def __init__(self, *, least: int = 0) -> None:
+        super().__init__(least, I64_MAX)
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
+        """Return the duration in whole seconds."""
+        return math.ceil(super().convert(value, param, ctx))
+
+
 class Moment(IntParam):
-    """Unix seconds or a time in ISO 8601."""
+    """A time such as `2026-01-31 12:00`, or Unix seconds."""
 
     name = "time"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> int:
-        """Return the time in Unix seconds."""
+        """Return the time in Unix seconds, rounded up so that a job never starts early."""
         if isinstance(value, int):
             return value
-        text = str(value)
-        if re.fullmatch(r"\d{1,18}", text, re.ASCII):
-            return int(text)
-        try:
-            moment = parse_time(text)
-        except ValueError:
-            self.fail(
-                f"{text!r} is not a time; use Unix seconds or 2026-01-31T12:00Z (UTC by default)",
-                param,
-                ctx,
-            )
-        return int(moment.timestamp())
+        moment = _parsed(parse_time, value, param, ctx)
+        return math.ceil(moment.timestamp() if isinstance(moment, datetime) else moment)
 
 
 @frozen
@@ -181,16 +176,12 @@ class PastMoment(CutoffParam):
         """Parse the value. A duration is resolved later, against the store's clock."""
         if isinstance(value, Cutoff):
             return value
-        text = str(value)
-        if re.fullmatch(r"\d{1,18}[smhd]", text, re.ASCII):
-            return Cutoff(Seconds().convert(text, param, ctx), ago=True)
-        seconds: object = whole_seconds(text.removesuffix(" ago"))
-        if isinstance(seconds, int) and seconds <= I64_MAX:
-            return Cutoff(seconds, ago=True)
-        try:
-            return Cutoff(Moment().convert(text, param, ctx), ago=False)
-        except click.BadParameter as error:
-            self.fail(f"{error.message}, or 7d for seven days ago", param, ctx)
+        moment = _parsed(parse_past_time, value, param, ctx)
+        if isinstance(moment, timedelta):
+            return Cutoff(whole_seconds(moment), ago=True)
+        return Cutoff(
+            int(moment.timestamp() if isinstance(moment, datetime) else moment), ago=False
+        )
 
 
 class Header(PairParam):

@@ -18,9 +18,9 @@ from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.headers import is_ref
 from alkstore_core.payload import decode_payload, encode_stored, to_json
-from alkstore_core.support.durations import parse_time, to_seconds, unix_time
 from alkstore_core.support.names import check_label
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.times import parse_past_time, unix_time
 from alkstore_core.tasks._api.task import Task
 
 if TYPE_CHECKING:
@@ -132,18 +132,12 @@ def _check_text(_: object, attribute: Attribute[Any], value: object) -> None:
 def _moment(text: Moment | str | None) -> Moment | None:
     if not isinstance(text, str):
         return text
-    # A shorter number is more likely a duration without its unit than a time in 1970.
-    if re.fullmatch(r"[0-9]{9,12}(\.[0-9]+)?", text):
-        return float(text)
-    with contextlib.suppress(TypeError, OverflowError):
-        ago = re.sub(r",(?=[0-9]{3} d)| ago$", "", text)
-        return timedelta(seconds=0 if text == "now" else to_seconds(ago))
-    with contextlib.suppress(ValueError):
-        return parse_time(text)
-    raise InvalidArgument(
-        "since and until must be a duration such as 90m or 1d, a time such as 2026-01-31T12:00Z, "
-        f"or Unix seconds, not {quoted(text)}"
-    )
+    try:
+        return parse_past_time(text)
+    except ValueError as error:
+        raise InvalidArgument(
+            f"since and until must be a time or a duration, not {quoted(text)}: {error}"
+        ) from None
 
 
 def _check_moment(_: object, attribute: Attribute[Any], value: object) -> None:
@@ -205,7 +199,7 @@ class JobFilter:
         """Read filters from the text of a command line or a form. Empty text sets no filter.
 
         Arguments and headers are `NAME=VALUE`; `order=4711` matches the number and the string. A
-        time is a duration before now such as `1d`, Unix seconds, or ISO 8601 (UTC by default).
+        time is a duration before now such as `1d`, Unix seconds, or a date (UTC by default).
         """
         return cls(
             task=task or None,

@@ -232,7 +232,7 @@ def test_the_database_may_be_named_before_the_command(do, path, tmp_path, alksto
     "options",
     [
         ("--visibility-timeout", 0),
-        ("--delay", 5, "--run-at", 100),
+        ("--delay", 5, "--run-at", 2_000_000_000),
         ("--header", "a=b", "--header", "c=d", "--header", "a=c"),
     ],
 )

@@ -6,7 +6,6 @@ from task_rig import url_for
 from alkstore_core import App, InvalidArgument, InvalidName, ManualClock
 from alkstore_core._state.timetable import Timetable
 from alkstore_core._store.records import Records, record
-from alkstore_core.support.durations import to_seconds
 from alkstore_core.tasks._definition import signature
 from alkstore_core.tasks._schedules.stored import key_of, read_schedules
 from alkstore_mem.testing import drain
@@ -35,6 +34,8 @@ def clock():
         ("0 9 * * SAT-SUN", "0 9 * * 6,0"),
         ("0 9 * * wed,Friday-Monday", "0 9 * * wed,5,6,0,1"),
         ("0 9 * NOV-FEB MON-SUN/2", "0 9 * 11,12,1,2 1,3,5,0"),
+        ("0, 30 9 * * mon, wed ,fri", "0,30 9 * * mon,wed,fri"),
+        ("* / 5 9 - 17 * * Monday - Friday", "*/5 9-17 * * MON-FRI"),
         ("0  9 * jan mon-fri,0L", "0  9 * jan mon-fri,0L"),
     ],
 )
@@ -44,20 +45,13 @@ def test_cron_spellings(given, standard):
 
 
 @pytest.mark.parametrize(
-    "cron", ["? 9 * * *", "0 9 * * mondays", "0 9 * * SAT-SUN/0", "0 5-2 * * *"]
+    "cron", ["? 9 * * *", "0 9 * * mondays", "0 9 * * SAT-SUN/0", "0 5-2 * * *", "0 9 * mon, wed"]
 )
 def test_unclear_cron_is_refused(cron):
     """The error quotes what the user wrote."""
     with pytest.raises(ValueError, match="invalid cron expression") as caught:
         Timetable(cron, "UTC", 1)
     assert repr(cron) in str(caught.value)
-
-
-def test_duration_text():
-    """Text without one clear meaning is left for the option's own check to refuse."""
-    clear = {"5m": 300, "1h30m": 5400, "2 days": 172_800, "1.5 h": 5400, "250ms": 0.25}
-    assert {text: to_seconds(text) for text in clear} == clear
-    assert all(to_seconds(text) is text for text in ("5", "5M", "1y", "-5m", "m", "", LONG))
 
 
 async def test_options_take_duration_text(store, clock):

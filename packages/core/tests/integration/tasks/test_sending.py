@@ -215,7 +215,7 @@ async def test_a_bad_hook_fails_the_enqueue(hook, error, text):
     await app.close()
 
 
-@pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5"])
+@pytest.mark.parametrize("timeout", [0, -1.5, float("nan"), True, "5M"])
 def test_a_bad_timeout_is_named(timeout):
     """It fails in `using`."""
     with pytest.raises((TypeError, ValueError), match=f"timeout must be .*, not {timeout!r}"):

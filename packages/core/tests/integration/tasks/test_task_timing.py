@@ -113,7 +113,7 @@ async def test_rounding(monkeypatch, fraction, options, run_at, expires_at):
 
 
 @pytest.mark.parametrize("name", ["delay", "run_at", "expires"])
-@pytest.mark.parametrize("value", [float("nan"), float("inf"), "1", True, 2**63])
+@pytest.mark.parametrize("value", [float("nan"), float("inf"), "1M", True, 2**63])
 async def test_invalid_time_is_rejected(name, value):
     """The error names the option, and nothing is stored."""
     async with MemStore() as store:

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, final, overload
 
 from alkstore_core import Job, JobState, Store, StreamEvent, SystemClock, decode_payload
 from alkstore_core.sql import JoinedSyncTx, JoinedTx
-from alkstore_core.support.durations import optional_seconds, round_up, unix_time
+from alkstore_core.support.durations import optional_seconds, round_up
 from alkstore_core.support.names import is_queue_of, split_task_queue, task_queue
+from alkstore_core.support.times import checked_time, unix_time
 from alkstore_core.sync import SyncStore
 from alkstore_core.testing_support import (
     TIMES_HEADER,
@@ -59,7 +60,7 @@ def assert_enqueued(
     count: int | None = None,
     priority: int = ANYTHING,
     delay: float | timedelta = ANYTHING,
-    run_at: float | datetime = ANYTHING,
+    run_at: float | datetime | str = ANYTHING,
     max_attempts: int = ANYTHING,
     expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
@@ -74,7 +75,7 @@ def assert_enqueued(
     count: int | None = None,
     priority: int = ANYTHING,
     delay: float | timedelta = ANYTHING,
-    run_at: float | datetime = ANYTHING,
+    run_at: float | datetime | str = ANYTHING,
     max_attempts: int = ANYTHING,
     expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
@@ -88,7 +89,7 @@ def assert_enqueued(
     count: int | None = None,
     priority: int = ANYTHING,
     delay: float | timedelta = ANYTHING,
-    run_at: float | datetime = ANYTHING,
+    run_at: float | datetime | str = ANYTHING,
     max_attempts: int = ANYTHING,
     expires: float | timedelta | None = ANYTHING,
     headers: dict[str, str] | None = ANYTHING,
@@ -144,7 +145,8 @@ def assert_enqueued(
     for name in opts.keys() & {"delay", "expires"}:
         opts[name] = round_up(opts[name])
     if "run_at" in opts:
-        opts["run_at"] = round_up(unix_time("run_at", opts["run_at"], round_up=True))
+        moment: Any = checked_time("run_at", opts["run_at"])
+        opts["run_at"] = round_up(unix_time("run_at", moment, round_up=True))
     wanted = _given({"payload": payload, **opts})
     where = f"queue {queue!r}" if queue is not None else f"outbox {outbox!r}"
     where = f"task {calls.name!r}" if calls else where

@@ -12,6 +12,8 @@ import socket
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.durations import duration_problem, to_seconds
+from alkstore_core.support.quoting import quoted
 from alkstore_postgres._connection.url_security import translate_security
 
 if TYPE_CHECKING:
@@ -123,11 +125,11 @@ def _pop_pool_size(query: dict[str, str]) -> int | None:
 def _pop_interval(query: dict[str, str]) -> float | None:
     if (given := query.pop("poll_interval", None)) is None:
         return None
-    with contextlib.suppress(ValueError):
-        if 0 < (seconds := float(given)) < math.inf:
-            return seconds
+    if not (problem := duration_problem(given)) and (seconds := to_seconds(given)) > 0:
+        return seconds
     raise InvalidArgument(
-        f"poll_interval is {given!r} in the Postgres URL; it must be a number of seconds above 0"
+        f"poll_interval is {quoted(given)} in the Postgres URL; it must be a number of seconds "
+        f"above 0{problem}"
     )
 
 

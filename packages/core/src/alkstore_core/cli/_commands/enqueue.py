@@ -61,7 +61,7 @@ BATCH: Final = 1000
     help="Lines per transaction.",
 )
 @click.option("--delay", type=Seconds(), help="Delay the job by this long: 90, 15m, 2h, 7d.")
-@click.option("--run-at", type=Moment(), help="Delay the job until this Unix or ISO 8601 time.")
+@click.option("--run-at", type=Moment(), help="Delay the job until: 2026-01-31T12:00Z.")
 @click.option(
     "--priority", type=I64, default=0, show_default=True, help="Higher priorities run first."
 )

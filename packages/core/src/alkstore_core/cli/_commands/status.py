@@ -10,7 +10,7 @@ from rich.text import Text
 
 from alkstore_core.cli._errors import say
 from alkstore_core.cli._open_store import opened, run
-from alkstore_core.cli._params import Number, json_option, url_option
+from alkstore_core.cli._params import Duration, json_option, url_option
 from alkstore_core.cli._prompts import mention_failures
 from alkstore_core.cli._render.dashboard import board
 from alkstore_core.cli._render.json_fields import status_fields
@@ -26,8 +26,7 @@ if TYPE_CHECKING:
 @click.command(short_help="Show queues, streams, consumers, locks and schedules.")
 @click.option(
     "--watch-for",
-    type=Number(0.1, 86_400),
-    metavar="SECONDS",
+    type=Duration(0.1, 86_400),
     help="Take two snapshots this far apart and show the change per second.",
 )
 @json_option

@@ -14,7 +14,7 @@ from rich.text import Text
 
 from alkstore_core import DatabaseError
 from alkstore_core.cli._open_store import opened
-from alkstore_core.cli._params import Number, url_option
+from alkstore_core.cli._params import Duration, url_option
 from alkstore_core.cli._render.dashboard import board
 from alkstore_core.cli._render.escaping import safe, shown
 from alkstore_core.cli._render.numbers import iso_time
@@ -40,11 +40,10 @@ A refresh scans every row, so this limits the load on the database.
 @click.option(
     "--interval",
     "-n",
-    type=Number(0.2, 3600),
+    type=Duration(0.2, 3600),
     default=2.0,
     show_default=True,
-    metavar="SECONDS",
-    help="Seconds between refreshes. Increases if the database is slow.",
+    help="Time between refreshes. Increases if the database is slow.",
 )
 @url_option
 def top(url: str | None, interval: float) -> None:

@@ -25,7 +25,7 @@ from alkstore_core._supervisor.serving import run_loop, serve
 from alkstore_core._supervisor.settings import Settings
 from alkstore_core.cli._errors import NotInstalled, Refused, status_of
 from alkstore_core.cli._open_store import checked_url, exists, file_of, opened
-from alkstore_core.cli._params import Integer, typed_options, worker_url_option
+from alkstore_core.cli._params import Duration, Integer, typed_options, worker_url_option
 from alkstore_core.cli._render.escaping import escape_unencodable, shown
 from alkstore_core.cli._task_names import choose_task
 from alkstore_core.cli._worker_logging import configure_logging
@@ -124,8 +124,7 @@ def _size(_ctx: click.Context, _param: click.Parameter, value: str | None) -> in
 )
 @click.option(
     "--wait-for-database",
-    type=float,
-    metavar="SECONDS",
+    type=Duration(),
     help="Wait this long for a database that is down at start-up. "
     "Default: ALKSTORE_WAIT_FOR_DATABASE, or 60.",
 )
@@ -157,7 +156,7 @@ def worker(ctx: click.Context, /, **options: Any) -> None:
     try:
         options["wait_for_database"] = wait_limit(options["wait_for_database"])
     except ValueError as error:
-        ctx.fail(str(error).replace("wait_for_database", "--wait-for-database"))
+        ctx.fail(str(error))
     before = typed_options(ctx)
     if "shard" in before and not options["shards"]:
         options["shards"] = (before["shard"],)

@@ -15,6 +15,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.durations import check_duration_text
 from alkstore_core.support.logs import event
 from alkstore_core.support.quoting import quoted
+from alkstore_core.support.times import checked_time
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -30,7 +31,7 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 def check_option_values(task: str, options: Mapping[str, object]) -> None:
-    """Raise `InvalidArgument` for an overlong value or bad duration. Warn about an odd `run_at`."""
+    """Raise `InvalidArgument` for an overlong or unreadable value. Warn about an odd `run_at`."""
     check_options(timeout=options.get("timeout"))
     for name, value in options.items():
         if value is None:
@@ -43,6 +44,8 @@ def check_option_values(task: str, options: Mapping[str, object]) -> None:
             raise _too_long(name, text, f"{MAX_NAME_BYTES:,} bytes")
         elif name == "replace" and not isinstance(value, bool):
             raise InvalidArgument(f"replace must be True or False, not {quoted(value)}")
+        elif name == "run_at" and isinstance(value, str):
+            checked_time(name, value)
         elif name == "run_at" and _looks_like_milliseconds(value):
             _warn_once(task)
 

@@ -21,6 +21,7 @@ from alkstore_core.errors import DatabaseError, InvalidArgument
 from alkstore_core.headers import REF_HEADER, encode_ref, with_unset
 from alkstore_core.spi import FollowUp, NewWait, Topic
 from alkstore_core.support.durations import round_up, to_seconds
+from alkstore_core.support.times import checked_time
 from alkstore_core.tasks._enqueuing.on_enqueue import hooked_headers
 from alkstore_core.tasks._enqueuing.option_values import check_replace
 from alkstore_core.tasks._stores import stores
@@ -72,8 +73,8 @@ class CallOptions(TypedDict, total=False):
     """
     delay: float | timedelta | str | None
     """Run no sooner than this long from now. Rounding can add up to two seconds."""
-    run_at: float | datetime | None
-    """Run no sooner than this Unix time or aware datetime."""
+    run_at: float | datetime | str | None
+    """Run no sooner than this Unix time, aware datetime or text such as `"2026-01-31T12:00Z"`."""
     expires: float | timedelta | str | None
     """Do not start the job once this much time has passed since the enqueue.
 
@@ -206,7 +207,8 @@ class NewJob:
             digest = str(key) if isinstance(key, KeyDigest) else keys.digest(str(key))
             self._unique = keys.unique(task.name, digest)
             headers[keys.UNIQUE_HEADER if self._until_started else keys.KEY_HEADER] = digest
-        delay, run_at, expires = options.get("delay"), options.get("run_at"), options.get("expires")
+        delay, expires = options.get("delay"), options.get("expires")
+        run_at = checked_time("run_at", options.get("run_at"))
         if self._replace:
             times = 0 if delay is run_at is None else delay, expires
             headers[keys.TIMES_HEADER] = ",".join(

@@ -19,7 +19,7 @@ from alkstore_core._state.status import (
 from alkstore_core._store.joined import JoinedStore
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.headers import is_ref
-from alkstore_core.support.durations import optional_seconds
+from alkstore_core.support.durations import check_duration_text, optional_seconds
 from alkstore_core.support.names import is_queue_of, split_task_queue
 from alkstore_core.support.shards import split_id
 from alkstore_core.tasks._refs.signals import Signal
@@ -215,6 +215,7 @@ class TaskRef(Generic[R_co]):
             raise ResultUnavailable(f"task {name!r} keeps no result; set its keep_result")
         if not is_ref(self._ref):
             raise ResultUnavailable(f"there is no {label}")
+        check_duration_text("timeout", limit)
         seconds = optional_seconds(limit)
         if isinstance(records.store, JoinedStore):
             outcome = (await read_outcomes(records, name, [self._ref])).get(self._ref)
