@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from alkstore_core.sync import SyncStore
-from alkstore_sqlite import SqliteStore
+from alkstore_sqlite import SqliteStore, _schema
 from alkstore_sqlite.in_memory import create_tables
 
 SHELL = os.environ.get("ALKSTORE_TEST_SQLITE3", "sqlite3")
@@ -53,6 +53,7 @@ def test_shell(tmp_path):
         *(("priority", value, 5) for value in (5, 5.0, "5")),
         *(("run_at", value, 4102444800) for value in (4102444799.5, "4102444800", "2100-01-01")),
         ("run_at", "1970-01-01", 0),
+        ("run_at", "2100-01-0100:01", 4102444860),
         ("arguments", b'{"a": 1}', b'{"a":1}'),
     ],
 )
@@ -84,6 +85,22 @@ def test_invalid_values(client, conflict):
                 )
     client.execute(f"INSERT OR {conflict} INTO __alkstore_enqueue (task) VALUES ('a'), ('a')")
     assert ["a", "a"] == stored(client, "queue")
+
+
+@pytest.mark.parametrize("dropped", [False, True])
+def test_upgrade_from_revision_4(tmp_path, monkeypatch, dropped):
+    """The application's own trigger keeps working, even if the view had been dropped."""
+    with monkeypatch.context() as patch:
+        patch.setattr(_schema, "REVISION", 4)
+        with SyncStore(SqliteStore(tmp_path / "a.db")):
+            pass
+    with contextlib.closing(sqlite3.connect(tmp_path / "a.db", isolation_level=None)) as client:
+        client.executescript(ORDERS + "DROP VIEW __alkstore_enqueue" * dropped)
+        with SyncStore(SqliteStore(tmp_path / "a.db")):
+            assert [] == stored(client, "id")  # This also reloads the connection's schema.
+            client.execute("INSERT INTO orders VALUES (7, 0)")
+            client.execute("INSERT INTO __alkstore_enqueue (task, run_at) VALUES ('t', '2100/1/1')")
+        assert [b'{"order":7}', b"{}"] == stored(client, "payload")
 
 
 def test_application_changes_its_tables(client):

@@ -1,4 +1,4 @@
-"""Release 0.4 works on the schema that has the enqueue view, and runs the view's jobs."""
+"""Releases 0.4 and 0.5 work on the schema with the newest enqueue view, and run its jobs."""
 
 import contextlib
 import sqlite3
@@ -14,12 +14,15 @@ from releases import RELEASES
 from alkstore_core import open_store
 from alkstore_core.sync import SyncStore
 
-INSERT = """INSERT INTO __alkstore_enqueue (task, arguments) VALUES ('t', '{"label": "sql"}')"""
+# On SQLite, only revision 5 reads this time, so an older release must leave its trigger in place.
+INSERT = """INSERT INTO __alkstore_enqueue (task, arguments, run_at)
+    VALUES ('t', '{"label": "sql"}', '2020/1/1 9:00+01')"""
 
 
 @pytest.mark.slow
-def test_upgrade_and_rollback(engine, environment_of, request, tmp_path):
-    """One 0.4 worker runs during the upgrade, and another starts after it."""
+@pytest.mark.parametrize("version", ["0.4", "0.5"])
+def test_upgrade_and_rollback(engine, version, environment_of, request, tmp_path):
+    """One old worker runs during the upgrade, and another starts after it."""
     (directory := tmp_path / "calls").mkdir()
     calls = Calls(directory)
     if engine == "postgres":
@@ -31,10 +34,12 @@ def test_upgrade_and_rollback(engine, environment_of, request, tmp_path):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
     with contextlib.closing(client):
         for count in 1, 2:
-            with subprocess.Popen(command, env=environment_of(RELEASES["0.4"]), **pipes) as process:
+            with subprocess.Popen(
+                command, env=environment_of(RELEASES[version]), **pipes
+            ) as process:
                 (old := Peer(process)).serve("t")
                 with SyncStore(open_store(url)):
                     client.execute(INSERT)
                     client.commit()
                 until(lambda count=count: calls.labels().count("sql") >= count)
-                assert "0.4.0" == old.result("t", old.put("t", "own"))
+                assert f"{version}.0" == old.result("t", old.put("t", "own"))

@@ -18,7 +18,7 @@ from sqlalchemy.dialects import sqlite
 from alkstore_core import DatabaseError
 from alkstore_core.sql.older_schemas import RecordsGate
 from alkstore_core.sql.tables import PREFIX, SCHEMA_REVISION, SCHEMA_VERSION, ddl, meta, records
-from alkstore_sqlite import _enqueue_view
+from alkstore_sqlite import _enqueue_times, _enqueue_view
 from alkstore_sqlite._connections import open_plain, retry_while_busy
 
 if TYPE_CHECKING:
@@ -86,6 +86,7 @@ UPGRADES: Final[dict[int, tuple[str, ...]]] = {
         ),
     ),
     4: _enqueue_view.STATEMENTS,
+    5: _enqueue_times.STATEMENTS,
 }
 """For each revision, the statements that upgrade a file to it. Never edit a released entry."""
 

@@ -10,6 +10,7 @@ import psycopg
 import pytest
 from click.testing import CliRunner
 from simulator import sql_view
+from spellings import BAD_TIMES, SQL_TIMES
 from task_rig import running, url_for
 from waiting import until
 
@@ -155,6 +156,25 @@ async def test_run_at_is_never_early(client):
         insert(client, run_at=text)
     rows = client.execute("SELECT state, run_at FROM __alkstore_jobs ORDER BY id").fetchall()
     assert [("delayed", 4102444800), ("delayed", 4102444801), ("ready", 10**9)] == rows
+
+
+async def test_run_at_spellings(client):
+    """Both databases read the same dates as the command line, and reject impossible ones."""
+    is_sqlite = isinstance(client, sqlite3.Connection)
+    # Postgres does not read Unix seconds, and guesses where SQLite rejects an ambiguous time.
+    accepted = {t: at for t, at in SQL_TIMES.items() if is_sqlite or not t.startswith(str(at))}
+    if not is_sqlite:
+        client.execute("SET TIME ZONE 'UTC'")
+    for text in accepted:
+        insert(client, run_at=text)
+    rows = client.execute("SELECT run_at FROM __alkstore_jobs ORDER BY id").fetchall()
+    assert accepted == {text: at for text, (at,) in zip(accepted, rows, strict=True)}
+    for text, cause in BAD_TIMES.items():
+        if is_sqlite or cause == "does not exist":
+            with pytest.raises(
+                (sqlite3.IntegrityError, psycopg.DataError), match=r"run_at|date/time"
+            ):
+                insert(client, run_at=text)
 
 
 @pytest.mark.slow
