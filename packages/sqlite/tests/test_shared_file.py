@@ -6,6 +6,7 @@ from alembic.runtime.migration import MigrationContext
 from sqlalchemy import MetaData, create_engine
 
 from alkstore_core import InvalidArgument, open_store
+from alkstore_sqlite import SqliteStore
 from alkstore_sqlite._urls import parse
 from alkstore_sqlite.migrations import leave_out
 
@@ -17,6 +18,7 @@ from alkstore_sqlite.migrations import leave_out
         "sqlite+pysqlite:///my%20app.db",
         "sqlite:///app.db?check_same_thread=False&timeout=30",
         "sqlite:///file:app.db?mode=rwc&uri=true",
+        "sqlite:///app.db?",
     ],
 )
 async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch, url):
@@ -28,6 +30,23 @@ async def test_a_url_names_the_same_file_as_in_sqlalchemy(tmp_path, monkeypatch,
     with engine.connect() as connection:
         assert 1 == connection.exec_driver_sql("SELECT count(*) FROM __alkstore_jobs").scalar()
     engine.dispose()
+
+
+@pytest.mark.parametrize("query", ["cache=shared", "mode=rwc", "journal_mode=WAL", ""])
+async def test_an_option_creates_no_second_database(path, query):
+    """A URL with only this option opens the file before the question mark."""
+    async with open_store(f"sqlite:///{path}?{query}"):
+        pass
+    assert [path.name] == [file.name for file in path.parent.iterdir()]
+
+
+@pytest.mark.parametrize("query", ["cache=shared", "mode=ro", "foreign_keys=on"])
+async def test_an_existing_file_with_an_option_in_its_name_opens(path, query):
+    """Earlier releases created such a file, and its jobs are still found."""
+    async with SqliteStore(f"{path}?{query}") as store:
+        await store.queue("q").enqueue(1)
+    async with open_store(f"sqlite:///{path}?{query}") as store:
+        assert 1 == len(await store.queue("q").jobs())
 
 
 def test_parameters_apply_unless_they_are_part_of_an_existing_name(path):
@@ -46,6 +65,10 @@ def test_parameters_apply_unless_they_are_part_of_an_existing_name(path):
         ("sqlite+aiosqlite:///:memory:", "in-memory"),
         ("sqlite:///file:x?mode=memory&uri=true", "in-memory"),
         ("sqlite:///file:x?mode=ro&uri=true", "'mode'"),
+        ("sqlite:///:memory:?cache=shared", "in-memory"),
+        ("sqlite:///app.db?mode=ro", "'mode'"),
+        ("sqlite:///app?immutable", "'immutable'"),
+        ("sqlite:///app.db?attach=other.db", "'attach'"),
         ("sqlite+pysqlcipher:///app.db", "encrypt"),
         ("sqlite:///app.db?timeout=soon", "'soon'"),
     ],

@@ -11,6 +11,7 @@ from sqlalchemy import make_url
 
 from alkstore_core import InvalidArgument
 from alkstore_core.support.platforms import EXAMPLE_PATH, is_escaped, path_of_uri
+from alkstore_core.support.quoting import quoted
 from alkstore_sqlite.opts import SqliteOpts
 
 _URL: Final = re.compile(r"(sqlite3?(?:\+\w+)?):///(.+)", re.IGNORECASE | re.DOTALL)
@@ -18,7 +19,10 @@ _URL: Final = re.compile(r"(sqlite3?(?:\+\w+)?):///(.+)", re.IGNORECASE | re.DOT
 _DRIVER_OPTIONS: Final = frozenset(
     {"cached_statements", "check_same_thread", "detect_types", "isolation_level", "timeout", "uri"}
 )
-_HARMLESS: Final = frozenset({("cache", "private"), ("cache", "shared"), ("mode", "rwc")})
+_HARMLESS: Final = frozenset(
+    {("cache", "private"), ("cache", "shared"), ("journal_mode", "wal"), ("mode", "rwc")}
+)
+_EXTENSIONS: Final = (".db", ".sqlite", ".sqlite3")
 _TRUE: Final = frozenset({"1", "on", "t", "true", "y", "yes"})
 
 
@@ -41,7 +45,7 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
     options = dict(parse_qsl(rest.partition("?")[2], keep_blank_values=True))
     # Release 0.1 treated all of `rest`, including any "?", as the file name. Files created that way
     # must still open.
-    is_literal = _DRIVER_OPTIONS.isdisjoint(options) and not is_escaped(rest)
+    is_literal = _DRIVER_OPTIONS.isdisjoint(options) and not (_has_query(rest) or is_escaped(rest))
     if scheme == "sqlite" and (is_literal or os.path.lexists(rest)):
         return rest, SqliteOpts()
     path = make_url(f"sqlite:///{rest}").database or ""
@@ -52,13 +56,22 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
             "an in-memory SQLite database cannot hold a store: name a file, or use the URL mem:"
         )
     for name, value in options.items():
-        if name not in _DRIVER_OPTIONS and (name, value) not in _HARMLESS:
-            raise InvalidArgument(f"the SQLite URL parameter {name!r} is not supported; remove it")
+        if name not in _DRIVER_OPTIONS and (name, value.lower()) not in _HARMLESS:
+            raise InvalidArgument(
+                f"the SQLite URL parameter {quoted(name)} is not supported; remove it"
+            )
     if "timeout" not in options:
         return path, SqliteOpts()
     try:
         return path, SqliteOpts(busy_timeout=float(options["timeout"]))
     except ValueError:
         raise InvalidArgument(
-            f"timeout in a SQLite URL must be seconds above 0, not {options['timeout']!r}"
+            f"timeout in a SQLite URL must be seconds above 0, not {quoted(options['timeout'])}"
         ) from None
+
+
+def _has_query(rest: str) -> bool:
+    """Return whether a "?" starts parameters, and is not part of a name such as `a?b=c.db`."""
+    path, mark, query = rest.partition("?")
+    is_name = query.endswith(_EXTENSIONS) and not path.endswith(_EXTENSIONS)
+    return bool(mark and re.match(r"[\w-]*(=|&|$)", query)) and not is_name

@@ -64,7 +64,7 @@ def _check_databases() -> Iterator[Any]:
 def _address(url: str) -> object:
     """Return the parts of a URL that tell one database from another."""
     if url.startswith("sqlite"):
-        return Path(url.removeprefix("sqlite:///").partition("?timeout=")[0]).resolve()
+        return Path(url.removeprefix("sqlite:///").partition("?")[0]).resolve()
     parts = urlsplit(url)
     query = {"port": "5432", **dict(parse_qsl(parts.query))}
     return parts.path, *map(query.get, ("host", "hostaddr", "port", "service"))

@@ -1,0 +1,33 @@
+"""The store uses the same SQLite file as Django, whatever its name."""
+
+import subprocess
+import sys
+
+import pytest
+
+PROGRAM = """
+import sys
+import django
+from django.conf import settings
+
+database = {"ENGINE": "django.db.backends.sqlite3", "NAME": sys.argv[1], "OPTIONS": {"timeout": 9}}
+settings.configure(DATABASES={"default": database}, INSTALLED_APPS=["alkstore_core.django"])
+django.setup()
+from django.db import connection
+from alkstore_core.django import app
+
+app.open_sync()
+assert "__alkstore_jobs" in connection.introspection.table_names()
+app.close_sync()
+connection.close()
+"""
+
+
+@pytest.mark.parametrize(
+    ("name", "file"),
+    [("50%25 a.db?cache=shared", "50%25 a.db?cache=shared"), ("file:a.db?cache=shared", "a.db")],
+)
+def test_name_with_a_question_mark(tmp_path, name, file):
+    """The store opens before Django has created the file, and no second database appears."""
+    subprocess.run([sys.executable, "-c", PROGRAM, name], cwd=tmp_path, check=True)
+    assert [file] == [path.name for path in tmp_path.iterdir() if not path.match("*-[ws][ah][lm]")]
