@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import re
+import zlib
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._codec import accelerated
@@ -20,11 +22,13 @@ REF_HEADER = "alkstore-ref"
 UNSET_HEADER = "alkstore-unset"
 """Describes the unset fields of the pydantic models in the payload; see `_codec/unset.py`.
 
-It grows with the payload, so it does not count towards `MAX_HEADERS_BYTES`.
+It is JSON, which is compressed with zlib and written as Base64 if it is long. It grows with the
+payload, so it does not count towards `MAX_HEADERS_BYTES`.
 """
 
 is_ref: Callable[[str], object] = re.compile(r"[0-9a-f]{32}").fullmatch
 
+_LONGEST_UNPACKED = 500
 _STR = frozenset({str})
 _text = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
 
@@ -69,7 +73,7 @@ def with_unset(headers: dict[str, str] | None, unset: Any) -> dict[str, str] | N
     if type(headers) is not dict:
         encode_headers(headers)  # Raises unless they are `None` or a subclass.
     if unset is not None:
-        return {**(headers or {}), UNSET_HEADER: _text(unset)}
+        return {**(headers or {}), UNSET_HEADER: _packed(_text(unset))}
     if headers and UNSET_HEADER in headers:
         return {name: value for name, value in headers.items() if name != UNSET_HEADER} or None
     return headers
@@ -77,7 +81,16 @@ def with_unset(headers: dict[str, str] | None, unset: Any) -> dict[str, str] | N
 
 def unset_in(headers: dict[str, str] | None) -> Any:
     """Return the description of unset fields that `with_unset` has added, or `None`."""
-    return json.loads(headers[UNSET_HEADER]) if headers and UNSET_HEADER in headers else None
+    if not headers or (text := headers.get(UNSET_HEADER)) is None:
+        return None
+    is_packed = not text.startswith(("{", "["))
+    return json.loads(zlib.decompress(base64.b64decode(text)) if is_packed else text)
+
+
+def _packed(text: str) -> str:
+    """Compress a long description, because release 0.5 cannot copy a job that exceeds the limit."""
+    is_short = len(text) <= _LONGEST_UNPACKED
+    return text if is_short else base64.b64encode(zlib.compress(text.encode())).decode()
 
 
 def encode_ref(ref: str) -> str:

@@ -44,7 +44,7 @@ app.close_sync()
 @pytest.mark.slow
 @pytest.mark.parametrize("old", ["producer", "parent"])
 def test_values_arrive_in_a_mixed_fleet(old, environment_of, tmp_path):
-    """The description of unset fields, however long, does not disturb a worker of 0.5."""
+    """A long description of unset fields does not disturb a worker of 0.5."""
 
     def run(role, command):
         environment = environment_of(RELEASES["0.5"]) if role == old else os.environ

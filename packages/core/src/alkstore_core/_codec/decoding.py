@@ -166,12 +166,14 @@ def _pydantic_dataclass(target: Any) -> Callable[[Any, Any], Any]:
     Stored payloads and older workers use the first form. The two differ in how they store bytes.
     """
     kind = class_of(target)
-    config = pydantic_config(kind)
+    config, fields = pydantic_config(kind), pydantic_fields(kind)
     takes_names = config.get("populate_by_name") or config.get("validate_by_name")
 
     @functools.cache
     def plain() -> Callable[[Any, Any], Any] | None:
-        if not takes_names and any(f.validation_alias for f in pydantic_fields(kind).values()):
+        if not takes_names and any(
+            field.validation_alias not in (None, name) for name, field in fields.items()
+        ):
             return None  # The constructor would ignore the values that cattrs passes by name.
         with contextlib.suppress(Exception):  # A field has a type that only pydantic supports.
             return _original_hook(target)

@@ -32,6 +32,7 @@ from alkstore_core._codec.fields import (
     is_data,
     is_model,
     is_pydantic_dataclass,
+    is_same_class,
     members_of,
     name_of,
 )
@@ -175,8 +176,7 @@ def _record_hook(declared: Any, kind: Any) -> Hook:
         if value.__class__ is not kind:
             if model and (value is None or type(value) is dict):
                 return value
-            # `Page[int]` and `Page` stand for each other if their fields are decoded unchanged.
-            if generic_origin(value.__class__) is not generic_origin(kind):
+            if not is_same_class(value.__class__, kind):
                 raise _mismatch(value, declared)
         tree = convert()(value)
         if undecorated:
@@ -189,15 +189,19 @@ def _record_hook(declared: Any, kind: Any) -> Hook:
 
 
 def _pydantic_dataclass_hook(declared: Any) -> Hook:
-    """Encode it like any dataclass if that loses nothing, and otherwise like a model."""
+    """Encode it like any dataclass unless only the form of a model keeps its values."""
     plain = functools.cache(lambda: encoder.gen_unstructure_attrs_fromdict(declared))
 
     def hook(value: Any) -> Any:
-        with contextlib.suppress(Exception):  # A field may have a type that only pydantic supports.
+        try:
             tree = plain()(value)
-            if difference(value, _decoded(tree, declared, NotImplemented)) is None:
-                return tree
-        return encode_model(value, declared, decoder.structure)
+        except Exception:  # noqa: BLE001 - a field may have a type that only pydantic supports.
+            return encode_model(value, declared, decoder.structure)
+        if difference(value, _decoded(tree, declared, NotImplemented)) is not None:
+            with contextlib.suppress(Exception):
+                return encode_model(value, declared, decoder.structure)
+        # As for any dataclass, `to_json` rejects a difference, and a plain queue allows one.
+        return tree
 
     return hook
 

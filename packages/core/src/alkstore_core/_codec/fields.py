@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import functools
-import sys
 import types
 from collections.abc import Mapping, Sequence
 from datetime import datetime
@@ -33,15 +32,26 @@ def is_model(kind: Any) -> bool:
 
 
 def is_pydantic_dataclass(kind: Any) -> bool:
-    """Recognize a class that `pydantic.dataclasses.dataclass` has decorated."""
-    module = sys.modules.get("pydantic.dataclasses")
-    return bool(module and isinstance(kind, type) and module.is_pydantic_dataclass(kind))
+    """Recognize a class that pydantic 2's `dataclass` has decorated, without importing pydantic."""
+    return isinstance(kind, type) and "__pydantic_validator__" in vars(kind) and not is_model(kind)
 
 
 def pydantic_fields(kind: Any) -> Mapping[str, Any]:
     """Return pydantic's `FieldInfo` of each field of its model or dataclass."""
     fields: Mapping[str, Any] = kind.model_fields if is_model(kind) else kind.__pydantic_fields__
     return fields
+
+
+@functools.lru_cache(maxsize=1024)
+def aliases_of(kind: Any) -> dict[str, str]:
+    """Map each other key from which pydantic reads a field of a class to that field's name."""
+    fields = pydantic_fields(kind) if is_model(kind) or is_pydantic_dataclass(kind) else {}
+    return {
+        alias: name
+        for name, field in fields.items()
+        for alias in getattr(field.validation_alias, "choices", [field.validation_alias])
+        if isinstance(alias, str) and alias not in fields
+    }
 
 
 def pydantic_config(kind: Any) -> Mapping[str, Any]:
@@ -55,6 +65,14 @@ def pydantic_config(kind: Any) -> Mapping[str, Any]:
 def generic_origin(kind: Any) -> Any:
     """Return `Page` for the pydantic model `Page[int]`, which is a subclass, or else `kind`."""
     return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin") or kind
+
+
+def is_same_class(one: Any, other: Any) -> bool:
+    """Compare classes. `Page` and `Page[Any]` stand for any `Page[...]` of a generic model."""
+    if one is other or generic_origin(one) is not generic_origin(other):
+        return one is other
+    given = (each.__pydantic_generic_metadata__["args"] for each in (one, other))
+    return any(all(argument is Any for argument in arguments) for arguments in given)
 
 
 @functools.lru_cache(maxsize=1024)
@@ -128,7 +146,7 @@ def difference(sent: Any, received: Any, path: str = "$") -> str | None:
     field, because their `==` may compare identity or ORM state.
     """
     kind, other = type(sent), type(received)
-    if has_fields(kind) and (kind is other or generic_origin(kind) is generic_origin(other)):
+    if has_fields(kind) and is_same_class(kind, other):
         sent, received = state_of(sent), state_of(received)
     if isinstance(sent, Mapping) and isinstance(received, Mapping) and set(sent) == set(received):
         parts = (difference(sent[key], received[key], f"{path}.{key}") for key in sent)
@@ -158,7 +176,7 @@ def state_of(record: Any) -> dict[str, Any]:
     if is_model(kind):
         state = dict(record.model_extra or {})
     elif pydantic_config(kind).get("extra") == "allow":
-        state = dict(vars(record))
+        state = {name: value for name, value in vars(record).items() if not name.startswith("_")}
     for field in fields_of(kind) or ():
         value = getattr(record, field.name, None)
         if field.init or (field.compared and is_data(value)):

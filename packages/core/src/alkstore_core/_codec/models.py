@@ -82,23 +82,23 @@ def _dumps(model: Any, declared: Any) -> Iterator[Any]:
         yield dump(by_alias=by_alias)
     # pydantic does not validate defaults, so the default of `name: str = None` is valid only if it
     # is left out.
-    if exclude := _unset_constants(model):
+    if exclude := _unset_nulls(model):
         for by_alias in (True, False):
             yield dump(by_alias=by_alias, exclude=exclude)
 
 
-def _unset_constants(value: Any) -> dict[Any, Any]:
-    """Return pydantic's `exclude` argument for the unset fields that have no default factory."""
+def _unset_nulls(value: Any) -> dict[Any, Any]:
+    """Return pydantic's `exclude` argument for the unset fields whose default is `None`."""
     if has_fields(kind := type(value)):
         parts: Any = state_of(value).items()
     elif isinstance(value, Mapping):
         parts = value.items()
     else:
         parts = enumerate(value) if is_array(value) else ()
-    exclude: dict[Any, Any] = {key: each for key, part in parts if (each := _unset_constants(part))}
+    exclude: dict[Any, Any] = {key: each for key, part in parts if (each := _unset_nulls(part))}
     if is_model(kind):
         for name, field in kind.model_fields.items():
-            if name not in value.model_fields_set and field.default_factory is None:
+            if name not in value.model_fields_set and field.default is None:
                 exclude[name] = True
     return exclude
 

@@ -22,13 +22,14 @@ from collections.abc import Set as AbstractSet
 from datetime import timedelta
 from decimal import Decimal
 from types import NoneType
-from typing import Any, Final, get_args, get_type_hints
+from typing import Any, Final, TypeVar, get_args, get_type_hints
 
-from alkstore_core._codec.fields import class_of, has_fields, is_model, members_of
+from alkstore_core._codec.fields import aliases_of, class_of, has_fields, is_model, members_of
 from alkstore_core._codec.structuring import structure_value
 from alkstore_core._codec.text import FORMATS
 from alkstore_core.errors import CodecError
 
+_INVALID: Final = object()
 _BYTEA: Final = re.compile(r"\\x([0-9a-fA-F]*)")
 _INTERVAL: Final = re.compile(
     r"(?=.)(?:([+-]?\d+) days? ?)?(?:([+-]?)(\d+):(\d\d):(\d\d)(?:\.(\d{1,6}))?)?", re.ASCII
@@ -46,7 +47,7 @@ def from_sql(payload: bytes, type_of: Callable[[str], Any]) -> bytes:
     """Rewrite an object of arguments. `type_of` returns the annotation of a parameter."""
     with contextlib.suppress(ValueError, RecursionError):  # The decoder reports these.
         if isinstance(given := _parse(payload), dict):
-            converted = {name: _convert(given[name], type_of(name), "base85") for name in given}
+            converted = {name: _argument(given[name], type_of(name)) for name in given}
             return _text(converted).encode()
     return payload
 
@@ -59,26 +60,38 @@ def _text(tree: Any) -> str:
     return json.dumps(tree, default=float)
 
 
+def _argument(value: Any, annotation: Any) -> Any:
+    converted = _convert(value, annotation, "base85")
+    # A model may parse the database's form itself, as a field of pydantic's type `Json` does.
+    is_worse = converted != value and _decoded(converted, annotation) is _INVALID
+    return value if is_worse and _decoded(value, annotation) is not _INVALID else converted
+
+
 def _convert(value: Any, annotation: Any, bytes_form: str) -> Any:
     members = [member for member in members_of(annotation) if member is not NoneType]
     if len(members) == 1:
         return _convert_member(value, members[0], bytes_form)
-    if _decodes(value, annotation):
+    # A container that decodes may still need converting: a model takes a float as a Decimal.
+    if not isinstance(value, dict | list) and _decoded(value, annotation) is not _INVALID:
         return value
     for member in members:
         converted = _convert_member(value, member, bytes_form)
-        # In a union with `str`, any text would be decoded as a string.
-        if not (str in members and isinstance(converted, str)) and _decodes(converted, member):
+        built, kind = _decoded(converted, annotation), class_of(member)
+        is_member = type(built) is kind if has_fields(kind) else _is_instance(built, kind)
+        if is_member and built is not _INVALID:
             return converted
     return value
 
 
-def _decodes(value: Any, annotation: Any) -> bool:
+def _is_instance(value: object, kind: Any) -> bool:
+    return isinstance(value, dict if issubclass(kind, dict) else kind)  # As for a `TypedDict`.
+
+
+def _decoded(value: Any, annotation: Any) -> Any:
     try:
-        structure_value(json.loads(_text(value)), annotation)
+        return structure_value(json.loads(_text(value)), annotation)
     except CodecError:
-        return False
-    return True
+        return _INVALID
 
 
 def _convert_member(value: Any, annotation: Any, bytes_form: str) -> Any:
@@ -94,7 +107,7 @@ def _convert_member(value: Any, annotation: Any, bytes_form: str) -> Any:
         with contextlib.suppress(ValueError):
             value = parsed if isinstance(parsed := _parse(value), dict | list) else value
     if isinstance(value, dict):
-        fields, others = _field_types(kind), _value_type(annotation)
+        fields, others = _field_types(annotation), _value_type(annotation)
         return {key: _convert(value[key], fields.get(key, others), bytes_form) for key in value}
     if isinstance(value, list):
         kinds = _item_types(annotation, len(value))
@@ -120,14 +133,26 @@ def _convert_scalar(value: Any, kind: Any, bytes_form: str) -> Any:
     return value
 
 
-def _field_types(kind: Any) -> dict[str, Any]:
+def _field_types(annotation: Any) -> dict[str, Any]:
     """Return the annotation of each field of a class, by name and by alias."""
+    kind, types = class_of(annotation), {}
     if is_model(kind):
-        fields = kind.model_fields.items()
-        return {key: field.annotation for name, field in fields for key in (field.alias, name)}
-    with contextlib.suppress(NameError):
-        return get_type_hints(kind)
-    return {}
+        types = {name: field.annotation for name, field in kind.model_fields.items()}
+    else:
+        with contextlib.suppress(NameError):
+            given = dict(
+                zip(getattr(kind, "__parameters__", ()), get_args(annotation), strict=False)
+            )
+            types = {name: _filled(hint, given) for name, hint in get_type_hints(kind).items()}
+    return types | {alias: types.get(name, Any) for alias, name in aliases_of(kind).items()}
+
+
+def _filled(hint: Any, given: dict[Any, Any]) -> Any:
+    """Replace the type variables in the annotation of a generic class's field."""
+    if isinstance(hint, TypeVar):
+        return given.get(hint, Any)
+    variables = getattr(hint, "__parameters__", ()) if get_args(hint) else ()
+    return hint[tuple(given.get(each, Any) for each in variables)] if variables else hint
 
 
 def _value_type(annotation: Any) -> Any:
@@ -142,6 +167,6 @@ def _item_types(annotation: Any, count: int) -> list[Any]:
     """Return the types of the first `count` items of an array."""
     kind, arguments = class_of(annotation), get_args(annotation)
     if issubclass(kind, tuple) and ... not in arguments:
-        declared = arguments or _field_types(kind).values()  # A named tuple has fields.
+        declared = arguments or _field_types(annotation).values()  # A named tuple has fields.
         return [*declared, *[Any] * count][:count]
     return [arguments[0] if arguments else Any] * count

@@ -14,6 +14,7 @@ from cattrs.disambiguators import create_default_dis_func
 
 from alkstore_core._codec.fields import (
     SCALARS,
+    aliases_of,
     class_of,
     fields_of,
     has_fields,
@@ -23,6 +24,7 @@ from alkstore_core._codec.fields import (
     name_of,
     pydantic_fields,
 )
+from alkstore_core._codec.keys import split_key_type
 from alkstore_core.errors import CodecError
 
 if TYPE_CHECKING:
@@ -77,7 +79,7 @@ def _has_aliases(member: Any) -> bool:
     """Return whether the keys of a class's JSON may differ from the names of its fields."""
     kind = class_of(member)
     if is_pydantic_dataclass(kind):
-        return any(field.alias for field in pydantic_fields(kind).values())
+        return bool(aliases_of(kind))
     return is_model(kind)
 
 
@@ -86,6 +88,9 @@ def _priority(member: Any) -> int:
     # midnight. Bytes, paths and `Any` come last, because they accept almost any text.
     if member is date:
         return 0
+    # In `dict[int, X] | dict[str, X]`, the key "1" stays a string, as it does outside a dictionary.
+    if (split := split_key_type(member)) and issubclass(class_of(split[0]), int | float | tuple):
+        return 2
     return 2 if member in (Any, object) or issubclass(class_of(member), bytes | PurePath) else 1
 
 

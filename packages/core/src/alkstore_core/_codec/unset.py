@@ -5,7 +5,8 @@ it. Decoding that JSON marks every field as set. The unset ones are therefore st
 value, as JSON that follows the value's shape and leaves out each part that has none:
 
 * For a class with fields or a dictionary, it is an object with those fields or keys. A model's
-  object also lists its own unset fields under `"*"`.
+  object also lists its own unset fields under `"*"`. Under `"+"`, it lists those that were set to
+  their default of `None`, because its serializer may leave them out of the JSON.
 * For a sequence, it is a list of `[count, description]` pairs, each for a run of similar items.
 * For a set, it is an object whose keys are the JSON of the items.
 
@@ -19,15 +20,26 @@ import json
 import sys
 from collections.abc import Iterable, Iterator, Mapping
 from collections.abc import Set as AbstractSet
+from enum import Enum
 from typing import Any, Final, TypeVar
 
-from alkstore_core._codec.fields import SCALARS, has_fields, is_array, is_model, state_of
+from alkstore_core._codec.fields import (
+    SCALARS,
+    aliases_of,
+    has_fields,
+    is_array,
+    is_model,
+    state_of,
+)
 from alkstore_core._codec.jsontree import encoder_for
 from alkstore_core._codec.structuring import unstructure
 
 T = TypeVar("T")
 
-_OWN: Final = "*"
+_UNSET: Final = "*"
+_SET: Final = "+"
+_OWN: Final = frozenset({_UNSET, _SET})
+_LEAVES: Final = SCALARS | {bytearray, memoryview}
 
 
 def unset_fields(value: object) -> Any:
@@ -37,10 +49,9 @@ def unset_fields(value: object) -> Any:
     return _describe(value)
 
 
-def unset_record(value: object) -> dict[str, Any]:
-    """Return the fields to add to a record that holds a value. They are empty for most values."""
-    unset = unset_fields(value)
-    return {"unset": unset} if unset else {}
+def unset_suffix(unset: Any) -> str:
+    """Return the text to put after the value in a record's JSON. Tools read only its start."""
+    return f', "unset": {json.dumps(unset)}' if unset else ""
 
 
 def restore_unset(value: T, unset: Any) -> T:
@@ -53,10 +64,16 @@ def restore_unset(value: T, unset: Any) -> T:
         for item, description in zip(value, each, strict=False):
             restore_unset(item, description)
     elif isinstance(unset, dict):
-        if _OWN in unset and is_model(type(value)):
+        # After a deploy has renamed a field, its old name is an alias.
+        kind: Any = type(value)
+        renamed = aliases_of(kind)
+        unset = {renamed.get(name, name): each for name, each in unset.items()}
+        if is_model(kind):
             model: Any = value
-            model.model_fields_set.difference_update(unset[_OWN])
-            if len(unset) == 1:
+            fields_set = model.model_fields_set
+            fields_set |= kind.model_fields.keys() & unset.get(_SET, ())
+            fields_set -= {renamed.get(name, name) for name in unset.get(_UNSET, ())}
+            if unset.keys() <= _OWN:
                 return value
         for name, part in _named_parts(value):
             restore_unset(part, unset.get(name))
@@ -64,16 +81,19 @@ def restore_unset(value: T, unset: Any) -> T:
 
 
 def _describe(value: Any) -> Any:
-    if type(value) in SCALARS:
+    if type(value) in _LEAVES:
         return None
     if is_array(value):
         runs = [[len(list(run)), each] for each, run in itertools.groupby(map(_describe, value))]
         return runs if any(each for _, each in runs) else None
     found = {name: each for name, part in _named_parts(value) if (each := _describe(part))}
     if is_model(kind := type(value)):
-        given = value.model_fields_set
-        if names := [name for name in kind.model_fields if name not in given]:
-            found[_OWN] = names
+        fields, given = kind.model_fields, value.model_fields_set
+        if names := [name for name in fields if name not in given]:
+            found[_UNSET] = names
+        nulls = (name for name, field in fields.items() if name in given and field.default is None)
+        if names := [name for name in nulls if getattr(value, name) is None]:
+            found[_SET] = names
     return found or None
 
 
@@ -95,4 +115,4 @@ def _name(value: object) -> str:
     tree = unstructure(value)
     if isinstance(tree, list | dict):
         return json.dumps(tree, default=str, sort_keys=True)
-    return str(tree)
+    return str(tree.value if isinstance(tree, Enum) else tree)

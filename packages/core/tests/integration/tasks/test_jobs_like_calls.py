@@ -4,6 +4,7 @@
 import collections
 import enum
 import functools
+import sys
 from dataclasses import fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
@@ -17,7 +18,7 @@ import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from alkstore_core import App
+from alkstore_core import App, encode_payload
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
@@ -251,11 +252,13 @@ class Open:
         (dict[int, int], {"7": 1}, "has a key that is the str '7', expected an int"),
         (dict[int | str, int], {7: 1}, "a key of type int is declared as int | str"),
         (dict, {7: 1}, "a key of type int"),
-        (Page[int], Page[str](item="a"), r"int_parsing at Page\[int\].item"),
+        (Page[int], Page(item="a"), r"int_parsing at Page\[int\].item"),
+        (Page[float], Page[int](item=1), r"Page\[int\] is declared as Page\[float\]"),
+        (dict[int, int] | dict[str, int], {1: 1}, "is ambiguous"),
         (Page, Page(item=Change(age=1)), "would be decoded as dict"),
         (Hook, Upload(b""), "expected a Hook"),
-        (SignedHook, SignedHook("https://example.org", b"a"), "make it a model"),
-        (Open, Open(1, y=2), "would be decoded as a different value"),
+        (SignedHook, SignedHook("https://example.org", b"a"), "HttpUrl"),
+        (Open, Open(1, y=2), "Open at . would be decoded as a different value"),
     ],
 )
 def test_a_value_that_would_change_is_rejected(annotation, value, message):
@@ -275,3 +278,27 @@ def test_a_generic_model_needs_no_parameters():
         return sorted(page.item.model_fields_set)
 
     assert run_as_job(first, Page(item=Change(age=1))) == ["age"]
+
+
+def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
+    """Other types keep working in a process whose pydantic lacks the current functions."""
+    monkeypatch.setitem(sys.modules, "pydantic.dataclasses", object())
+    kind = make_dataclass("Data", [("x", UUID)])
+
+    def read(value: kind) -> UUID:
+        return value.x
+
+    assert run_as_job(read, kind(UUID(int=7))) == UUID(int=7)
+
+
+def test_a_pydantic_dataclass_in_a_plain_queue():
+    """Like any dataclass there, it may be generic and have untyped values."""
+
+    @pydantic.dataclasses.dataclass
+    class Event(Generic[T]):
+        item: T
+        details: dict
+
+    event = Event(UUID(int=7), {"on": date(2026, 1, 2)})
+    stored = {"item": str(event.item), "details": {"on": "2026-01-02"}}
+    assert encode_payload(event) == encode_payload(stored)

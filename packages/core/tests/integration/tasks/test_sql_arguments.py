@@ -5,7 +5,7 @@ import sqlite3
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
 from decimal import Decimal
-from typing import NamedTuple
+from typing import Generic, Literal, NamedTuple, TypeVar
 from uuid import UUID
 
 import psycopg
@@ -17,6 +17,7 @@ from alkstore_core import App
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
 
+T = TypeVar("T")
 ID = UUID(int=7)
 AMOUNT = "12345678901234567890.10"
 
@@ -35,6 +36,26 @@ class Row(pydantic.BaseModel):
     price: Decimal = pydantic.Field(alias="Price")
     data: bytes
     period: timedelta
+
+
+class Card(pydantic.BaseModel):
+    """A member of a union, with an alias that is only read."""
+
+    kind: Literal["card"]
+    price: Decimal = pydantic.Field(validation_alias=pydantic.AliasChoices("cost", "price"))
+
+
+class Raw(pydantic.BaseModel):
+    """Parses a JSON column itself."""
+
+    data: pydantic.Json[list[int]]
+
+
+@dataclass
+class Box(Generic[T]):
+    """A generic dataclass."""
+
+    items: list[T]
 
 
 class Pair(NamedTuple):
@@ -59,10 +80,17 @@ ACCEPTED = {
         ("json_array(json_object('paid', 0, 'price', 5))", list[Line], [Line(False, Decimal(5))]),
         ("'{\"7\": 1}'", dict[int, bool], {7: True}),
         ("'[1]'", list[int] | str, "[1]"),
+        ("json_object('data', '[1]')", Raw, Raw(data="[1]")),
+        ("json_object('items', json_array(1))", Box[bool], Box([True])),
     ],
     "postgres": [
         (AMOUNT, Decimal, Decimal(AMOUNT)),
         ("19.90", Decimal | int, Decimal("19.90")),
+        (
+            f"json_build_object('kind', 'card', 'cost', {AMOUNT})",
+            Row | Card,
+            Card(kind="card", cost=AMOUNT),
+        ),
         ("19.90::text", Decimal, Decimal("19.90")),
         ("ARRAY[1.10, 2]", tuple[Decimal, ...], (Decimal("1.10"), Decimal(2))),
         ("'\\x00ff'::bytea", bytes, b"\0\xff"),

@@ -1,6 +1,7 @@
 """A pydantic model keeps its values and its unset fields wherever it travels."""
 
 import functools
+import random
 from dataclasses import dataclass
 from typing import Generic, TypeVar
 from uuid import UUID, uuid4
@@ -114,8 +115,9 @@ class TestTasks(OnEveryEngine):
         assert seen == [facts(complete)]
 
     async def test_many_models_leave_room_for_headers(self, app, store):
-        """The description may exceed the limit of headers, which still applies to the others."""
-        changes = [Change(name="a") if n % 2 else Change(email="b") for n in range(500)]
+        """A long description is compressed, and the limit of headers applies only to the others."""
+        names = random.Random(1).choices(["name", "email"], k=500)
+        changes = [Change(**{name: "a"}) for name in names]
 
         @app.task(name="bulk")
         async def bulk(*changes: Change) -> list:
@@ -123,10 +125,51 @@ class TestTasks(OnEveryEngine):
 
         await bulk.using(headers={"tenant": "x" * 3900}).enqueue(*changes)
         (job,) = await store.queue("bulk").jobs("pending")
-        assert len(job.headers[UNSET_HEADER]) > MAX_HEADERS_BYTES
-        assert [each.result for each in await drain(app)] == [[["email"], ["name"]] * 250]
+        assert MAX_HEADERS_BYTES - 3900 < len(job.headers[UNSET_HEADER]) < 1000
+        assert [each.result for each in await drain(app)] == [[[name] for name in names]]
         with pytest.raises(CodecError, match="the limit is 4096"):
             await bulk.using(headers={"tenant": "x" * 4096}).enqueue(*changes)
+
+    async def test_a_renamed_field_stays_unset(self, app, store):
+        """A job from before a deploy is read through the aliases of the new class."""
+
+        class Renamed(pydantic.BaseModel):
+            name: str | None = None
+            mail: str | None = pydantic.Field(None, validation_alias="email")
+
+        @app.task(name="update")
+        async def update(change: Renamed) -> dict:
+            return change.model_dump(exclude_unset=True)
+
+        await App(store).send("update", {"change": Change(name="a")})
+        assert [each.result for each in await drain(app)] == [{"name": "a"}]
+
+    async def test_a_set_field_that_is_not_serialized(self, app):
+        """An explicit `None` stays set even if the model's JSON leaves it out."""
+
+        class Sparse(pydantic.BaseModel):
+            email: str | None = pydantic.Field(None, exclude_if=lambda value: value is None)
+
+        @app.task
+        async def update(change: Sparse) -> list:
+            return [*change.model_fields_set]
+
+        await update.enqueue(Sparse(email=None))
+        assert [each.result for each in await drain(app)] == [["email"]]
+
+    async def test_tools_show_a_long_signal(self, app, store):
+        """The description does not push the value out of the part of a record that tools read."""
+
+        @app.task
+        async def flow() -> None:
+            await current_job().wait_for("changes", list[Change])
+            await current_job().wait_for("end")
+
+        ref = await flow.enqueue()
+        await ref.signal("changes", [Change(name="a"), Change(email="b")] * 100)
+        await drain(app)
+        step = (await Fleet(store).workflow(ref.id)).steps[0]
+        assert (step.state, step.preview[:12]) == ("received", '[{"name":"a"')
 
     async def test_a_decorated_task(self, app):
         """The fields are restored when the payload also records how the call was made."""

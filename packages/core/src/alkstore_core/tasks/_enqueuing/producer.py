@@ -118,10 +118,13 @@ def check_option_names(caller: str, options: CallOptions) -> None:
 
 
 def for_payload(options: CallOptions, unset: Any) -> CallOptions:
-    """Return a call's options, with the header that describes its arguments' unset fields."""
+    """Return a call's options, with the headers that describe its payload."""
     if unset is None and "headers" not in options:
         return options
-    return {**options, "headers": with_unset(options.get("headers"), unset)}
+    headers = with_unset(options.get("headers"), unset)
+    if headers and keys.SQL_HEADER in headers:  # The caller has copied another job's headers.
+        headers = {name: value for name, value in headers.items() if name != keys.SQL_HEADER}
+    return {**options, "headers": headers}
 
 
 class NewJob:

@@ -8,7 +8,7 @@ from types import NoneType
 from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
 
 from alkstore_core._codec.fields import generic_origin, is_union
-from alkstore_core._codec.unset import restore_unset, unset_record
+from alkstore_core._codec.unset import restore_unset, unset_fields
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
@@ -32,7 +32,7 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
     if not isinstance(value[0] if type(value) is list and value else value, TaskRef):
         codec = return_codec(function)
         try:
-            return codec.encode(value), unset_record(value)
+            return codec.encode(value), {"unset": unset_fields(value)}
         except CodecError as error:
             rejection = None if codec.type is Any else str(error)
     try:
@@ -42,7 +42,7 @@ def encode(function: Callable[..., Any], value: object) -> tuple[str, dict[str, 
         raise CodecError(rejection or problem) from None
     if rejection and not refs:
         raise CodecError(rejection)
-    return encode_stored(data).decode(), {"types": types, **unset_record(value)}
+    return encode_stored(data).decode(), {"types": types, "unset": unset_fields(value)}
 
 
 def decode(function: Callable[..., Any], saved: dict[str, Any], task: Definition) -> Any:
@@ -58,7 +58,7 @@ def encode_typed(value: object) -> tuple[str, dict[str, Any]]:
         data, types = _describe(value, [])
     except RecursionError:
         raise CodecError("it is nested too deep") from None
-    return encode_stored(data).decode(), {"types": types, **unset_record(value)}
+    return encode_stored(data).decode(), {"types": types, "unset": unset_fields(value)}
 
 
 def decode_typed(saved: dict[str, Any], task: Definition) -> Any:
