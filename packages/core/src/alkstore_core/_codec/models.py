@@ -39,6 +39,8 @@ def encode_model(model: Any, declared: Any, decode: Callable[[Any, Any], Any]) -
             problem = difference(model, decode(tree, declared))
         except CodecError as error:
             problem = f"its JSON fails validation: {error}"
+        except Exception as error:  # noqa: BLE001 - pydantic passes on most errors of a validator.
+            problem = f"a validator raises {type(error).__name__} when it reads the JSON"
         if problem is None:
             return tree
     raise CodecError(f"{problem}; declare a field type that keeps the value")
@@ -78,10 +80,16 @@ def _dumps(model: Any, declared: Any) -> Iterator[Any]:
     dump = functools.partial(dump, mode="json", round_trip=True, warnings=False)
     # Try field aliases first, as they are a model's usual JSON form. Fall back to field names,
     # because a serialization-only alias cannot be read back.
-    for by_alias in (True, False):
-        yield dump(by_alias=by_alias)
-    # pydantic does not validate defaults, so the default of `name: str = None` is valid only if it
-    # is left out.
+    try:
+        yield dump(by_alias=True)
+    except UnicodeDecodeError:
+        raise CodecError(
+            "it has bytes that are not UTF-8; set ser_json_bytes and val_json_bytes to 'base64' in "
+            "its configuration"
+        ) from None
+    yield dump(by_alias=False)
+    # pydantic does not validate defaults. A default of `None` may be valid only if it is left out,
+    # as for `name: str = None` or a validator that expects a string.
     if exclude := _unset_nulls(model):
         for by_alias in (True, False):
             yield dump(by_alias=by_alias, exclude=exclude)

@@ -105,7 +105,7 @@ def _convert_member(value: Any, annotation: Any, bytes_form: str) -> Any:
         return _convert_scalar(value, kind, bytes_form)
     if isinstance(value, str):
         with contextlib.suppress(ValueError):
-            value = parsed if isinstance(parsed := _parse(value), dict | list) else value
+            value = parsed if isinstance(parsed := _parse(value), dict | list | None) else value
     if isinstance(value, dict):
         fields, others = _field_types(annotation), _value_type(annotation)
         return {key: _convert(value[key], fields.get(key, others), bytes_form) for key in value}

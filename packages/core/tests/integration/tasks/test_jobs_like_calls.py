@@ -9,7 +9,7 @@ from dataclasses import fields, is_dataclass, make_dataclass
 from datetime import UTC, date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from pathlib import Path
-from typing import Generic, NamedTuple, TypedDict, TypeVar
+from typing import Annotated, Generic, NamedTuple, TypedDict, TypeVar
 from uuid import UUID, uuid4
 
 import attrs
@@ -18,7 +18,7 @@ import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from alkstore_core import App, encode_payload
+from alkstore_core import App, current_job, encode_payload
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
@@ -256,6 +256,7 @@ class Open:
         (Page[float], Page[int](item=1), r"Page\[int\] is declared as Page\[float\]"),
         (dict[int, int] | dict[str, int], {1: 1}, "is ambiguous"),
         (Page, Page(item=Change(age=1)), "would be decoded as dict"),
+        (Page[bytes], Page[bytes](item=b"\xff"), "set ser_json_bytes and val_json_bytes"),
         (Hook, Upload(b""), "expected a Hook"),
         (SignedHook, SignedHook("https://example.org", b"a"), "HttpUrl"),
         (Open, Open(1, y=2), "Open at . would be decoded as a different value"),
@@ -278,6 +279,32 @@ def test_a_generic_model_needs_no_parameters():
         return sorted(page.item.model_fields_set)
 
     assert run_as_job(first, Page(item=Change(age=1))) == ["age"]
+
+
+def test_a_validator_does_not_see_an_unset_default():
+    """A validator that expects a string does not prevent leaving out its optional field."""
+
+    class Contact(pydantic.BaseModel):
+        name: str | None = None
+        email: Annotated[str | None, pydantic.AfterValidator(str.lower)] = None
+
+    def update(contact: Contact) -> dict:
+        return contact.model_dump(exclude_unset=True)
+
+    assert run_as_job(update, Contact(name=None)) == {"name": None}
+
+
+def test_a_signal_with_integer_keys():
+    """The type that the job waits for restores the keys of any kind of dictionary."""
+    app = App("mem:")
+
+    @app.task(name="t")
+    async def count() -> collections.Counter[int]:
+        return await current_job().wait_for("items", collections.Counter[int])
+
+    count.enqueue_sync().signal_sync("items", collections.Counter([7, 7]))
+    assert [each.result for each in drain(app)] == [{7: 2}]
+    app.close_sync()
 
 
 def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):

@@ -73,6 +73,7 @@ ACCEPTED = {
         ("19.9", Decimal, Decimal("19.9")),
         ("20", Decimal, Decimal(20)),
         ("19.9", float, 19.9),
+        ("'null'", dict | None, None),
         ("'\\x' || hex(x'00ff')", bytes, b"\0\xff"),
         ("datetime(0, 'unixepoch')", datetime, datetime(1970, 1, 1)),  # noqa: DTZ001
         (f"'{ID.hex}'", UUID, ID),
