@@ -117,3 +117,18 @@ def test_application_changes_its_tables(client):
         client.execute("PRAGMA trusted_schema = ON")
     assert 7 == client.execute("INSERT INTO sales VALUES (7)").lastrowid
     assert [b'{"order":7}'] == stored(client, "payload")
+
+
+def test_an_upgrade_keeps_the_order_of_the_views_triggers(tmp_path, monkeypatch):
+    """An application's trigger that skips some rows still runs before ours."""
+    guard = """CREATE TRIGGER "my guard" INSTEAD OF INSERT ON __alkstore_enqueue
+        WHEN new.task = 'skip' BEGIN SELECT RAISE(IGNORE); END"""
+    with monkeypatch.context() as patch:
+        patch.setattr(_schema, "REVISION", 4)
+        with SyncStore(SqliteStore(tmp_path / "a.db")):
+            pass
+    with contextlib.closing(sqlite3.connect(tmp_path / "a.db", isolation_level=None)) as client:
+        client.execute(guard)
+        with SyncStore(SqliteStore(tmp_path / "a.db")):
+            client.execute("INSERT INTO __alkstore_enqueue (task) VALUES ('skip'), ('t')")
+        assert stored(client, "queue") == ["t"]

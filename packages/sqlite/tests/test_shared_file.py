@@ -90,3 +90,12 @@ async def test_autogenerate_sees_only_the_applications_tables(path, sql):
     engine.dispose()
 
     assert [("remove_table", "obsolete")] == [(kind, table.name) for kind, table in changes]
+
+
+def test_two_possible_files_cause_a_warning(path, caplog):
+    """If an earlier release has created the second file, the log names both."""
+    (literal := path.with_name(f"{path.name}?cache=shared")).touch()
+    assert (parse(f"sqlite:///{literal}")[0], caplog.text) == (str(literal), "")
+    path.touch()
+    assert parse(f"sqlite:///{literal}")[0] == str(literal)
+    assert f"{str(path)!r} exists too" in caplog.text

@@ -10,7 +10,7 @@ DURATIONS = {
     **dict.fromkeys(("PT5M", "5 MIN", "5m\n"), 300),
     **dict.fromkeys(("1w", "P1W"), 604_800),
     ".5h": 1800,
-    "1,200 d 4 h": 1200 * 86_400 + 4 * 3600,
+    "1200 d 4 h": 1200 * 86_400 + 4 * 3600,
 }
 """Each spelling with its seconds."""
 

@@ -12,13 +12,13 @@ import pytest
 from click.testing import CliRunner
 from spellings import BAD_DURATIONS, BAD_TIMES, DURATIONS, NINE, TIMES
 
-from alkstore_core import App, InvalidArgument, ManualClock, Retry, Snooze, open_store
+from alkstore_core import App, InvalidArgument, ManualClock, Retry, Snooze, current_job, open_store
 from alkstore_core._app.database_wait import wait_limit
 from alkstore_core._state.limits import parse_rate
 from alkstore_core.cli._root import root
 from alkstore_core.fleet import JobFilter
 from alkstore_core.web import status_app
-from alkstore_mem.testing import assert_enqueued
+from alkstore_mem.testing import assert_enqueued, drain
 from alkstore_postgres import PostgresOpts
 from alkstore_sqlite import SqliteOpts
 
@@ -198,3 +198,22 @@ async def test_status_page(store):
         for text, cause in BAD_TIMES.items():
             page = await client.get("/jobs", params={"until": text[:1000]})
             assert cause in html.unescape(page.text), text
+
+
+@pytest.mark.parametrize("text", ["20370305", "2037-03-05 00:00", str(NINE + 15 * 3600)])
+async def test_a_workflow_sleeps_until_a_time_in_text(store, text):
+    """A date without hyphens is not taken for a number of seconds."""
+    app = App(store)
+
+    @app.task(name="t")
+    async def flow() -> int:
+        await current_job().sleep("until", text)
+        return await store.now()
+
+    await flow.enqueue()
+    assert (await drain(app, advance=True))[-1].result == NINE + 15 * 3600
+
+
+def test_a_subclass_of_retry_gets_only_the_given_delay():
+    """A class attribute named `delay` is not the delay of the retry."""
+    assert type("Throttled", (Retry,), {"delay": 3600})("busy").delay is None

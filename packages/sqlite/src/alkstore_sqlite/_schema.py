@@ -96,6 +96,8 @@ _REMEDY: Final = "open the file once with SqliteOpts(migrate=True), outside any 
 
 _catalog = table("sqlite_master", column("name"))
 _TABLE = select(_catalog).where(_catalog.c.name == bindparam("name", type_=Text))
+_OTHER_VIEW_TRIGGERS: Final = """SELECT name, sql FROM sqlite_master WHERE type = 'trigger'
+    AND tbl_name = '__alkstore_enqueue' AND name <> '__alkstore_enqueue_insert' ORDER BY rowid"""
 
 # Statistics gathered while our tables were nearly empty make SQLite scan them once they are large.
 # Our statements are written for the plans that SQLite chooses without statistics.
@@ -163,7 +165,12 @@ def _update(connection: sqlite3.Connection, path: str, *, migrate: bool) -> int:
     revision = _revision(connection, path)
     if revision >= REVISION or not migrate:
         return revision
+    others = connection.execute(_OTHER_VIEW_TRIGGERS).fetchall()
     for statement in statements_since(revision):
+        connection.execute(statement)
+    # SQLite fires the newest trigger first, so keep the application's own ahead of ours.
+    for name, statement in others:
+        connection.execute(f"DROP TRIGGER {sqlite.dialect().identifier_preparer.quote(name)}")
         connection.execute(statement)
     connection.executemany(
         f'REPLACE INTO "{meta.name}" VALUES (?, ?)',  # noqa: S608 - our own name

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import logging
 import os
 import re
 from typing import Final
@@ -25,6 +26,8 @@ _HARMLESS: Final = frozenset(
 _EXTENSIONS: Final = (".db", ".sqlite", ".sqlite3")
 _TRUE: Final = frozenset({"1", "on", "t", "true", "y", "yes"})
 
+_log = logging.getLogger(__name__)
+
 
 def parse(url: str) -> tuple[str, SqliteOpts]:
     """Return the path and the options that a URL names.
@@ -47,6 +50,7 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
     # must still open.
     is_literal = _DRIVER_OPTIONS.isdisjoint(options) and not (_has_query(rest) or is_escaped(rest))
     if scheme == "sqlite" and (is_literal or os.path.lexists(rest)):
+        _warn_of_second_file(rest)
         return rest, SqliteOpts()
     path = make_url(f"sqlite:///{rest}").database or ""
     if options.get("uri", "").lower() in _TRUE and path.startswith("file:"):
@@ -68,6 +72,13 @@ def parse(url: str) -> tuple[str, SqliteOpts]:
         raise InvalidArgument(
             f"timeout in a SQLite URL must be seconds above 0, not {quoted(options['timeout'])}"
         ) from None
+
+
+def _warn_of_second_file(rest: str) -> None:
+    """Warn if the URL could mean two existing files, as after release 0.5 has opened it."""
+    if _has_query(rest) and os.path.lexists(other := rest.partition("?")[0]):
+        text = "using the file %r, but %r exists too; remove the options or the wrong file"
+        _log.warning(text, rest, other)
 
 
 def _has_query(rest: str) -> bool:

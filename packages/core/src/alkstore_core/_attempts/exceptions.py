@@ -46,7 +46,7 @@ class Retry(AlkstoreError):
 
     def __init__(self, reason: Any = None, delay: int | timedelta | str | None = None) -> None:
         super().__init__(reason, delay)
-        self.reason = reason
+        self.reason, self.delay = reason, None
         check_duration_text("delay", delay)
         if delay is not None:
             seconds = round_up(delay) if isinstance(delay, str) else whole_seconds(delay)

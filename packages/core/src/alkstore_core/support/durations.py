@@ -79,8 +79,7 @@ def _parts(text: str) -> list[tuple[str, str]]:
     if iso := re.fullmatch(_ISO, text, re.IGNORECASE | re.ASCII):
         given = zip(iso.groups(), _ISO_UNITS, strict=True)
         return [(number.replace(",", "."), unit) for number, unit in given if number]
-    # The status page prints `1,200 d`, and a timedelta prints as `1 day, 2:30:00`.
-    text = re.sub(r"(?<=[0-9])(?<!\b0),(?=[0-9]{3} d)", "", text)
+    # A timedelta prints as `1 day, 2:30:00`.
     text = re.sub(r"(?<=[0-9]):([0-5][0-9]):([0-5][0-9](?:\.[0-9]+)?)$", r"h\1m\2s", text)
     # `M` cannot mean months after hours or before seconds.
     text = re.sub(r"(?<=[Hh])( ?[0-9.]+ ?)M(?![A-Za-z])|M(?= ?[0-9.]+ ?[Ss])", r"\1m", text)

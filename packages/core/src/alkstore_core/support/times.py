@@ -125,6 +125,7 @@ def parse_past_time(text: str) -> float | datetime | timedelta:
     """
     check_length(text)
     ago = "0s" if text.strip().lower() == "now" else re.sub(r"(?i) ago$", "", text.strip())
+    ago = re.sub(r"(?<=[0-9])(?<!\b0),(?=[0-9]{3} d)", "", ago)  # The tools print `1,200 d ago`.
     # A duration needs a unit here: `90` could be Unix seconds, and `12:00:00` a time of day.
     if isinstance(whole_seconds(ago), int) and not re.match(r"\d+:", ago):
         return timedelta(seconds=min(parse_duration(ago), _LONGEST_S))

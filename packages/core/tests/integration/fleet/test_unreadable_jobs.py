@@ -8,9 +8,11 @@ import httpx
 import pytest
 from attrs import evolve
 
+from alkstore_core import CopyRefused, open_store
 from alkstore_core._job_records.finished import finished_job
 from alkstore_core._store.records import Records, new_id
 from alkstore_core.cli._commands import search
+from alkstore_core.copying import copy_store
 from alkstore_core.fleet import Fleet
 from alkstore_core.web import status_app
 from alkstore_core.worker import App
@@ -125,3 +127,23 @@ async def test_a_worker_dead_letters_unreadable_jobs(store, clock, get):
         )
     assert (await get("jobs?state=dead")).count("Cannot be shown: ") == len(UNREADABLE)
     assert "cannot decode the payload" in await get("errors")
+
+
+async def test_a_bulk_rerun_skips_an_unreadable_job(store):
+    """The other jobs of its batch are enqueued again."""
+    await insert(store, [b'{"body":"\xff"}', b'{"body":"fine"}'])
+    for _ in range(2):
+        await (await store.queue("hook").claim_one("w")).fail("failed")
+    await Fleet(store).rerun_matching(state="dead")
+    assert [job.payload for job in await store.queue("hook").jobs("pending")] == [
+        b'{"body":"fine"}'
+    ]
+
+
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_a_copy_names_the_job_that_it_cannot_store(store, tmp_path):
+    """A database cannot take a payload that is not UTF-8, so the error says what to remove."""
+    await insert(store, [b'{"body":"\xff"}'])
+    async with open_store(f"sqlite:///{tmp_path}/target.db") as target:
+        with pytest.raises(CopyRefused, match="job 1 of queue 'hook' has a payload that is not"):
+            await copy_store(store, target)

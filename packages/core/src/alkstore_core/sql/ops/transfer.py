@@ -20,6 +20,7 @@ from sqlalchemy import (
     tuple_,
 )
 
+from alkstore_core.errors import CopyRefused
 from alkstore_core.spi import Record
 from alkstore_core.sql.dialect import EMPTY, FOREVER, NOW, Bytes, Elements, upsert
 from alkstore_core.sql.expressions import ZERO, as_json, up_to
@@ -198,7 +199,7 @@ def load(kind: RecordKind, records: Sequence[Record]) -> Op[list[int]]:
     if not records:
         return []
     _, fields, _, statement = _KINDS[kind]
-    rows = [[_as_text(record.fields[name]) for name in fields] for record in records]
+    rows = [_as_text(record, fields) for record in records]
     if kind == "dead_jobs":
         return (yield from _load_dead_jobs(rows))
     result = yield statement, {"rows": as_json(rows)}
@@ -214,5 +215,12 @@ def _load_dead_jobs(rows: list[list[Any]]) -> Op[list[int]]:
     return ids
 
 
-def _as_text(value: Scalar) -> Scalar:
-    return value.decode() if isinstance(value, bytes) else value
+def _as_text(record: Record, fields: Sequence[str]) -> list[Scalar]:
+    values = (record.fields[name] for name in fields)
+    try:
+        return [value.decode() if isinstance(value, bytes) else value for value in values]
+    except UnicodeDecodeError:  # Only SQLite's enqueue view lets such a job in.
+        raise CopyRefused(
+            f"job {record.position[0]!r} of queue {record.fields.get('queue')!r} has a payload "
+            "that is not UTF-8; cancel or purge it in the source, and start with an empty target"
+        ) from None
