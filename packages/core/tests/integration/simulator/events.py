@@ -1,6 +1,7 @@
 """Apply a scenario's events: what the application and the operator do."""
 
 import asyncio
+import bisect
 import contextlib
 import math
 from types import SimpleNamespace
@@ -80,7 +81,10 @@ class Events(Faults, Searches, Serverless):
             if self._history.now() > began + 120:
                 answer = await work()
                 break
-        self._history.activity.append(began)
+        # A long request gives the workers something to do when it commits.
+        bisect.insort(self._history.activity, began)
+        if (ended := self._world.loop.elapsed) > began + 0.5:
+            self._history.activity.append(ended)
         self._history.note(f"client: {text} -> {getattr(answer, 'id', answer)}")
         return Request(began, self._history.now(), answer, **fields)
 

@@ -34,7 +34,7 @@ class History:
         self.first_seen = {}
         """When each queue was first in a snapshot."""
         self.activity = []
-        """The times of the client's requests, and of the runs and their checkpoints."""
+        """The times of the client's requests, and of the runs and their checkpoints, in order."""
         self.transactions = []
         """The client's long transactions. The value of each is its event."""
         self.locked = []
