@@ -27,7 +27,7 @@ def _concurrency(workflow, run):
     for name, branches in run.branches.items():
         node = workflow.node(name)
         limit, parts = node.get("concurrency") or math.inf, branches_of(node, name)
-        spans = [_span(workflow, run, name, index) for index in branches]
+        spans = [span for index in branches for span in _spans(workflow, run, name, index)]
         for began, _ in spans:
             if sum(start <= began < end for start, end in spans) > limit:
                 yield f"ran more than {limit} branches of {name}"
@@ -45,16 +45,32 @@ def _concurrency(workflow, run):
                 yield f"was suspended although {name} had room for another item"
 
 
-def _span(workflow, run, fork, index):
-    """Return from when until when a branch counts against `concurrency`."""
+def _spans(workflow, run, fork, index):
+    """Yield from when until when a branch counts against `concurrency`."""
     branch, job = run.branches[fork][index], workflow.job
     began = branch.began
     if job.was_redriven(0, run.began) or workflow.history.has_new_code(job):
         # Later items may have to be replayed while earlier ones are unfinished again.
         own = workflow.node(fork), fork, index
-        calls = (call for call in run.calls if own in forks_around(workflow.body, call.name))
-        began = min((call.began for call in calls), default=math.inf)
-    return began, math.inf if branch.ending == "stopped" else branch.ended
+        calls = [call for call in run.calls if own in forks_around(workflow.body, call.name)]
+        began = min((c.began for c in calls if not _is_inserted(workflow, c)), default=math.inf)
+        # Limitation: a step that a deploy has put before saved checkpoints is part of that replay,
+        # so its item counts only while the step runs.
+        yield from ((call.began, call.ended) for call in calls if call.began < began)
+    yield began, math.inf if branch.ending == "stopped" else branch.ended
+
+
+def _is_inserted(workflow, call):
+    """Return whether new code makes a call before a checkpoint that its branch has saved."""
+    branch = forks_around(workflow.body, call.name)
+    return workflow.history.has_new_code(workflow.job) and any(
+        name in run.entered
+        and forks_around(workflow.body, name) == branch
+        and call.run.entered.get(name, (math.inf,))[0] > call.began
+        for run in workflow.job.runs
+        if run.began < call.run.began
+        for name in (*run.seen, *run.branches, *(each.name for each in run.calls))
+    )
 
 
 def _joins(workflow, run):
