@@ -46,7 +46,7 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
         outcome = (await read_starts(records, [key], 2000)).get(key, {})
         if run.kept is None and not outcome:
             return []
-    saved = sorted(_saved_attempts(run.history), key=lambda each: each["to"] or each["from"])
+    saved = sorted(_saved_attempts(run.history), key=_position)
     # Unless a finished job is kept, the records of its attempts may expire before its outcome.
     lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
     events = list(_attempts([*_retried(run.kept), *saved, *_latest(run, outcome, saved)], lost))
@@ -82,7 +82,11 @@ def _retried(kept: FinishedJob | None) -> Iterator[_Attempt]:
 
 
 def _saved_attempts(history: History) -> list[_Attempt]:
-    found = [each for part, each in history.items() if part.startswith(ATTEMPT) and "state" in each]
+    found = [
+        {**each, "job_id": int(part.split("-")[1])}
+        for part, each in history.items()
+        if part.startswith(ATTEMPT) and "state" in each
+    ]
     known = {(each["attempt"], (each["error"] or "")[:100]) for each in found}
     # Release 0.3 stores only an attempt's error and end.
     for each in (each for part, each in history.items() if part.startswith(ERROR)):
@@ -91,6 +95,12 @@ def _saved_attempts(history: History) -> list[_Attempt]:
             state = "crashed" if error.startswith(CRASHED) else "failed"
             found.append({**each, "state": state, "to": each["at"], "error": error})
     return found
+
+
+def _position(attempt: _Attempt) -> tuple[float, float, int, bool]:
+    """Return the sort key of an attempt's start or end. A redrive gives the job a higher id."""
+    time, is_end = attempt["to"] or attempt["from"], attempt["state"] != "waiting"
+    return time, attempt.get("job_id", math.inf), attempt["attempt"], is_end
 
 
 def _latest(run: JobRun, outcome: dict[str, Any], saved: list[_Attempt]) -> Iterator[_Attempt]:

@@ -92,6 +92,28 @@ async def test_attempts_of_a_dead_and_redriven_job(app, store, clock):
     assert ("busy" in found[0].error, "declined" in found[2].error) == (True, True)
 
 
+@pytest.mark.parametrize("url", ["mem"], indirect=True)
+async def test_a_redrive_at_the_time_of_the_death(app, store, clock):
+    """The attempts keep their order, even if the job's new id has one more digit."""
+    errors = [Fail("declined")]
+
+    @app.task(name="pay")
+    async def pay() -> None:
+        await clock.advance(2)
+        if errors:
+            raise errors.pop()
+        await current_job().sleep("pause", 5)
+
+    for _ in range(8):
+        await store.queue("other").enqueue(None)
+    ref = await pay.enqueue()
+    await drain(app, collect_errors=True)
+    assert await store.queue("pay").redrive(9) == 10
+    await drain(app, advance=True)
+    attempts = [each for each in await events(store, ref) if each[0] == "attempt 1"]
+    assert attempts == [("attempt 1", "failed", 0, 2), ("attempt 1", "succeeded", 2, 11)]
+
+
 async def test_an_expired_record_is_no_crash(store, clock):
     """Without `keep_finished`, a result can outlast the record of a failed attempt."""
     app = App(store)
