@@ -60,6 +60,33 @@ class TestMap(OnEveryEngine):
         assert text in await error_of(store, ref)
         assert calls == []
 
+    async def test_a_failed_inner_fork_keeps_its_turn(self, app):
+        """The next attempt gets a step's failure in the same order, since that does not repeat."""
+        orders = []
+
+        async def decline(_item):
+            raise Fail("declined")
+
+        async def flow(job):
+            orders.append(order := [])
+
+            async def failing():
+                try:
+                    await job.map("inner", lambda n: job.step("pay", decline, n), [1])
+                finally:
+                    order.append("failing")
+
+            async def slow():
+                await job.step("slow", asyncio.sleep, 0.05)
+                order.append("slow")
+
+            await job.parallel("both", failing, slow, return_exceptions=True)
+            if len(orders) == 1:
+                raise ConnectionError
+
+        await start(app, flow)
+        assert orders == [orders[0]] * 2
+
     async def test_one_redrive_resumes_every_failure(self, app, store):
         """Every branch finishes, the first failure by position is raised, and none runs twice."""
         broken, done = {1, 2, 4}, []

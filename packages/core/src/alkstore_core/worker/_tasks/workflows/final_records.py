@@ -44,8 +44,9 @@ def with_records(
         deletions += _versions(workflow, sorted(keys))
     elif not isinstance(workflow.ending, Parked):
         # The next attempt may get past an error outside steps, or past an asyncio timeout.
+        # A fork that a step has failed will fail again, so it keeps its place in the saved order.
         for point in resets:
-            if point.kind in {*FORKS, "branch"}:
+            if point.may_recover:
                 deletions += _versions(workflow, (point.key("value"), point.key("turn")))
         records += _void(workflow, [each for each in resets if each.kind == "timeout"])
     elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:

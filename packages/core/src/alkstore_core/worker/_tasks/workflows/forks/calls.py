@@ -147,6 +147,7 @@ async def _join(fork: Fork) -> list[Strand]:
         if fork.winner is None or has_failed:  # A race that has returned stays decided.
             point.inner = [failure for each in strands for failure in each.failures]
             point.resets = ("value",) if has_failed or point.inner else ()
+            point.may_recover = any(map(_may_recover, strands))
     if point.workflow.ending is not None:
         if fork.board.has_moved and owner is None:
             await undo_forks(point)
@@ -164,3 +165,9 @@ async def _join(fork: Fork) -> list[Strand]:
         owner.moment = max([owner.moment, *(each.moment for each in fork.strands.values())])
         owner.has_waited |= any(each.has_waited for each in strands)
     return strands
+
+
+def _may_recover(strand: Strand) -> bool:
+    """Return whether a strand has a failure other than those that only a redrive resumes."""
+    is_saved = strand.error is None or any(each.error is strand.error for each in strand.failures)
+    return not is_saved or any(each.may_recover for each in strand.failures)

@@ -67,6 +67,7 @@ async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None
 
     async def save() -> None:
         point.resets = () if strand.error is None else ("value",)
+        point.may_recover = strand.error is not None
         if not point.has("value"):
             text, fields = _encoded(strand)
             await point.save_value(point.write("value", text, worked=has_worked, **fields))
