@@ -116,16 +116,34 @@ def _isolation(history, job, claim):
         or history.went_back
     ):
         return None
-    if not any(r.event == "job.isolated" and r.job_id == row.id for r in claim.worker.records):
+    if not _is_isolated(claim):
         return "was a crash suspect, but did not run in isolation"
+    resumed = _pause_began(history, claim) + 60 - history.margin
     others = [
         str(each.run.job)
         for each in history.all_claims
         if each.worker is claim.worker and each is not claim and each.run and each.is_saved
         if each.started < run.ended and run.began < each.run.ended
         if run.began - each.started < 30 - history.margin  # It waits no longer for running jobs.
+        if each.started < resumed or _is_isolated(each)  # "The pause lasts 60 seconds at most."
     ]
     return history.is_sound(claim) and others and f"was a crash suspect, but ran beside {others}"
+
+
+def _is_isolated(claim):
+    logged = (each for each in claim.worker.records if claim.began < each.at < claim.started)
+    return any(each.event == "job.isolated" and each.job_id == claim.row.id for each in logged)
+
+
+def _pause_began(history, claim):
+    """Return since when a worker has had suspects without a break, up to the one in a claim."""
+    began = claim.began
+    for each in reversed(history.all_claims):
+        if each.worker is claim.worker and each.began < began and history.may_be_suspect(each):
+            # It releases a suspect that has to wait for the running jobs.
+            ended = each.settled if each.run else each.began + 30
+            began = each.began if began < ended + history.margin else began
+    return began
 
 
 def _step_delays(history, job):
