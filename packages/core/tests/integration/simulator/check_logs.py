@@ -116,15 +116,22 @@ def _failures(history, claim):
         for each in claim.worker.records
         if claim.began < each.at < claim.settled and getattr(each, "job_id", 0) == claim.row.id
     ]
+    # A run whose claim has expired can go on beside this one, and logs its own failures.
+    lost = [each for each in run.job.runs if each.worker is run.worker and each.began < run.began]
+    lost = [each for each in lost if claim.began < each.claim.settled and not each.claim.is_saved]
     found = [(r.outcome, r.delay_s is None, r.attempt) for r in records if r.event == "job.failed"]
+    found = [f for f in found if f[2] not in {each.attempt for each in lost} - {run.attempt}]
     outcome = {"retry": "retried", "dead": "dead"}.get(saved.action)
     if found != [(outcome, outcome == "dead", run.attempt)] * bool(outcome):
         yield "failure log", f"{run.job} ended with {saved.action}, but logged {found}"
+    others = [call.ended for each in lost for call in each.calls if call.has_failed]
+    records = [each for each in records if not any(0 <= each.at - at < 0.01 for at in others)]
     steps = sorted(each.step for each in records if each.event == "step.failed")
     # The thread of a step that a timeout has abandoned logs its failure in another way.
     late = [each.at for each in claim.worker.records if each.event == "thread.raised_late"]
     failures = (call for call in run.calls if call.has_failed)
     calls = [call for call in failures if not any(0 <= at - call.ended < 0.01 for at in late)]
+    calls = [call for call in calls if not any(0 <= call.ended - at < 0.01 for at in others)]
     names = [call.name for call in calls if call.name in run.entered]
     failed = sorted(stored_name(history.body(run.job), name) for name in names)
     if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
