@@ -7,7 +7,7 @@ from alkstore_core._state.keys import SCHEDULED_HEADER
 from alkstore_core.worker import ResultUnavailable
 
 from .check_finished import check_not_kept_early
-from .check_logs import is_rejected_check
+from .check_logs import is_rejected_check, was_rejected_check
 from .check_reports import check_statistics, check_workers
 from .model import LONG_S, TIMERS, ancestors, enclosing, find, is_opaque, signal_of
 from .probe import LEDGER
@@ -79,8 +79,7 @@ class _Operator:
                 await self._end_waits(jobs)
         for ref, row in live.items() if not history.violations else ():
             job = history.jobs.get(ref)
-            logged = (each for worker in history.workers for each in worker.records)
-            if job and any(is_rejected_check(history, job, each) for each in logged):
+            if job and _keeps_waiting(history, job, live):
                 continue
             waits = f"at {job.runs[-1].waits}" if job and job.runs else "before its first run"
             history.violate("stranded", f"{job or row['queue']} is {row['state']} {waits}")
@@ -128,7 +127,8 @@ class _Operator:
                 node = find(body, name)
                 is_removed = node.get("only", world.version) != world.version
                 if is_removed or _is_timed(body, run, name):
-                    must_wait = True
+                    # If the deployed code cannot replay the job, it keeps its wait for good.
+                    must_wait |= not was_rejected_check(history, run)
                 elif LONG_S in {node.get("seconds"), node.get("timeout")}:
                     deadlines.append(run.entered[name][1] + LONG_S)
                 elif node["do"] == "wait" and node.get("timeout") is None:
@@ -145,6 +145,16 @@ class _Operator:
         if not (parents and any(each.answer for each in parents[-1].cancels)):
             return False
         return (await self._world.client.app.ref(parents[-1].id).status()).state == "cancelled"
+
+
+def _keeps_waiting(history, job, live):
+    """Return whether the deployed code cannot replay a job, or a child that it waits for."""
+    logged = (each for worker in history.workers for each in worker.records)
+    awaited = tuple(f"{job.key}/{name}/" for run in job.runs[-1:] for name in run.waits)
+    children = (c for c in history.jobs.values() if c.id in live and c.key.startswith(awaited))
+    return any(is_rejected_check(history, job, each) for each in logged) or any(
+        _keeps_waiting(history, child, live) for child in children
+    )
 
 
 def _is_timed(body, run, name):
