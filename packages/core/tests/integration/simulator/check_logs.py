@@ -208,7 +208,10 @@ def _load(history, worker, claims):
         began, ended = max(last, worker.began) + 1, min(following, worker.ended) - 0.5
         if ended - began > 1 and history.is_calm(began - 6, ended):
             calls = Counter(method for at, method in worker.engine.calls if began < at < ended)
-            if max(calls.values(), default=0) > polls * (3 + ended - began):
+            # It does the same for a unique key that an open transaction has locked.
+            locked = [t for t in history.transactions if t.began < ended and began < t.ended]
+            keys = {each.value.get("options", {}).get("unique_key") for each in locked} - {None}
+            if max(calls.values(), default=0) > (polls + 2 * len(keys)) * (3 + ended - began):
                 yield "load", f"{worker} was idle at {began - 1000:.2f} s, but called {calls}"
     for ref, count in Counter(c.ref for c in claims if not (c.run or c.is_ahead)).items():
         if count > 10 + work / 2:
