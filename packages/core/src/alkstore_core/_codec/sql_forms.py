@@ -24,7 +24,17 @@ from decimal import Decimal
 from types import NoneType
 from typing import Any, Final, TypeVar, get_args, get_type_hints
 
-from alkstore_core._codec.fields import aliases_of, class_of, has_fields, is_model, members_of
+from alkstore_core._codec.fields import (
+    aliases_of,
+    class_of,
+    difference,
+    has_fields,
+    is_array,
+    is_model,
+    is_pydantic_dataclass,
+    members_of,
+    state_of,
+)
 from alkstore_core._codec.structuring import structure_value
 from alkstore_core._codec.text import FORMATS
 from alkstore_core.errors import CodecError
@@ -61,30 +71,65 @@ def _text(tree: Any) -> str:
 
 
 def _argument(value: Any, annotation: Any) -> Any:
-    converted = _convert(value, annotation, "base85")
-    # A model may parse the database's form itself, as a field of pydantic's type `Json` does.
-    is_worse = converted != value and _decoded(converted, annotation) is _INVALID
-    return value if is_worse and _decoded(value, annotation) is not _INVALID else converted
+    # Parse text only if that is needed, because a model may parse a JSON column itself.
+    converted = _Rewriter(parses_text=False).convert(value, annotation, "base85")
+    if converted is None or annotation is Any or _decoded(converted, annotation) is not _INVALID:
+        return converted
+    return _Rewriter(parses_text=True).convert(value, annotation, "base85")
 
 
-def _convert(value: Any, annotation: Any, bytes_form: str) -> Any:
-    members = [member for member in members_of(annotation) if member is not NoneType]
-    if len(members) == 1:
-        return _convert_member(value, members[0], bytes_form)
-    # A container that decodes may still need converting: a model takes a float as a Decimal.
-    if not isinstance(value, dict | list) and _decoded(value, annotation) is not _INVALID:
+class _Rewriter:
+    """Follows an annotation through one argument."""
+
+    def __init__(self, *, parses_text: bool) -> None:
+        self._parses_text = parses_text
+        # Without this cache, a recursive union would take exponential time. It holds each value, so
+        # that no id is reused.
+        self._unions: dict[tuple[int, str, str], tuple[Any, Any]] = {}
+
+    def convert(self, value: Any, annotation: Any, bytes_form: str) -> Any:
+        """Return the value in its usual JSON form."""
+        members = [member for member in members_of(annotation) if member is not NoneType]
+        if len(members) == 1:
+            return self._member(value, members[0], bytes_form)
+        if (key := (id(value), repr(members), bytes_form)) not in self._unions:
+            self._unions[key] = value, self._union(value, annotation, members, bytes_form)
+        return self._unions[key][1]
+
+    def _union(self, value: Any, union: Any, members: list[Any], bytes_form: str) -> Any:
+        # A model that decodes may still need converting, because it takes a float as a Decimal.
+        if (built := _decoded(value, union)) is not _INVALID and not _holds_model(built):
+            return value
+        converted = value
+        for member in members:
+            candidate = self._member(value, member, bytes_form)
+            own, chosen = _decoded(candidate, member), _decoded(candidate, union)
+            if own is not _INVALID and type(own) is type(chosen) and not difference(own, chosen):
+                return candidate
+            if chosen is _INVALID:
+                converted = candidate
+        # Let the decoder report the error, instead of accepting the value as the database wrote it.
+        return value if built is _INVALID else converted
+
+    def _member(self, value: Any, annotation: Any, bytes_form: str) -> Any:
+        kind = class_of(annotation)
+        if is_model(kind):
+            bytes_form = kind.model_config.get("val_json_bytes", "utf8")
+            if "root" in kind.model_fields and kind.__pydantic_root_model__:
+                return self.convert(value, kind.model_fields["root"].annotation, bytes_form)
+        is_container = has_fields(kind) or issubclass(kind, Mapping | Sequence | AbstractSet)
+        if not is_container or issubclass(kind, str | bytes):
+            return _convert_scalar(value, kind, bytes_form)
+        if self._parses_text and isinstance(value, str):
+            with contextlib.suppress(ValueError):
+                value = parsed if isinstance(parsed := _parse(value), dict | list | None) else value
+        if isinstance(value, dict):
+            fields, others = _field_types(annotation), _value_type(annotation)
+            return {k: self.convert(v, fields.get(k, others), bytes_form) for k, v in value.items()}
+        if isinstance(value, list):
+            kinds = _item_types(annotation, len(value))
+            return [self.convert(*pair, bytes_form) for pair in zip(value, kinds, strict=True)]
         return value
-    for member in members:
-        converted = _convert_member(value, member, bytes_form)
-        built, kind = _decoded(converted, annotation), class_of(member)
-        is_member = type(built) is kind if has_fields(kind) else _is_instance(built, kind)
-        if is_member and built is not _INVALID:
-            return converted
-    return value
-
-
-def _is_instance(value: object, kind: Any) -> bool:
-    return isinstance(value, dict if issubclass(kind, dict) else kind)  # As for a `TypedDict`.
 
 
 def _decoded(value: Any, annotation: Any) -> Any:
@@ -94,25 +139,12 @@ def _decoded(value: Any, annotation: Any) -> Any:
         return _INVALID
 
 
-def _convert_member(value: Any, annotation: Any, bytes_form: str) -> Any:
-    kind = class_of(annotation)
-    if is_model(kind):
-        bytes_form = kind.model_config.get("val_json_bytes", "utf8")
-        if "root" in kind.model_fields and kind.__pydantic_root_model__:
-            return _convert(value, kind.model_fields["root"].annotation, bytes_form)
-    is_container = has_fields(kind) or issubclass(kind, Mapping | Sequence | AbstractSet)
-    if not is_container or issubclass(kind, str | bytes):
-        return _convert_scalar(value, kind, bytes_form)
-    if isinstance(value, str):
-        with contextlib.suppress(ValueError):
-            value = parsed if isinstance(parsed := _parse(value), dict | list | None) else value
-    if isinstance(value, dict):
-        fields, others = _field_types(annotation), _value_type(annotation)
-        return {key: _convert(value[key], fields.get(key, others), bytes_form) for key in value}
-    if isinstance(value, list):
-        kinds = _item_types(annotation, len(value))
-        return [_convert(*pair, bytes_form) for pair in zip(value, kinds, strict=True)]
-    return value
+def _holds_model(value: Any) -> bool:
+    if has_fields(kind := type(value)):
+        return is_model(kind) or is_pydantic_dataclass(kind) or _holds_model(state_of(value))
+    items = value.values() if isinstance(value, Mapping) else value
+    is_container = isinstance(value, Mapping | AbstractSet) or is_array(value)
+    return is_container and any(map(_holds_model, items))
 
 
 def _convert_scalar(value: Any, kind: Any, bytes_form: str) -> Any:

@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable, Mapping
 from datetime import date
 from pathlib import PurePath
-from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin
+from typing import TYPE_CHECKING, Any, Literal, get_args, get_origin, get_type_hints
 
 from cattrs.disambiguators import create_default_dis_func
 
@@ -107,6 +107,9 @@ def _decode_closest(value: dict[str, Any], members: list[Any], converter: Conver
         return converter.structure(value, closest[0][1])
     matches: dict[int, list[Any]] = {}
     for absent, member in closest:
+        # Check the tags first: decoding each candidate of a recursive union takes exponential time.
+        if any(value.get(name, tags[0]) not in tags for name, tags in _tags(class_of(member))):
+            continue
         with contextlib.suppress(Exception):
             built = converter.structure(value, member)
             matches.setdefault(absent, []).append(built)
@@ -117,6 +120,23 @@ def _decode_closest(value: dict[str, Any], members: list[Any], converter: Conver
         names = " | ".join(type(built).__name__ for built in best)
         raise AmbiguousUnionError(f"{names} is ambiguous; give each class a Literal tag")
     return best[0]
+
+
+@functools.lru_cache(maxsize=1024)
+def _tags(kind: Any) -> list[tuple[str, tuple[str, ...]]]:
+    """List the fields that accept only certain strings, with those strings."""
+    names = {field.name for field in fields_of(kind) or () if field.init and not field.converter}
+    if not names or is_model(kind) or is_pydantic_dataclass(kind):  # A validator may change a tag.
+        return []
+    with contextlib.suppress(NameError):
+        return [
+            (name, get_args(hint))
+            for name, hint in get_type_hints(kind).items()
+            if name in names
+            and get_origin(hint) is Literal
+            and {*map(type, get_args(hint))} == {str}
+        ]
+    return []
 
 
 def _distance(value: dict[str, Any], kind: Any) -> tuple[int, int] | None:

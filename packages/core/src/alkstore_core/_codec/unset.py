@@ -72,12 +72,20 @@ def restore_unset(value: T, unset: Any) -> T:
             model: Any = value
             fields_set = model.model_fields_set
             fields_set |= kind.model_fields.keys() & unset.get(_SET, ())
-            fields_set -= {renamed.get(name, name) for name in unset.get(_UNSET, ())}
+            fields_set -= {_unset_name(model, name, renamed) for name in unset.get(_UNSET, ())}
             if unset.keys() <= _OWN:
                 return value
         for name, part in _named_parts(value):
             restore_unset(part, unset.get(name))
     return value
+
+
+def _unset_name(model: Any, name: str, renamed: dict[str, str]) -> str:
+    """Return a stored field's current name, unless it was merged into a field that has a value."""
+    if (current := renamed.get(name)) is None:
+        return name
+    field = type(model).model_fields[current]
+    return current if field.default_factory or getattr(model, current) == field.default else name
 
 
 def _describe(value: Any) -> Any:

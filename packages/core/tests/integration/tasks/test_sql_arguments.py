@@ -1,6 +1,7 @@
 """A job from SQL accepts the JSON that its database writes for each column type."""
 
 import contextlib
+import json
 import sqlite3
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
@@ -14,6 +15,7 @@ import pytest
 from task_rig import url_for
 
 from alkstore_core import App
+from alkstore_core._codec.sql_forms import from_sql
 from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
 
@@ -81,6 +83,7 @@ ACCEPTED = {
         ("json_array(json_object('paid', 0, 'price', 5))", list[Line], [Line(False, Decimal(5))]),
         ("'{\"7\": 1}'", dict[int, bool], {7: True}),
         ("'[1]'", list[int] | str, "[1]"),
+        ("json_array(1, 0)", list[bool] | list[int], [1, 0]),
         ("json_object('data', '[1]')", Raw, Raw(data="[1]")),
         ("json_object('items', json_array(1))", Box[bool], Box([True])),
     ],
@@ -89,7 +92,7 @@ ACCEPTED = {
         ("19.90", Decimal | int, Decimal("19.90")),
         (
             f"json_build_object('kind', 'card', 'cost', {AMOUNT})",
-            Row | Card,
+            Literal["all"] | Row | Card,
             Card(kind="card", cost=AMOUNT),
         ),
         ("19.90::text", Decimal, Decimal("19.90")),
@@ -118,7 +121,15 @@ ACCEPTED = {
 }
 REJECTED = {
     "sqlite": [("2", bool), ("1", str), ("86400", timedelta), ("19.9", Decimal | str)],
-    "postgres": [("interval '1 month'", timedelta), ("1.5", int), ("'\\x0'::text", bytes)],
+    "postgres": [
+        ("interval '1 month'", timedelta),
+        ("1.5", int),
+        ("'\\x0'::text", bytes),
+        *(
+            ("json_build_object('Price', 1, 'data', '\\xff'::bytea, 'period', 1)", kind)
+            for kind in (Row, Row | Card)
+        ),
+    ],
 }
 
 
@@ -187,3 +198,28 @@ async def test_jobs_from_python_stay_strict(store):
     echo(app := App(store), "charge", Decimal)
     await App(store).send("charge", {"value": 0.1 + 0.2})
     assert "expected a Decimal as text" in await error_of(app, store)
+
+
+@dataclass
+class Both:
+    """A node of a tree of conditions."""
+
+    kind: Literal["both"]
+    first: "Both | Either | Line"
+
+
+@dataclass
+class Either:
+    """Has the same fields as `Both`, so each level of a tree has several candidates."""
+
+    kind: Literal["either"]
+    first: "Both | Either | Line"
+
+
+def test_a_recursive_union_is_not_converted_once_for_each_path():
+    """A tree of 30 levels has over a billion paths through its unions, and is still read."""
+    tree = {"paid": 1, "price": 5}
+    for _ in range(30):
+        tree = {"kind": "either", "first": tree}
+    stored = from_sql(json.dumps({"value": tree}).encode(), lambda _: Both | Either | Line)
+    assert b'{"paid": true, "price": "5"}' in stored
