@@ -114,7 +114,7 @@ def test_errors_keep_their_type_and_show_both_sides(blocking):
 
     names = [frame.name for frame in traceback.extract_tb(caught.value.__traceback__)]
     assert [test_errors_keep_their_type_and_show_both_sides.__name__, "enqueue"] == names[:2]
-    assert "encode_message" in names
+    assert "encode_payload" in names
 
 
 def test_the_cause_of_an_error_is_kept(engine, blocking):

@@ -41,13 +41,9 @@ def encode_payload(value: Any) -> bytes:
             an integer of more than 4,300 digits.
 
     """
-    return _encode(value, encoder_for(value))
-
-
-def _encode(value: Any, encoder: str | None) -> bytes:
     try:
         tree = value
-        if encoder is None:
+        if (encoder := encoder_for(tree)) is None:
             encoder = encoder_for(tree := to_plain(value))
         try:
             data = accelerated.encode(tree) if encoder == "accelerated" else _text(tree).encode()
@@ -71,16 +67,7 @@ def encode_stored(value: Any) -> bytes:
             for notifications.
 
     """
-    return _within_limit(encode_payload(value))
-
-
-def encode_message(value: Any) -> tuple[bytes, Any]:
-    """Like `encode_stored`, but also return the value's `unset_fields`."""
-    encoder = encoder_for(value)
-    return _within_limit(_encode(value, encoder)), None if encoder else unset_fields(value)
-
-
-def _within_limit(data: bytes) -> bytes:
+    data = encode_payload(value)
     if len(data) > MAX_PAYLOAD_BYTES:
         detail = (
             f"the encoded payload is {len(data):,} bytes and the limit is {MAX_PAYLOAD_BYTES:,}; "
@@ -88,6 +75,11 @@ def _within_limit(data: bytes) -> bytes:
         )
         raise InvalidArgument(detail) from ValueError(detail)
     return data
+
+
+def encode_message(value: Any) -> tuple[bytes, Any]:
+    """Like `encode_stored`, but also return the value's `unset_fields`."""
+    return encode_stored(value), unset_fields(value)
 
 
 def encode_messages(payloads: Iterable[Any]) -> tuple[list[bytes], list[Any]]:

@@ -74,7 +74,7 @@ class CallOptions(TypedDict, total=False):
     delay: float | timedelta | str | None
     """Run no sooner than this long from now. Rounding can add up to two seconds."""
     run_at: float | datetime | str | None
-    """Run no sooner than this Unix time, aware datetime or text such as `"2026-01-31T12:00Z"`."""
+    """Run no sooner than this Unix time, aware datetime or text such as `"2026-01-31"`."""
     expires: float | timedelta | str | None
     """Do not start the job once this much time has passed since the enqueue.
 
