@@ -4,6 +4,7 @@ The labels are those of `sample_flows.py`. In a result, `:old` marks a value tha
 release saved, and `:new` one that the current code computed.
 """
 
+import copy
 import functools
 
 import pytest
@@ -140,7 +141,11 @@ async def flows(release, engine, clock, restored):
 
 async def test_state_reads_the_same(flows):
     """States, errors, checkpoints, children, groups, schedules and pauses are unchanged."""
-    assert flows.expected == known_fields(await read(flows, flows.refs), flows.expected)
+    expected = copy.deepcopy(flows.expected)
+    # 0.4 and 0.5 show this job's only attempt twice, because it began and ended at the same time.
+    if timeline := expected["dead with a child"].get("timeline"):
+        assert timeline[0]["name"] == timeline.pop(1)["name"] == "attempt 1"
+    assert expected == known_fields(await read(flows, flows.refs), expected)
 
 
 async def test_signals_and_keys_are_not_taken_twice(flows):
