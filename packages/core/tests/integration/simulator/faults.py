@@ -152,6 +152,8 @@ class Faults:
         for key, row in snapshots[0].items():
             job = None if row["owner"] in due else history.jobs.get(row["owner"])
             if job and snapshots[1].get(key, row) != row and "expires" not in job.options:
-                times = [began - 3, *(run.busy_until for run in job.runs)]
+                # A parent owns its children's results, and a new record is rewritten once.
+                child = history.jobs.get(key.removeprefix("child/"), job)
+                times = [began - 3, *(run.busy_until for run in (*job.runs, *child.runs))]
                 if max(times) < began - 2 and not history.was_touched(job):
                     history.violate("idle writes", f"{key} of the idle {job} was rewritten")
