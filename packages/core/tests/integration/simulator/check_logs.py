@@ -180,6 +180,8 @@ def _shutdown(history, worker, claims):
         run.ending == "rejected" or any(seen.failed for seen in run.seen.values()) for run in runs
     )
     has_failed |= any(_mixes_branches(history, run) for run in runs)
+    # A branch that outlives its job raises at its next checkpoint, which is such a failure too.
+    has_failed |= any(at > run.ended for run in runs for at, _ in run.entered.values())
     # Limitation: a branch that polls or awaits I/O outlives its run until that await ends.
     has_race = any(has_unsaved_race(history.body(run.job)) for run in runs)
     spared = COORDINATED if has_failed or has_race else "as_completed"
