@@ -195,20 +195,23 @@ def _winners(workflow):
         else:
             continue
         nodes, at = branches_of(node, name)[seen.value]
-        passed = (each["name"] + at for each in nodes if each["name"] + at in run.seen)
-        if (
-            least := sum(_least_seconds(workflow, each) for each in passed)
-        ) > limit + history.margin:
+        passed = [each["name"] + at for each in nodes if each["name"] + at in run.seen]
+        # Limitation: `asyncio.timeout` starts again after a suspension for a step's retry.
+        steps = {each for each in passed if workflow.node(each)["do"] in {"step", "transaction"}}
+        restarts = (r.ended for r in job.runs if steps.intersection(r.parked))
+        since = max(restarts, default=0) if node.get("style") == "timeout" else 0
+        least = sum(_least_seconds(workflow, each, since) for each in passed)
+        if least > limit + history.margin:
             yield "branch winner", f"{name} of {job} was won in {least:.1f} s, not {limit:.1f} s"
 
 
-def _least_seconds(workflow, name):
+def _least_seconds(workflow, name, since):
     node = workflow.node(name)
     if node["do"] == "sleep":
         return node.get("seconds", 1)
     if node["do"] == "wait":
         return node.get("timeout", 0) * workflow.seen[name][-1][0].failed
-    return sum(call.ended - call.began for call in workflow.calls if call.name == name)
+    return sum(c.ended - c.began for c in workflow.calls if c.name == name and c.began > since)
 
 
 def _latest_end(workflow, end, nodes, at):
