@@ -213,7 +213,10 @@ def _load(history, worker, claims):
             # It does the same for a unique key that an open transaction has locked.
             locked = [t for t in history.transactions if t.began < ended and began < t.ended]
             keys = {each.value.get("options", {}).get("unique_key") for each in locked} - {None}
-            if max(calls.values(), default=0) > (polls + 2 * len(keys)) * (3 + ended - began):
+            # Each blocked job costs up to four scans. Repeated claims are checked below.
+            blocked = {each.ref for each in claims if began - 0.5 < each.began < ended}
+            most = (polls + 2 * len(keys)) * (3 + ended - began) + 4 * len(blocked)
+            if max(calls.values(), default=0) > most:
                 yield "load", f"{worker} was idle at {began - 1000:.2f} s, but called {calls}"
     for ref, count in Counter(c.ref for c in claims if not (c.run or c.is_ahead)).items():
         if count > 10 + work / 2:
