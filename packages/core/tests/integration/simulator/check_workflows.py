@@ -231,7 +231,7 @@ def _redrives(workflow):
             or (fork["style"] == "race" and not _is_named(workflow, name, redrive))
             for fork, _, _ in forks_around(workflow.body, name)
         )
-        is_caught |= _went_on(workflow, name, before[-1])
+        is_caught |= _went_on(workflow, name, before[-1]) or _has_lost(workflow, name, before[-1])
         if is_caught or kind not in {"step", "transaction", "children"}:
             continue
         later = [seen for seen, run in pairs if run.began > redrive.began and not run.is_disturbed]
@@ -244,6 +244,18 @@ def _went_on(workflow, name, run):
     failed_at = run.seen[name].at if name in run.seen else math.inf
     later = (other for other, (at, _) in run.entered.items() if at > failed_at)
     return any(not are_concurrent(workflow.body, name, other) for other in later)
+
+
+def _has_lost(workflow, name, run):
+    """Return whether a checkpoint is in a branch that lost an asyncio race before it failed."""
+    # Limitation: such a task runs on if nothing cancels it, and a redrive may skip its failure.
+    known = _known(workflow, run.seen[name].at if name in run.seen else math.inf)
+    return any(
+        (node["do"], node.get("style")) == ("parallel", "race")
+        and outer in known
+        and known[outer].value != index
+        for node, outer, index in ancestors(workflow.body, name)
+    )
 
 
 def _is_named(workflow, name, redrive):
