@@ -113,7 +113,9 @@ class _Moment:
         )
         job, row = history.jobs.get(ref), self._rows.get(ref, {})
         is_silent = row.get("expires_at") or (job and history.may_be_cancelled(job, at + 1))
-        return RECOVERY_S if is_troubled or is_silent else 0
+        # If its claim has expired, the engine may dead-letter it without telling anyone.
+        is_lost = row.get("state") == "processing" and self._claims[ref] not in self._held
+        return RECOVERY_S if is_troubled or is_silent or is_lost else 0
 
     def _delay(self, ref, row, claim):
         """Yield a reason until a delay, a backoff or one of a workflow's waits has ended."""
