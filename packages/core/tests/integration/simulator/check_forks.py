@@ -108,8 +108,17 @@ def _arguments(workflow, run):
     for call in workflow.calls:
         given, used = run.arguments.get(call.name), call.run.arguments.get(call.name)
         is_saved = call.name in run.seen and run.seen[call.name].value == call.value
-        if is_saved and given != used:
+        if is_saved and given != used and not _may_have_started_late(workflow, call):
             yield f"gave {given} to {call.name}, and got the value for {used}"
+
+
+def _may_have_started_late(workflow, call):
+    """Return whether a redrive has put a step's nested fork beyond a `map`'s concurrency."""
+    # Limitation: a branch that is not known to have checkpoints waits for room before it starts.
+    # Replays know that it has some, and start it at once, so it reads shared state earlier.
+    outer = forks_around(workflow.body, call.name)[:-1]
+    is_beyond = any(index >= (node.get("concurrency") or math.inf) for node, _, index in outer)
+    return is_beyond and workflow.job.was_redriven(0, call.began)
 
 
 def _live_waits(workflow, run):
