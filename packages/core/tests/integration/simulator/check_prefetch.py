@@ -69,12 +69,16 @@ def _stays_on(history, claims, unfit):
         return
     # A worker prefetches the jobs that it can finish in 25 ms, which with one slot may be none.
     hook = 0.025 if history.scenario.get("around") == "async" else 0
-    longest = min(QUICK_S / 2, QUICK_S / 2 * history.scenario.get("concurrency", 10) - hook)
+    slow = [each.run for each in claims if each.run and each.run.ended > each.started + QUICK_S]
     for end in range(64, len(claims)):
         recent, last = claims[end - 64 : end], claims[end]
         # Prefetching has to warm up again after jobs have gone back.
         if any(c.is_ahead for c in recent[-16:]) or any(c.is_ahead and not c.run for c in recent):
             continue
+        # A slow job takes one slot for all of that time.
+        taken = max(sum(run.began <= c.began < run.ended for run in slow) for c in recent[-16:])
+        slots = history.scenario.get("concurrency", 10) - taken
+        longest = min(QUICK_S / 2, QUICK_S / 2 * slots - hook)
         quick = [each for each in recent if each.task in {"quick", "far"} and each.run]
         if (
             sum(each not in unfit for each in quick) >= 58
