@@ -155,5 +155,11 @@ class Faults:
                 # A parent owns its children's results, and a new record is rewritten once.
                 child = history.jobs.get(key.removeprefix("child/"), job)
                 times = [began - 3, *(run.busy_until for run in (*job.runs, *child.runs))]
+                # A job waits anew if its lock changes hands.
+                lock = job.options.get("lock")
+                rivals = (
+                    j for j in history.jobs.values() if lock and j.options.get("lock") == lock
+                )
+                times += (run.busy_until for rival in rivals for run in rival.runs)
                 if max(times) < began - 2 and not history.was_touched(job):
                     history.violate("idle writes", f"{key} of the idle {job} was rewritten")
