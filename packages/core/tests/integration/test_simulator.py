@@ -67,6 +67,18 @@ def test_a_losing_step_keeps_the_limit(takes, tmp_path):
     assert "1 of 1" in simulate("--replay", path, "--no-shrink")
 
 
+def test_a_stopping_worker_frees_its_start_of_a_group(tmp_path):
+    """The job that it has returned counts once against the rate, so the next one does not wait."""
+    options = {"group": "g1", "group_rate_limit": "2/3s"}
+    enqueue = {"do": "enqueue", "task": "t0", "options": options}
+    events = [{**enqueue, "job": "j0"}, {"do": "deploy"}, {**enqueue, "job": "j1", "after": 1}]
+    scenario = {"seed": 447832803, "tasks": {"t0": {}}, "events": events}
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    assert "worker 1 has not started job j0" in simulate(
+        "--replay", path, "--no-shrink", "--verbose"
+    )
+
+
 def test_an_idle_worker_keeps_a_crash_suspect(tmp_path):
     """If it released the job first, idle workers could take it from each other forever."""
     work = {"do": "work", "name": "work1", "takes": 1}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING
 
 from alkstore_core._state.exclusion import run_all
@@ -83,7 +84,11 @@ class GroupRates:
     async def confirm(self) -> set[str]:
         """Save how many jobs really started, freeing unused reservations. Return their groups."""
         limiters, self._unconfirmed = self._unconfirmed, {}
-        await run_all(limiter.close() for limiter in limiters)
+        try:
+            await run_all(limiter.close() for limiter in limiters)
+        except asyncio.CancelledError:
+            self._unconfirmed |= limiters  # A worker that stops calls this once more.
+            raise
         return set(limiters.values())
 
 
