@@ -129,7 +129,9 @@ class _Moment:
         if abs(row["run_at"] - self._wall) < SNAPSHOT_S and (run or self._wall < row["run_at"]):
             yield POLL_S
         if self._wall < row["run_at"] + POLL_S:
-            if run and run.ending == "suspended" and not was_rejected_check(self._history, run):
+            # A thread that has timed out also unwinds at a checkpoint, but then has a backoff.
+            is_waiting = run and run.ending == "suspended" and claim.action != "retry"
+            if is_waiting and not was_rejected_check(self._history, run):
                 waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
                 slacks = [self._checkpoint(run, name) for name in waits]
                 if None not in slacks:
