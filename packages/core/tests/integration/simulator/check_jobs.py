@@ -8,6 +8,7 @@ import math
 from collections import Counter
 
 from .model import RETRY_DELAY_S, Model, walk
+from .process import KEEP_S
 
 _LOST_CLAIM = ("max attempts exceeded", "ClaimLost", "claim")
 
@@ -48,10 +49,14 @@ def _ending(history, job):
         return  # A redrive of its parent replaces a dead child.
     if job.state not in {"succeeded", "unknown"} or not returned:
         yield "lost", f"{job} is {job.state}, and {len(returned)} runs returned"
-    elif (
-        job.enqueue and history.options(job).get("keep_result", True) and job.result not in returned
-    ):
+    elif job.enqueue and _keeps_result(history, job) and job.result not in returned:
         yield "result", f"{job} has the result {job.result}, but returned {returned}"
+
+
+def _keeps_result(history, job):
+    """Return whether a job's result must still be stored. The clock can jump past `keep_result`."""
+    jumped = sum(seconds for when, seconds in history.jumps if when > job.runs[-1].began)
+    return history.options(job).get("keep_result", True) and jumped < KEEP_S
 
 
 def _deaths(history, job):
