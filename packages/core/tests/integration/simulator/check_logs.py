@@ -7,7 +7,7 @@ from collections import Counter
 
 from .check_limits import LIMITS
 from .loop import PROCESS
-from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name
+from .model import COORDINATED, ancestors, has_unsaved_race, is_opaque, stored_name, walk
 
 _OF_FAILURES = {"job.dead", "job.failed", "step.failed"}
 _OF_TIMEOUTS = {"job.left_running", "job.hung", "job.raised_late", "job.lost", "settling.late"}
@@ -184,6 +184,9 @@ def _shutdown(history, worker, claims):
     has_failed |= any(at > run.ended for run in runs for at, _ in run.entered.values())
     # Limitation: a branch that polls or awaits I/O outlives its run until that await ends.
     has_race = any(has_unsaved_race(history.body(run.job)) for run in runs)
+    # Limitation: after a suspension, it can then wait forever for a sibling that has unwound.
+    suspended = (history.body(run.job) for run in runs if run.ending == "suspended")
+    has_race |= any(node["do"] == "nap" for body in suspended for node, _ in walk(body))
     spared = COORDINATED if has_failed or has_race else "as_completed"
     left = [name for name in worker.left_tasks if not name.startswith(spared)]
     if worker.has_left and left and all(run.claim.is_saved for run in runs):
