@@ -1,7 +1,7 @@
 """The internals that the test helpers of `alkstore_mem` are built on."""
 
 from alkstore_core._attempts.decision import RetryPolicy
-from alkstore_core._codec.structuring import has_fields, unstructure
+from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
 from alkstore_core._state.flows.layout import parent_of
@@ -46,7 +46,6 @@ __all__ = [
     "error_of",
     "fail_waiters",
     "handler_route",
-    "has_fields",
     "in_shard",
     "is_joined",
     "loop_is_running",

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, Self, TypeAlias, TypedDict
 
 from attrs import evolve, field, frozen
 
+from alkstore_core._codec.keys import key_text
 from alkstore_core._display.states import COUNTS, SYNONYMS, state_label
 from alkstore_core._display.states import STATES as WORDS
 from alkstore_core.errors import CodecError, InvalidArgument
@@ -99,7 +100,7 @@ def _stored(value: Any) -> Any:
     if type(value) in {list, tuple}:
         return [_stored(item) for item in value]
     if type(value) is dict:
-        return {str(_stored(key)): _stored(item) for key, item in value.items()}
+        return {key_text(_stored(key)): _stored(item) for key, item in value.items()}
     if value is None or isinstance(value, Typed):
         return value
     return decode_payload(encode_stored(to_json(value, type(value))))

@@ -18,7 +18,8 @@ import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from alkstore_core import App, current_job, encode_payload
+from alkstore_core import App, current_job, encode_payload, open_store
+from alkstore_core.fleet import Fleet
 from alkstore_mem.testing import drain
 
 T = TypeVar("T")
@@ -305,6 +306,20 @@ def test_a_signal_with_integer_keys():
     count.enqueue_sync().signal_sync("items", collections.Counter([7, 7]))
     assert [each.result for each in drain(app)] == [{7: 2}]
     app.close_sync()
+
+
+@pytest.mark.parametrize(
+    ("kind", "key"), [(int, 7), (bool, True), (tuple[int, int], (1, 2)), (int | None, None)]
+)
+async def test_a_search_finds_typed_keys(kind, key):
+    """A filter writes a dictionary's keys in the same way as the job."""
+
+    def take(counts: dict[kind, int]): ...
+
+    async with open_store("mem:") as store:
+        ref = await App(store).task(take, name="t").enqueue({key: 1})
+        found = await Fleet(store).search(arguments={"counts": {key: 1}})
+    assert [job.ref for job in found] == [ref.id]
 
 
 def test_an_old_pydantic_does_not_affect_other_types(monkeypatch):
