@@ -7,7 +7,7 @@ import pytest
 
 from alkstore_core import ManualClock
 from alkstore_core.worker import App, Fail, TaskFailed, current_job
-from alkstore_core.worker._tasks.workflows import branches
+from alkstore_core.worker._tasks.workflows.lenient import branches
 from alkstore_mem import MemStore
 from alkstore_mem.testing import drain
 

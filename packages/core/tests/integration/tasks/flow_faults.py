@@ -19,10 +19,10 @@ from alkstore_core._attempts.decision import Cause
 from alkstore_core._attempts.exceptions import ClaimLost, Parked, Suspended
 from alkstore_core.worker import Outcome
 from alkstore_core.worker._tasks.drain import Drain
-from alkstore_core.worker._tasks.workflows import steps
-from alkstore_core.worker._tasks.workflows.branches import inside
-from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
-from alkstore_core.worker._tasks.workflows.workflow import Workflow
+from alkstore_core.worker._tasks.workflows.engine import steps
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+from alkstore_core.worker._tasks.workflows.lenient.branches import inside
 
 READS = {"read", "_read", "<lambda>"}
 """The names of the functions that `Checkpoint.on_store` gets and that write nothing."""

@@ -12,7 +12,7 @@ from task_rig import OnEveryEngine, reaches, running
 from waiting import until
 
 from alkstore_core.worker import Fail, Retry, current_job
-from alkstore_core.worker._tasks.workflows import asyncio_run, branches
+from alkstore_core.worker._tasks.workflows.lenient import asyncio_run, branches
 from alkstore_mem.testing import drain
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)

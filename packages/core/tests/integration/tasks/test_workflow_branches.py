@@ -101,7 +101,7 @@ class TestBranches(OnEveryEngine):
 
     async def test_a_branch_that_outlives_the_run_starts_no_step(self, app, monkeypatch):
         """Its job is parked, and may already be running on another worker."""
-        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.GRACE_S", 0.01)
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         proceed, calls, branches = asyncio.Event(), [], []
 
         async def late(job):

@@ -14,8 +14,8 @@ from waiting import until
 from alkstore_core import StopToken
 from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
-from alkstore_core.worker._tasks.workflows.forks import batching, scheduler, strands
-from alkstore_core.worker._tasks.workflows.run_state import RunState
+from alkstore_core.worker._tasks.workflows.engine.forks import batching, scheduler, strands
+from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 from alkstore_mem.testing import drain
 
 

@@ -8,8 +8,8 @@ from flow_rig import error_of, redrive, settle, start
 from task_rig import OnEveryEngine
 
 from alkstore_core.worker import Fail, Retry, current_job
-from alkstore_core.worker._tasks.workflows import asyncio_run, branches, pacing
-from alkstore_core.worker._tasks.workflows.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.lenient import asyncio_run, branches, pacing
 from alkstore_mem.testing import drain
 
 pytestmark = pytest.mark.parametrize("url", ["mem"], indirect=True)

@@ -306,7 +306,7 @@ class TestBranches(OnEveryEngine):
     @pytest.mark.parametrize("how", ["shield", "event"])
     async def test_parent_that_needs_a_waiting_branch(self, app, monkeypatch, how):
         """The job is suspended after the grace period, and resumes."""
-        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.GRACE_S", 0.01)
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
 
         @app.task(keep_result=60, max_attempts=1)
         async def order() -> None:
@@ -321,7 +321,7 @@ class TestBranches(OnEveryEngine):
     @pytest.mark.parametrize("blocker", ["own branch", "other job"])
     async def test_blocked_branch_is_tried_again(self, app, shop, monkeypatch, blocker):
         """The job neither hangs, nor waits for its signal without running that branch again."""
-        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.branches.GRACE_S", 0.01)
+        monkeypatch.setattr("alkstore_core.worker._tasks.workflows.lenient.branches.GRACE_S", 0.01)
         limit = asyncio.Semaphore(0)
 
         async def pay(ready):
@@ -349,7 +349,9 @@ class TestBranches(OnEveryEngine):
     async def test_grace_ends_before_the_timeout(self, app, clock, monkeypatch):
         """A background task does not make a job time out at its wait."""
         for name in ("GRACE_S", "MAX_GRACE_S"):
-            monkeypatch.setattr(f"alkstore_core.worker._tasks.workflows.branches.{name}", 3600)
+            monkeypatch.setattr(
+                f"alkstore_core.worker._tasks.workflows.lenient.branches.{name}", 3600
+            )
         tasks = []
 
         @app.task(timeout=8, max_attempts=1)

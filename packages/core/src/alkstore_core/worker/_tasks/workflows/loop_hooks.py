@@ -14,7 +14,13 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core.tasks._running.context import running_job
-from alkstore_core.worker._tasks.workflows.branches import Branch, Branches, Sleep, Timeout, inside
+from alkstore_core.worker._tasks.workflows.lenient.branches import (
+    Branch,
+    Branches,
+    Sleep,
+    Timeout,
+    inside,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator

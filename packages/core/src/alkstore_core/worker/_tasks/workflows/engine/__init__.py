@@ -1,0 +1,1 @@
+"""Run a workflow's checkpoints: steps, waits, children and branches."""

@@ -1,0 +1,356 @@
+"""One call of `step`, `sleep` or another checkpoint, and its records."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import logging
+import math
+import time
+from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
+
+from alkstore_core._attempts.decision import Cause
+from alkstore_core._attempts.exceptions import (
+    ClaimLost,
+    Fail,
+    JobInterrupted,
+    Parked,
+    Retry,
+    Snooze,
+    Suspended,
+)
+from alkstore_core._codec.unset import unset_suffix
+from alkstore_core._process.timers import Backoff
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_JOB_BYTES
+from alkstore_core._store.joined import JoinedStore
+from alkstore_core._store.records import new_id
+from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, NotSupported
+from alkstore_core.spi import RecordWrite
+from alkstore_core.support.logs import job_event
+from alkstore_core.tasks._stores import stores
+from alkstore_core.worker._tasks.workflows.lenient.branches import tick
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import StoredRecord
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+    from alkstore_core.worker._tasks.workflows.lenient.branches import Branch
+
+T = TypeVar("T")
+
+FORMAT: Final = '{"v": 2, '
+"""How a checkpoint's record starts, unless release 0.3 or the sender of a signal wrote it."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class MustWait(BaseException):
+    """Leaves a checkpoint that has to wait beside others. The task function does not see it."""
+
+
+class Checkpoint:
+    """A checkpoint that a branch has entered. `blocks` is true for a synchronous caller."""
+
+    sequencer: Any = None
+    """The run's `Sequencer`, or `None` if the caller is synchronous or the only branch."""
+    due: float = 0
+    """The time at which the outcome occurred, if that is a deadline. Earlier ones go first."""
+    cancel_token = ""
+    cancelled_at = 0
+    cause: Checkpoint | None = None
+    """The checkpoint whose outcome made the function cancel this one."""
+    wait: tuple[float, str | None, tuple[str, int] | None]
+    error: BaseException | None = None
+    """The failure that the task function gets."""
+    original: BaseException | None = None
+    """What the step's function raised in this run. The task function must not see it."""
+    resets: Sequence[layout.Part] = ()
+    """The records to delete so that a redrive runs this checkpoint again."""
+    signal = ""
+    outages = 0
+    strand: Any = None
+    """The `Strand` that has entered it, if it is in a branch of `map`, `parallel` or `race`."""
+    inner: Sequence[Checkpoint] = ()
+    """The failures in its strands that a redrive resumes together with it."""
+    may_recover = False
+    """Whether it is a fork or a branch whose failure the job's next attempt may not repeat."""
+    on_begin: Callable[[Checkpoint], Awaitable[None]] | None = None
+    calls: Any = None
+    """The children of a `gather`. An iterator gives them only once, but a wait repeats the work."""
+    called_at = math.inf
+    wakes_at = math.inf
+    """The `Store.mark` at which its wait ends if the job keeps running."""
+    wall: float = 0
+    """The time of a signal or a child's end by that host's clock, to break ties of `due`."""
+
+    def __init__(
+        self, workflow: RunState, branch: Branch, kind: str, name: str, *, blocks: bool
+    ) -> None:
+        self.workflow = workflow
+        self.branch = branch
+        self.kind = kind
+        self.name = name
+        self.blocks = blocks
+        self.ref: str = workflow.context.ref
+        self.store = workflow.context.store
+        self.digest = self.token = keys.digest(name)
+        """`token` identifies the checkpoint's next turn; see `sequencer.py`."""
+        self.prefix = f"{layout.steps(self.ref)}{self.token}."
+        self.cancels: list[Any] = []
+        """The messages of the cancellations that wait for the checkpoint's turn."""
+        self.fields: dict[str, Any] = {}
+        """Saved in each of its records."""
+        self.entered = tick()
+        self.started_at = workflow.host.now()
+        self._position = len(workflow.entered) + 1
+
+    def __str__(self) -> str:
+        return f"{self.kind} {self.name!r}"
+
+    def stop(self, ending: Exception) -> NoReturn:
+        """End the attempt with `ending`, an exception that the task function cannot catch."""
+        if self.sequencer is not None and self.workflow.is_over:
+            raise Suspended
+        self.workflow.stop(ending)
+
+    def fail(self, problem: str) -> NoReturn:
+        """Stop the task function and dead-letter the job, because the workflow's code is wrong."""
+        self.workflow.check_pace(has_departed=True)  # The first ending counts.
+        self.stop(Fail(f"{self}: {problem}"))
+
+    def check_claim(self) -> None:
+        """Stop the task function if the job's claim may have expired."""
+        if self.store.mark() >= self.workflow.run.lost_at:
+            self.stop(ClaimLost(f"the claim of job {self.ref} may have expired"))
+
+    def park(
+        self,
+        seconds: float = layout.FOREVER_S,
+        *,
+        signal: str | None = None,
+        children: tuple[str, int] | None = None,
+    ) -> NoReturn:
+        """Wait for `seconds`, or until a signal arrives or children end."""
+        self.wait = self.store.mark() + seconds, signal, children
+        self.wakes_at = self.wait[0]
+        if self.due and self.workflow.host.has_real_clock:
+            # `seconds` count from the start of the engine's current second.
+            self.wakes_at -= min(max(seconds - (self.due - self.workflow.host.now()), 0), 1) - 0.01
+        if self.sequencer is not None or self.strand is not None:
+            raise MustWait
+        self.suspend()
+        raise Suspended
+
+    def suspend(self) -> None:
+        """End the attempt, and make the job wait for what this checkpoint waits for."""
+        workflow = self.workflow
+        workflow.waits.add(self.kind, self.name, *self.wait)
+        workflow.ending = ending = workflow.ending or Parked(0)
+        ending.__cause__, self.original = ending.__cause__ or self.original, None
+
+    async def begin(self, *, is_retry: bool = False) -> None:
+        """Wait until the checkpoint may have an effect; see `Sequencer.begin`."""
+        if self.sequencer is not None:
+            await self.sequencer.begin(self, is_retry=is_retry)
+        elif self.on_begin is not None:
+            await self.on_begin(self)
+        if self.workflow.has_raced:
+            if self.workflow.check_pace():
+                raise Suspended
+            # After a crash, a replay must know how the race ended, and what has followed it.
+            lock = None if self.blocks else self.workflow.flush_locks[asyncio.get_running_loop()]
+            async with lock or contextlib.nullcontext():
+                await self.flush()
+            if not self.has("begun"):
+                await self.add(self.write("begun", attempt=None))
+        self.workflow.has_advanced = True
+        self.called_at, self.original = self.store.mark(), None
+
+    def reject_timeouts(self, branches: Iterable[Branch]) -> None:
+        """Fail the job if an asyncio timeout limits one of these branches."""
+        if not self.workflow.is_unordered and any(each.live_timeouts() for each in branches):
+            self.fail(
+                "it is inside an asyncio timeout, which cannot outlast a wait; use "
+                "job.wait_for(timeout=...), or job.race with job.sleep"
+            )
+
+    async def confirm_call(self) -> None:
+        """Check that a step's function is still to be called, after it may have queued."""
+        self.check_claim()
+        if self.strand is not None:
+            await self.strand.confirm_call()
+
+    def reject_overlap(self, branch: Branch) -> None:
+        """Fail the job if an asyncio timeout surrounds this fork, or a strand's checkpoint."""
+        if branch.live_timeouts():
+            self.fail(
+                "it is inside an asyncio timeout, which a later run would not repeat; use "
+                "job.using(timeout=...), or job.race with job.sleep"
+            )
+
+    def had_turn(self) -> bool:
+        """Return whether an earlier run got past this wait, whatever the clock says now."""
+        return self.token in self.workflow.history or (self.kind == "sleep" and self.has("turn"))
+
+    def raise_failure(self, error: BaseException, *resets: layout.Part) -> NoReturn:
+        """Raise a saved failure, which deleting the records in `resets` would undo."""
+        self.error, self.resets = error, resets
+        raise error
+
+    async def on_store(self, work: Callable[[Records], Coroutine[Any, Any, T]]) -> T:
+        """Run `work` on the worker's store, and retry it during an outage while the claim lasts.
+
+        Any other store error stops the task function instead of being raised in it, where it could
+        be mistaken for an error of the step.
+        """
+        backoff, waited, run = Backoff(), 0.0, self.workflow.run
+        while True:
+            try:
+                if self.blocks:
+                    return stores.call_sync(self.store, work)
+                return await stores.call(self.store, work)
+            except InvalidArgument as error:
+                self.fail(str(error))
+            except AlkstoreError as error:
+                hint = "; is it inside an open transaction?" if "locked" in str(error) else ""
+                problem = f"{self} cannot reach the database: {error}{hint}"
+                # A manual clock may stand still, so count the real time too.
+                late = 0 if self.workflow.host.has_real_clock else waited
+                if (
+                    not isinstance(error, DatabaseError)
+                    or isinstance(error, NotSupported)
+                    or isinstance(self.store, JoinedStore)
+                    or run.finished
+                    or run.cause is Cause.LOST
+                    or self.store.mark() + late >= run.until
+                ):
+                    retry = Retry(problem)
+                    retry.__cause__ = error
+                    self.stop(retry)
+            label, extra = run.route.executor.label, job_event("settling.refused", run.job)
+            _log.warning("%s: job %d: retrying: %s", label, run.job.id, problem, extra=extra)
+            self.outages += 1
+            waited += (pause := backoff.take())
+            if self.blocks:
+                time.sleep(pause)  # noqa: ASYNC251 - there is no event loop.
+            else:
+                await asyncio.sleep(pause)
+
+    async def now(self) -> int:
+        """Return the engine's time."""
+        return await self.on_store(lambda records: records.store.now())
+
+    def key(self, part: layout.Part) -> str:
+        """Return the key of one of the checkpoint's records."""
+        if part == "signal" and self.signal:
+            return layout.step(self.ref, self.signal, part)
+        return self.prefix + part
+
+    def get(self, part: layout.Part) -> dict[str, Any] | None:
+        """Return what is saved in one of the checkpoint's records."""
+        stored = self.workflow.saved.get(self.key(part))
+        return None if stored is None else json.loads(stored.value)
+
+    def outcome(self, part: layout.Part) -> dict[str, Any]:
+        """Return what is saved in the record that ends the checkpoint."""
+        stored = self.workflow.saved[self.key(part)]
+        self.token, self.resets = stored.version, ()
+        if self.strand is None and [self.kind, self.name] in self.workflow.checked_waits:
+            self.workflow.has_advanced = True  # The wait has ended since the check was queued.
+        value: dict[str, Any] = json.loads(stored.value)
+        return value
+
+    def has(self, part: layout.Part) -> bool:
+        """Return whether one of the checkpoint's records is saved."""
+        return self.key(part) in self.workflow.saved
+
+    def write(self, part: layout.Part, text: str | None = None, **fields: Any) -> RecordWrite:
+        """Build one of the checkpoint's records. `text` is the JSON of its `value`."""
+        head: dict[str, Any] = {"name": self.name, "kind": self.kind, "n": self._position}
+        head |= {"from": round(self.started_at, 3), "to": round(self.workflow.host.now(), 3)}
+        head |= {"worker": self.workflow.run.job.worker_id, **self.fields, **fields}
+        unset = head.pop("unset", None)
+        value = FORMAT + json.dumps(head)[1:]
+        if text is not None:
+            value = f'{value[:-1]}, "value": {text}{unset_suffix(unset)}}}'
+            if self.workflow.size + len(value) > MAX_JOB_BYTES:
+                self.fail(f"the job's saved values exceed {MAX_JOB_BYTES} bytes; save ids instead")
+        return RecordWrite(self.key(part), value, new_id(), self.workflow.task.status_ttl, self.ref)
+
+    def defer(self, write: RecordWrite) -> None:
+        """Queue a record to be committed together with this attempt's outcome."""
+        self.workflow.deferred[write.key] = write
+
+    def note_wait(self, *, is_over: bool, had_value: bool = False) -> None:
+        """Note when a wait for a signal begins, or when and how it ends, unless that is saved."""
+        noted = self.get("waited")
+        if noted is None or (noted["to"] is not None) != is_over:
+            times = {"from": noted["from"]} if noted else {}
+        elif had_value and not noted.get("had_value"):
+            times = {"from": noted["from"], "to": noted["to"]}
+        else:
+            return
+        fields: dict[str, Any] = {**times, "had_value": had_value} if is_over else {"to": None}
+        write = self.write("waited", **fields)
+        self.workflow.times[write.key] = write
+
+    async def flush(self) -> None:
+        """Store the deadlines and failed attempts so far, because the run goes on after them."""
+        self.check_claim()
+        if deferred := list(self.workflow.deferred.values()):
+            await self.put(deferred)
+
+    async def put(self, deferred: Sequence[RecordWrite]) -> None:
+        """Store deferred records now."""
+
+        async def put(records: Records) -> None:
+            await (await records.writer()).put_records(deferred)
+
+        await self.on_store(put)
+        self.workflow.remember(deferred)
+        for write in deferred:
+            if self.workflow.deferred.get(write.key) is write:
+                del self.workflow.deferred[write.key]
+
+    async def add(self, write: RecordWrite) -> StoredRecord | RecordWrite:
+        """Store a record, unless another run has stored one with its key. Return the first."""
+
+        async def add(records: Records) -> StoredRecord | RecordWrite:
+            while not await (await records.writer()).add_records((write,)):
+                if (first := await records.get(write.key)) is not None:
+                    return first
+            return write
+
+        try:
+            if self.strand is not None and await self.strand.board.batcher.add(self, write):
+                return write
+            stored = await self.on_store(add)
+        except (asyncio.CancelledError, JobInterrupted):
+            if not (self.strand and write.key.startswith(self.strand.board.replay.turn_prefix)):
+                self.defer(write)  # A turn must not replace that of another delivery.
+            raise
+        self.workflow.remember((stored,))
+        return stored
+
+    async def decide(self, write: RecordWrite) -> None:
+        """Store a choice. If an overlapping delivery chose first, start over to follow that."""
+        if (await self.add(write)).version != write.version:
+            self.stop(Snooze(0))
+
+    async def save_value(self, write: RecordWrite) -> None:
+        """Store the outcome of a function. In a strand, store its turn at the same time."""
+        if (strand := self.strand) is None or "inserted" in self.fields:
+            await self.add(write)
+        else:
+            await strand.save_turn(self.prefix, write, strand.now())
+
+    async def read(self, part: layout.Part) -> bool:
+        """Read one of the checkpoint's records again, and return whether it exists."""
+        stored = await self.on_store(lambda records: records.get(self.key(part)))
+        self.workflow.remember([stored] if stored else ())
+        return stored is not None

@@ -1,0 +1,289 @@
+"""The checkpoint that runs other jobs and waits for their results."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import json
+from operator import methodcaller
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._attempts.exceptions import ClaimLost, TaskCancelled, TaskFailed
+from alkstore_core._codec.unset import restore_unset
+from alkstore_core._job_records.watches import redrive
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_JOB_BYTES
+from alkstore_core._state.flows.releasing import locate
+from alkstore_core._store.records import PAGE, new_id
+from alkstore_core.errors import AlkstoreError, CodecError
+from alkstore_core.spi import RecordWrite
+from alkstore_core.tasks._api.calls import Call
+from alkstore_core.tasks._definition.annotations import codec_of, return_codec
+from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
+from alkstore_core.tasks._stores import stores
+from alkstore_core.values import JobState
+from alkstore_core.worker._tasks.workflows.endings import ended_at, error_key
+from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import Session, StoredRecord
+    from alkstore_core.tasks._running.job_context import Child
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+MAX_CHILDREN: Final = 100_000
+
+_Failures = dict[str, tuple[str, str, str | None]]
+"""The state, the error and the error's type of each child that has no result, by its index."""
+
+
+async def gather(
+    point: Checkpoint,
+    given: Iterable[Child[Any]],
+    return_exceptions: bool = False,
+) -> list[Any]:
+    """Return the children's results, or suspend the job until all of them have ended."""
+    calls = point.calls = point.calls or _checked(point, given)
+    check_arguments(point, functools.partial(list, [(c.name, c._payload) for c in calls]))
+    if not point.has("value"):
+        point.resets = ("value",)
+        await _collect(point, await _start(point, calls))
+    saved = point.outcome("value")
+    if "failed" not in saved:
+        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+    point.due, point.wall = saved.get("at", (0, 0))
+    names = [name for name, count in saved["tasks"] for _ in range(count)]
+    functions = {call.name: call._task.function for call in calls}
+    codecs = {name: return_codec(function) for name, function in functions.items()}
+    results: list[Any] = []
+    for index, (name, value) in enumerate(zip(names, saved["value"], strict=True)):
+        if (failure := saved["failed"].get(str(index))) is None:
+            try:
+                result = codecs.get(name, codec_of(Any)).decode(value)
+            except CodecError as error:
+                point.fail(f"cannot decode the result of task {name!r}: {error}")
+            results.append(restore_unset(result, saved.get("unset", {}).get(str(index))))
+            continue
+        label = f"{point}: job {layout.child(saved['base'], index)!r} of task {name!r}"
+        if failure[0] == "cancelled":
+            results.append(TaskCancelled(f"{label} was cancelled"))
+        else:
+            results.append(TaskFailed(f"{label} failed: {failure[1]}"))
+            results[-1].error_type = failure[2] if failure[2:] else None
+        point.resets = ("value",)
+        if not return_exceptions:
+            point.raise_failure(results[-1], "value")
+    return results
+
+
+def _checked(point: Checkpoint, given: Iterable[Child[Any]]) -> list[Call[Any]]:
+    if isinstance(given, Call):
+        point.fail("expected a list of calls; use call() for one")
+    calls: list[Any] = list(itertools.islice(given, MAX_CHILDREN + 1))
+    if len(calls) > MAX_CHILDREN:
+        point.fail(f"it has more than {MAX_CHILDREN} children; let each child handle a batch")
+    for call in calls:
+        if not isinstance(call, Call):
+            point.fail(f"expected a call such as task.bind(...), not {call!r:.100}")
+        for option in ("tx", "unique_key"):
+            if call._options.get(option) is not None:
+                point.fail(f"a child cannot use {option}; remove it from the call of {call.name!r}")
+        if "shard" in call._options:
+            own = call._source.named(point.workflow.context.shard)
+            if call._source.named(call._options["shard"]) is not own:
+                point.fail(
+                    f"a child runs in its parent's shard; remove shard from the call of "
+                    f"{call.name!r}, or enqueue it in a step"
+                )
+    return calls
+
+
+async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any]:
+    """Enqueue the children and suspend the parent job.
+
+    If an earlier run of the parent enqueued the children, or `calls` is empty, do not suspend it.
+    Return the saved description of the children instead.
+    """
+    workflow, started = point.workflow, point.get("children")
+    again, now = workflow.saved.get(point.key("again")), workflow.context.job.claimed_at or 0
+    if started is not None and again is None:
+        return started
+    point.reject_timeouts((point.branch,))
+    await point.begin()
+    names = itertools.groupby(call.name for call in calls)
+    tasks = [[name, len(list(same))] for name, same in names]
+    fields = started or {"base": layout.new_base(), "count": len(calls), "tasks": tasks}
+    base, count = fields["base"], fields["count"]
+    # A redriven parent enqueues its missing children again, but only if its function still calls
+    # the same tasks in the same order.
+    jobs = await _new_jobs(point, calls, base) if tasks == fields["tasks"] else []
+    if groups := {job._group for job in jobs} - {None}:
+        await _check_groups(point, groups)
+    write = point.write("children", base=base, count=count, tasks=fields["tasks"])
+
+    async def enqueue(records: Records) -> StoredRecord | RecordWrite | None:
+        async with records.transaction() as session:
+            if again is not None:
+                if await session.delete_record(again.key, again.version):
+                    await _restart(session, base, count, jobs, now)
+            elif not await session.add_records((write,)):
+                return (await session.get_records((write.key,)))[0]
+            elif not (await session.has_job(point.ref) or await session.locate_latest(point.ref)):
+                return None
+            else:
+                await write_many(session, jobs)
+            await session.put_records((layout.fan_out(point.ref, base, count),))
+        return write
+
+    if (first := await point.on_store(enqueue)) is None:
+        point.stop(ClaimLost(f"job {point.ref} was finished by another worker, or deleted"))
+    workflow.remember((first,))
+    workflow.saved.pop(point.key("again"), None)
+    saved: dict[str, Any] = json.loads(first.value)
+    if saved["count"]:
+        point.park(children=(saved["base"], saved["count"]))
+    return saved
+
+
+async def _new_jobs(point: Checkpoint, calls: Sequence[Call[Any]], base: str) -> list[NewJob]:
+    # ruff: noqa: SLF001 - internal to core.
+    clock, parent = stores.clock_of(point.store), point.ref
+
+    def build() -> list[NewJob]:
+        return [
+            NewJob(c._task, c._payload, c._options, clock, layout.child(base, i), parent=parent)
+            for i, c in enumerate(calls)
+        ]
+
+    try:
+        jobs = build() if point.blocks or not calls else await calls[0]._source.with_hooks(build)
+    except (AlkstoreError, ValueError, TypeError) as error:
+        point.fail(str(error))
+    return jobs
+
+
+async def _check_groups(point: Checkpoint, groups: set[str | None]) -> None:
+    """Fail the job if a child would join the group of this job or of one of its ancestors.
+
+    The child would wait for that job to end, while that job waits for the child.
+    """
+    job, whose, seen = point.workflow.context.job, "parent", {point.ref}
+    while layout.group_of(job.headers) not in groups:
+        ref = layout.parent_of(job)
+        if ref is None or ref in seen:
+            return
+        seen.add(ref)
+        above = await point.on_store(methodcaller("locate_job", ref))
+        if above is None or above.died_at is not None:
+            return
+        job, whose = above, "ancestor"
+    point.fail(
+        f"a child in its {whose}'s group {(job.headers or {})[layout.GROUP_HEADER]!r} would wait "
+        f"for the {whose} forever; give it another group, or none"
+    )
+
+
+async def _restart(
+    session: Session, base: str, count: int, jobs: Sequence[NewJob], now: int
+) -> None:
+    """Run the failed children again, after their dead parent was redriven."""
+    for index in range(count):
+        ref = layout.child(base, index)
+        # Read the job before its result. The result is written no later than the job is deleted, so
+        # this order cannot miss both.
+        found = await session.locate_jobs((ref,))
+        if await session.get_previews((layout.CHILDREN + ref,), 1):
+            continue
+        if found and (job := found[0]).state is JobState.DEAD:
+            await redrive(session, job)
+        elif jobs and (
+            not found
+            or (
+                job.standing(now) == "expired" and await session.delete_unclaimed(job.queue, job.id)
+            )
+        ):
+            await session.delete_record(keys.job(ref, "outcome"), None)
+            await session.delete_record(keys.CANCELS + ref, None)
+            await session.forget_finished((ref,))
+            await write_many(session, (jobs[index],))
+            await _restart_descendants(session, ref)
+
+
+async def _restart_descendants(session: Session, ref: str) -> None:
+    """Make a cancelled child start its own children again, which were cancelled with it."""
+    after = ""
+    while page := await session.scan_previews(layout.steps(ref), after, PAGE, 1):
+        started = [each.record for each in page if each.record.key.endswith(".children")]
+        for each in await session.get_records([each.key for each in started]) if started else ():
+            key = each.key.removesuffix("children") + "again"
+            await session.put_records(
+                (RecordWrite(key, each.value, new_id(), keys.SHORT_TTL, ref),)
+            )
+        after = page[-1].record.key
+
+
+async def _collect(point: Checkpoint, started: dict[str, Any]) -> None:
+    """Save the children's outcomes. If a child has not ended, suspend the parent."""
+    base, count = started["base"], started["count"]
+    refs = [layout.child(base, index) for index in range(count)]
+    results: dict[str, StoredRecord] = {}
+    ends: list[list[float]] = [[0, 0]]
+
+    async def read(records: Records) -> _Failures | None:
+        # With a time after the read, a child that has just started could count as expired.
+        now = point.workflow.checked_at
+        # Read the jobs before their results. A result is written no later than its job is deleted,
+        # so this order cannot miss both.
+        jobs = await locate(records, refs)
+        if not all(layout.has_ended(job, now) for job in jobs.values()):
+            return None
+        size = 0
+        async for stored in records.scan(layout.CHILDREN + base):
+            results[stored.key.removeprefix(layout.CHILDREN)] = stored
+            ends.append(ended_at(stored))
+            if (size := size + len(stored.value)) > MAX_JOB_BYTES:
+                break
+        missing = {keys.job(ref, "outcome"): ref for ref in refs if ref not in results}
+        outcomes = records.get_many(list(missing))
+        states = {missing[each.key]: json.loads(each.value)["state"] async for each in outcomes}
+        typed = {error_key(ref): ref for ref in missing.values()}
+        types = {
+            (typed[each.key], raised["error"]): raised["type"]
+            async for each in records.get_many(list(typed))
+            if (raised := json.loads(each.value))
+        }
+        failures = {}
+        for ref in missing.values():
+            job = jobs.get(ref)
+            ends.append([(job.died_at or job.expires_at if job else None) or now, 0])
+            error = "it was deleted" if job is None else job.died_at and job.last_error
+            failures[str(int(ref[len(base) :], 16))] = (
+                states.get(ref, "failed"),
+                error or "expired",
+                types.get((ref, error)),
+            )
+        return failures
+
+    if (failures := await point.on_store(read)) is None:
+        point.park(children=(base, count))
+    text = "[" + ",".join(results[ref].value if ref in results else "null" for ref in refs) + "]"
+    fields = {"base": base, "at": max(ends), "tasks": started["tasks"], "failed": failures}
+    await point.add(point.write("value", text, **fields, unset=_unset_in(results, refs)))
+    obsolete = [(layout.fan_outs(point.ref) + base, base)]
+    if not point.outcome("value").get("failed"):
+        obsolete += [(stored.key, stored.version) for stored in results.values()]
+
+    async def discard(records: Records) -> None:
+        async for batch in records.batches(obsolete, 2000):
+            await (await records.writer()).discard_records(batch)
+
+    await point.on_store(discard)
+
+
+def _unset_in(results: dict[str, StoredRecord], refs: list[str]) -> dict[str, Any]:
+    """Return the unset fields of each child's result, by its index."""
+    described = enumerate(results.get(ref + layout.UNSET_SUFFIX) for ref in refs)
+    return {str(index): json.loads(each.value) for index, each in described if each}

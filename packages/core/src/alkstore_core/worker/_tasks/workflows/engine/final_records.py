@@ -1,0 +1,108 @@
+"""Build the checkpoint records that are written or deleted together with an attempt's outcome."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._attempts.exceptions import Parked
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._job_records.history import ERROR
+from alkstore_core._state.flows import layout
+from alkstore_core._state.statistics.failures import attempt_record
+from alkstore_core._store.records import record
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator, Sequence
+
+    from alkstore_core._attempts.decision import Decision
+    from alkstore_core.spi import RecordWrite, Settlement
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+
+_UNTIMED: Final[dict[str, Any]] = {"from": None, "to": None}
+_ORDER: Final[tuple[layout.Part, ...]] = ("turn", "rivals")
+
+
+def with_records(
+    workflow: RunState, resets: Sequence[Checkpoint], decision: Decision, settlement: Settlement
+) -> Settlement:
+    """Add a workflow's records to `settlement`. `resets` are the failures it has not acted on."""
+    records = list((workflow.deferred | workflow.times).values())
+    deletions: list[tuple[str, str]] = []
+    if decision.outcome is Outcome.ACKED:
+        records = [write for key, write in workflow.deferred.items() if f"/{ERROR}" in key]
+        records += workflow.times.values() if workflow.task.keep_result else ()
+        deletions += _attached_children(workflow)
+    elif decision.outcome is Outcome.DEAD:
+        keys = {each.key(part) for each in resets for part in (*each.resets, *_ORDER)}
+        # Outside strands, this record shows the path that followed a race; see `pacing.py`.
+        keys.update(each.key("begun") for each in resets if each.strand)
+        records = [write for write in records if write.key not in keys]
+        records += _for_redrive(workflow, resets)
+        deletions += _versions(workflow, sorted(keys))
+    elif not isinstance(workflow.ending, Parked):
+        # The next attempt may get past an error outside steps, or past an asyncio timeout.
+        # A fork that a step has failed will fail again, so it keeps its place in the saved order.
+        for point in resets:
+            if point.may_recover:
+                deletions += _versions(workflow, (point.key("value"), point.key("turn")))
+        records += _void(workflow, [each for each in resets if each.kind == "timeout"])
+    elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:
+        settlement = workflow.waits.suspend(
+            workflow.context, workflow.task, workflow.run, workflow.saved, settlement
+        )
+        records += _attempt_start(workflow)
+    merged = {write.key: write for write in (*settlement.records, *records)}
+    return settlement._replace(
+        records=list(merged.values()), deletions=(*settlement.deletions, *deletions)
+    )
+
+
+def _versions(workflow: RunState, keys: Iterable[str]) -> list[tuple[str, str]]:
+    return [(key, workflow.saved[key].version) for key in keys if key in workflow.saved]
+
+
+def _attached_children(workflow: RunState) -> Iterator[tuple[str, str]]:
+    """Yield the records to delete so that the children of an unfinished `gather` keep running."""
+    if workflow.context.cancel_seen:
+        return  # They are cancelled with their parent.
+    for key, stored in workflow.saved.items():
+        if key.endswith(".children") and key[:-8] + "value" not in workflow.saved:
+            base = json.loads(stored.value)["base"]
+            yield layout.fan_outs(workflow.context.ref) + base, base
+
+
+def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
+    """Yield the records of a dead job, whose redrive is going to resume `resets`."""
+    for point in resets:
+        # The timeline still shows an outcome that is being deleted.
+        saved = point.get("value") or {}
+        shown = ("value", "raised") if point.kind in FORKS else ("error",)
+        if copy := {field: saved[field] for field in shown if field in saved}:
+            retries = (point.get("tries") or {}).get("count", 0)
+            yield point.write("failure", None, retries=retries, **copy, **_UNTIMED)
+        if point.has("children"):
+            yield point.write("again")
+    yield from _void(workflow, resets)
+    if resets and workflow.left_over:
+        # These steps may have begun only because of a failure; see `SavedOrder.is_late`.
+        ttl, ref = workflow.task.status_ttl, workflow.context.ref
+        yield record(workflow.next_order_key(), workflow.left_over, ttl, ref)
+
+
+def _void(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
+    """Yield the record that removes these outcomes from the saved order."""
+    if tokens := [point.token for point in resets if point.sequencer]:
+        ttl, ref = workflow.task.status_ttl, workflow.context.ref
+        yield record(workflow.void_key, workflow.void + tokens, ttl, ref)
+
+
+def _attempt_start(workflow: RunState) -> Iterator[RecordWrite]:
+    """Yield the record of when this attempt began, unless an earlier run has stored it."""
+    run = workflow.run
+    began = round(workflow.host.time_at(run.began_at), 3)
+    write = attempt_record(run.job, "waiting", (began, None), None, workflow.task.status_ttl)
+    if write.key not in workflow.saved:
+        yield write

@@ -1,0 +1,77 @@
+"""Save how a fork has ended, and make sure that a replay agrees."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from alkstore_core._attempts.exceptions import Snooze
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core._store.records import Records
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+
+
+async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None = None) -> None:
+    """Save the winner of a race and which of `strands` have failed, before anyone sees that."""
+    point, board = fork.point, fork.board
+    await point.flush()
+    fields = {"raised": [each.key for each in strands if each.error is not None]}
+    if winner is not None:
+        # A loser that only waited for a signal has no record that says so.
+        inside = (s for each in board.forks for s in each.strands.values() if fork in s.path)
+        fields["losers"] = [
+            s.name for s in inside if s.path[fork] != winner and s.has_checkpoints()
+        ]
+    await point.decide(point.write("value", None, value=winner, **fields))
+    fork.winner = winner
+
+
+async def check_success(fork: Fork, key: str) -> None:
+    """End the run if a strand has got past the error with which it ended in an earlier run."""
+    if not (fork.saved and key in fork.saved["raised"]):
+        return
+    point, replay = fork.point, fork.board.replay
+    above = fork.owner.path.items() if fork.owner else ()
+    if any(map(replay.is_behind, ["", *(each.strands[side].name for each, side in above)])):
+        point.fail(
+            f"the workflow has acted on an error of branch {key!r}, which this run does not raise; "
+            "put what can fail in a step"
+        )
+    saved = (point.workflow.saved.get(each) for each in (point.key("value"), point.key("turn")))
+    obsolete = [(each.key, each.version) for each in saved if each is not None]
+
+    async def discard(records: Records) -> None:
+        await (await records.writer()).discard_records(obsolete)
+
+    # No checkpoint has followed the error, so start over without it.
+    await point.on_store(discard)
+    point.stop(Snooze(0))
+
+
+def check_return(strand: Strand, *, has_awaited: bool) -> None:
+    """Fail the job if something that a strand has read made it skip its saved checkpoints."""
+    fork, replay = strand.fork, strand.board.replay
+    if not strand.is_behind() or strand.is_stopped:
+        return
+    # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
+    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(strand.name)):
+        fork.point.fail(
+            f"branch {strand.key!r} returned before {replay.last(strand.name)!r}, "
+            "which an earlier run had reached; read what it decides on in a step, or if a "
+            "deploy has removed that checkpoint, keep an empty step with its name"
+        )
+
+
+def check_failure(strand: Strand, error: Exception) -> None:
+    """End the attempt if a strand raises in code that an earlier run has passed.
+
+    Such an error comes from the replay, so it must not win a race or become a result.
+    """
+    workflow, saved = strand.workflow, strand.fork.saved
+    if strand.lost_races() or (saved and strand.key in saved["raised"]):
+        return
+    is_check = workflow.is_deploy_check and not workflow.has_advanced
+    if saved or (not strand.failures and (is_check or strand.is_behind())):
+        workflow.stop(error)

@@ -1,0 +1,267 @@
+"""The state of forks and their strands."""
+
+from __future__ import annotations
+
+import asyncio
+import contextvars
+import enum
+import itertools
+import math
+import time
+from typing import TYPE_CHECKING, Any, Final, NoReturn
+
+from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core.worker._tasks.workflows.engine.forks.batching import MAX_LENGTH, Batcher
+from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment, Replay
+from alkstore_core.worker._tasks.workflows.engine.forks.turns import Turns
+from alkstore_core.worker._tasks.workflows.engine.live_waits import LiveWaits
+from alkstore_core.worker._tasks.workflows.lenient.branches import Branch
+from alkstore_core.worker._tasks.workflows.versions import version_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+FORKS: Final = frozenset({"map", "parallel", "race"})
+CALLS: Final = frozenset({"step", "transaction", "branch"})
+"""The kinds of checkpoints that call a function. For `branch`, see `whole_branches.py`."""
+CANCELLED: Final = "was cancelled through asyncio; use job.race or job.using(timeout=...)"
+
+
+class State(enum.Enum):
+    """What a strand is doing."""
+
+    RUNNING = "running its own code, or about to"
+    AWAITING = "awaiting something other than a checkpoint"
+    STORING = "reading or writing a checkpoint's records"
+    CALLING = "calling a step's function, or saving its value"
+    WAITING = "waiting for a time, a signal or children"
+    BEGINNING = "waiting for permission to have an effect"
+    LEAVING = "waiting for permission to leave a wait"
+    READY = "waiting for its turn"
+    JOINING = "waiting for its own strands"
+    DONE = "ended"
+
+    __hash__ = object.__hash__  # That of `Enum` is written in Python, and is slow.
+
+
+class AlreadyEnded(BaseException):
+    """Unwinds a strand that comes to a checkpoint although it `has_outcome`."""
+
+
+class Board:
+    """What an outermost fork shares with the forks inside it."""
+
+    def __init__(self, point: Checkpoint) -> None:
+        self.workflow = workflow = point.workflow
+        workflow.replay = workflow.replay or Replay(workflow)
+        self.replay: Replay = workflow.replay
+        self.turns: Turns[Strand] = Turns(self.replay, point.name)
+        self.store_transaction = asyncio.Lock()
+        """Keeps `job.store.transaction` from using up the pool that heartbeats need."""
+        self.batcher = Batcher()
+        self.changed = asyncio.Event()
+        self.changed_at = time.monotonic()
+        """When a strand last changed its state."""
+        self.waits = LiveWaits(workflow, self.changed.set)
+        self.inserted: dict[Strand, None] = {}
+        """The strands at a step that a deploy has put before their saved checkpoints.
+
+        They keep their turn over that step, so that the saved order still holds.
+        """
+        self.is_aborted = False
+        """Whether the scheduler has cancelled the strands, and will not wake any."""
+        self.has_moved = False
+        """Whether a checkpoint has been rejected because it was saved outside its branch."""
+        self.forks: dict[Fork, None] = {}
+        self.races: dict[Fork, None] = {}
+        self.to_advance: dict[Fork, None] = {}
+        """The forks that may be able to start a strand, or to end."""
+        self.states: dict[State, dict[Strand, None]] = {state: {} for state in State}
+
+    def strands(self, *states: State) -> list[Strand]:
+        """Return the strands that are in one of these states."""
+        return [strand for state in states for strand in self.states[state]]
+
+    def has(self, *states: State) -> bool:
+        """Return whether a strand is in one of these states."""
+        return any(self.states[state] for state in states)
+
+
+class Fork:
+    """One call of `map`, `parallel` or `race`, with a function for each key."""
+
+    def __init__(
+        self, point: Checkpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
+    ) -> None:
+        self.point = point
+        self.owner: Strand | None = point.strand
+        self.board: Board = self.owner.board if self.owner else Board(point)
+        self.functions, self.limit = list(functions.items()), limit or math.inf
+        self.context = contextvars.copy_context()
+        self.strands: dict[str, Strand] = {}
+        self.finished: list[Strand] = []
+        """The strands that have returned or raised. The others count against the limit."""
+        self.alive = 0
+        self.saved = point.get("value")
+        version = (point.get("items") or {}).get("version")
+        self.has_other_code = version != version_of(point.workflow.task.function)
+        """Whether another version of the code has started it."""
+        self.winner: str | None = self.saved["value"] if self.saved else None
+        self.moment: Moment = self.owner.moment if self.owner else Moment(point.started_at)
+        """That of the last strand to finish, at which the next one starts."""
+        self.order = 0
+        """A checksum of the order of the turns inside it; see `RunState.order`."""
+        names, replay = [f"{point.name}/{key}" for key in functions], self.board.replay
+        known = (
+            n for n, name in enumerate(names, 1) if name in replay.branches or name in replay.whole
+        )
+        self.started_before = max(known, default=0)
+        """How many strands earlier runs are known to have started."""
+        self.has_checkpoints = point.kind == "map" and not replay.branches.isdisjoint(names)
+        """Whether this is a `map` whose function has entered a checkpoint for any item."""
+        self.has_skipped = False
+        """Whether this run has skipped a strand that it would replay if `has_checkpoints`."""
+
+    def is_undecided(self) -> bool:
+        """Return whether this is a race without a winner."""
+        return self.point.kind == "race" and self.winner is None
+
+    def has_room_for(self, key: str) -> bool:
+        """Return whether a strand is within the limit, which a redriven fork can exceed."""
+        if self.alive <= self.limit:
+            return True
+        alive = (each.key for each in self.strands.values() if each.state is not State.DONE)
+        return key in itertools.islice(alive, int(self.limit))
+
+    def has_winner_ended(self) -> bool:
+        """Return whether this is a race whose winner has ended in this run."""
+        return self.winner in self.strands and self.strands[self.winner].state is State.DONE
+
+
+class Strand(Branch):
+    """One branch of a `Fork`: an asyncio task that is at one checkpoint at a time."""
+
+    runner: asyncio.Task[None]
+    point: Checkpoint
+    """Its current or last checkpoint. At first, that is the one of its fork."""
+    value: Any = None
+    error: Exception | None = None
+    is_stopped = False
+    """Whether it is unwinding without an outcome, because it has lost or the run has ended."""
+    has_outcome = False
+    """Whether an earlier run saved its outcome, because it ended without a checkpoint."""
+    is_new_call = False
+    """Whether it is about to make a call that no earlier run has begun."""
+    is_at_lock = False
+    """Whether its function last awaited one of asyncio's locks, events or queues."""
+    _woken: asyncio.Future[None]
+
+    def __init__(self, fork: Fork, key: str) -> None:
+        super().__init__(None, fork.point.branch)
+        owner, self.point = fork.owner, fork.point
+        self.fork, self.key, self.name = fork, key, f"{fork.point.name}/{key}"
+        self.board, self.workflow = fork.board, fork.point.workflow
+        self.path: dict[Fork, str] = {**(owner.path if owner else {}), fork: key}
+        """The forks that it is inside, each with the key of its side."""
+        self.order: int = (owner or self.workflow).order
+        self.has_waited: bool = bool(owner and owner.has_waited)
+        """Whether it has waited in this run, and so has nothing left to catch up on."""
+        self.failures: list[Checkpoint] = []
+        """What a redrive resumes, unless the strand goes on to another checkpoint."""
+        self.state = State.RUNNING
+        self.become(State.RUNNING)
+        self.resume_at(fork.moment)
+
+    def resume_at(self, moment: Moment) -> None:
+        """Set the strand's clock, which runs on from now."""
+        self.moment = moment
+        self.resumed_at, self._resumed_in_real_time = self.point.store.mark(), time.monotonic()
+
+    def now(self) -> Moment:
+        """Return the moment of an outcome that occurs now."""
+        now = round(self.moment.time + self.point.store.mark() - self.resumed_at, 6)
+        return Moment(now, now, time.time())
+
+    def seconds_until(self, moment: Moment) -> float:
+        """Return the real seconds until its clock is at `moment`, even if a manual clock stands."""
+        real = self.moment.time + time.monotonic() - self._resumed_in_real_time
+        return moment.time - max(self.now().time, real)
+
+    async def save_turn(self, token: str, outcome: RecordWrite, moment: Moment) -> None:
+        """Store a new turn, in one batch with the record of its outcome unless that exists."""
+        point, board = self.point, self.board
+        # A turn that is stored before its outcome could take effect after later ones have.
+        if len(outcome.value) > MAX_LENGTH:
+            await point.decide(outcome)
+        saved = self.workflow.saved.get(outcome.key)
+        turn = board.turns.reserve(point, token, (saved or outcome).version, moment)
+        if saved is None:
+            board.batcher.queue(outcome, turn)
+            await point.decide(outcome)
+        await point.decide(turn)
+
+    def races(self) -> list[tuple[Fork, str]]:
+        """Return the undecided races that it is in, each with its side."""
+        return [(fork, key) for fork, key in self.path.items() if fork.is_undecided()]
+
+    def lost_races(self) -> list[Fork]:
+        """Return the races that it is in and that another side has won."""
+        return [fork for fork, key in self.path.items() if fork.winner not in {None, key}]
+
+    def has_checkpoints(self) -> bool:
+        """Return whether its function is known to use checkpoints, and so can be replayed."""
+        return self.fork.has_checkpoints or self.name in self.board.replay.branches
+
+    def is_behind(self) -> bool:
+        """Return whether an earlier run got further."""
+        return self.board.replay.is_behind(self.name)
+
+    def has_room(self) -> bool:
+        """Return whether it is within the limit of each fork that it is inside."""
+        return all(fork.has_room_for(key) for fork, key in self.path.items())
+
+    def is_alone(self) -> bool:
+        """Return whether no other strand is calling a step's function."""
+        return len(self.board.states[State.CALLING]) == 1
+
+    async def confirm_call(self) -> None:
+        """Unwind instead of calling a function, if the race or the run has ended meanwhile."""
+        point, workflow = self.point, self.workflow
+        if workflow.host.is_closing():
+            workflow.end(Parked(0))  # The calls in flight at the end of the grace period repeat.
+        if workflow.ending or (self.is_new_call and self.lost_races()):
+            if self.is_new_call and point.has("begun"):
+                await point.put([point.write("begun", attempt=None)])
+            self.stop()
+        self.is_new_call = False
+
+    def become(self, state: State) -> None:
+        """Change its state, and wake the scheduler."""
+        board = self.board
+        board.states[self.state].pop(self, None)
+        self.state, board.states[state][self], board.changed_at = state, None, time.monotonic()
+        board.changed.set()
+
+    async def block(self, state: State) -> None:
+        """Wait until the scheduler calls `wake`, and unwind if it has stopped the strand."""
+        if self.board.is_aborted:
+            self.stop()
+        self._woken = asyncio.get_running_loop().create_future()
+        self.become(state)
+        await self._woken
+        if self.is_stopped or self.workflow.ending:
+            self.stop()
+
+    def wake(self, state: State = State.STORING) -> None:
+        """End `block`."""
+        if not self._woken.done():
+            self._woken.set_result(None)
+            self.become(state)
+
+    def stop(self) -> NoReturn:
+        """Unwind the strand. Catching the exception does not let it enter a checkpoint."""
+        self.is_stopped = True
+        raise Suspended from None

@@ -1,0 +1,94 @@
+"""Call the functions of an async workflow's steps: in a thread if plain, and with a time limit."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from collections.abc import AsyncGenerator, Awaitable, Callable
+
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+
+
+async def call_step(point: Checkpoint, call: Callable[[], Any], seconds: float | None) -> Any:
+    """Return the value of a plain or async function. Waiting for a free thread is not timed."""
+    workflow = point.workflow
+    if inspect.iscoroutinefunction(call):
+        await point.confirm_call()
+        if seconds is None:
+            return await call()
+        async with time_limit(seconds):
+            return await call()
+    async with contextlib.AsyncExitStack() as thread:
+        await thread.enter_async_context(workflow.host.thread_limit.hold(workflow))
+        await point.confirm_call()
+        async with time_limit(seconds):
+            value = await _run(workflow, call)
+            await thread.aclose()
+            return await value if inspect.isawaitable(value) else value
+
+
+async def in_thread(
+    workflow: RunState, call: Callable[[], Any], confirm: Callable[[], Awaitable[None]]
+) -> Any:
+    """Call a plain function as soon as a thread is free, unless `confirm` then raises."""
+    async with workflow.host.thread_limit.hold(workflow):
+        await confirm()
+        return await _run(workflow, call)
+
+
+@contextlib.asynccontextmanager
+async def time_limit(seconds: float | None) -> AsyncGenerator[None]:
+    """Cancel the block after `seconds`, and raise `StepTimeout`."""
+    limit = asyncio.timeout(seconds)
+    try:
+        async with limit:
+            yield
+    except TimeoutError:
+        if not limit.expired():
+            raise
+    # Like a task, a step that swallows its cancellation has not succeeded.
+    if limit.expired():
+        raise StepTimeout(f"timed out after {seconds:g} s")
+
+
+class StepTimeout(TimeoutError):  # noqa: N818 - users see it as `TimeoutError`.
+    """A step has exceeded its `timeout`. It is retried whatever `retry_on` says."""
+
+
+async def _run(workflow: RunState, call: Callable[[], Any]) -> Any:
+    """Call a function in a thread.
+
+    If the job has a lock, a group or a global concurrency limit, a cancellation waits for the
+    thread to return. Otherwise another job could start while the function still runs.
+    """
+    run, host = workflow.run, workflow.host
+    returned: Future[None] = Future()
+
+    def work() -> Any:
+        if not returned.set_running_or_notify_cancel():
+            return None
+        try:
+            return call()
+        finally:
+            returned.set_result(None)
+
+    try:
+        return await host.threads.run(work)
+    except asyncio.CancelledError:
+        if returned.cancel():  # It has not started, and now never will.
+            raise
+        if run.route.executor.keeps_claim(run):
+            if not workflow.is_interrupted():
+                # This was the step's own timeout. The worker's cancellation must wait as well.
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.wrap_future(returned)
+            await asyncio.wrap_future(returned)
+        else:
+            host.thread_limit.abandon(returned)
+        raise

@@ -1,0 +1,336 @@
+"""The checkpoints that call a function and save its value."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import inspect
+import json
+import logging
+import weakref
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
+
+from attrs import evolve
+
+from alkstore_core._attempts.decision import Cause, decide
+from alkstore_core._attempts.exceptions import ClaimLost, TaskFailed, error_type
+from alkstore_core._attempts.outcomes import Outcome
+from alkstore_core._job_records.history import ATTEMPT, short_error
+from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import check_size
+from alkstore_core._state.run_now import run_now_key
+from alkstore_core._state.statistics.failures import KEPT_ERRORS, failure_record
+from alkstore_core._store.joined import JoinedStore
+from alkstore_core.errors import CodecError, DatabaseError, InvalidArgument
+from alkstore_core.store import Store
+from alkstore_core.support.logs import job_event
+from alkstore_core.support.urls import hiding_locals
+from alkstore_core.tasks._running import once
+from alkstore_core.tasks._running.context import running_job
+from alkstore_core.tasks._running.factories import transaction_of
+from alkstore_core.tasks._stores import stores
+from alkstore_core.worker._tasks.uncommitted import Changes, watch_sessions
+from alkstore_core.worker._tasks.workflows.engine import values
+from alkstore_core.worker._tasks.workflows.engine.step_calls import (
+    StepTimeout,
+    call_step,
+    in_thread,
+    time_limit,
+)
+from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from alkstore_core.spi import RecordWrite, Session
+    from alkstore_core.tasks._running.job_context import StepOptions
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+BLIPS: Final = 3
+"""How often to repeat a transaction that the store rejects, although it answers other calls."""
+
+_NO_TIMEOUT: Final = (
+    "using(timeout=...) cannot interrupt a _sync method or a blocking transaction; set a timeout "
+    "in the client or the database, or on the task"
+)
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+class _Call(NamedTuple):
+    function: Callable[..., Any]
+    args: Sequence[Any]
+    kwargs: Mapping[str, Any]
+    timeout: float | None
+
+
+async def step(point: Checkpoint, call: functools.partial[Any], options: StepOptions) -> Any:
+    """Return the step's saved result. If there is none, call the function and save its result."""
+    check_arguments(point, call)
+    if not point.has("value"):
+        if point.blocks and options.timeout:
+            point.fail(_NO_TIMEOUT)
+        await _begin(point)
+        watch_sessions(running_job)
+        try:
+            with Changes(call, *_sessions(point)) as changes:
+                if point.blocks:
+                    value = call()
+                else:
+                    value = await call_step(point, call, options.timeout)
+        except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
+            await _failed(point, error, options)
+        else:
+            # An open transaction is fine if the store is joined to the application's connection,
+            # because the step's value is then saved in that same transaction.
+            is_joined = isinstance(point.store, JoinedStore)
+            is_alone = point.sequencer is None or len(point.sequencer.open) == 1
+            if point.strand is not None:
+                is_alone = point.strand.is_alone()
+            if not is_joined and await changes.are_uncommitted(blocks=point.blocks, alone=is_alone):
+                point.fail(
+                    "it returned with a transaction still open, so a wait or a crash would undo "
+                    "its changes and never repeat them; commit in the step, or use job.transaction"
+                )
+            await point.save_value(_encoded(point, call, value))
+    return _result(point, call)
+
+
+async def transaction(
+    point: Checkpoint,
+    factory: Callable[[], Any],
+    function: Callable[..., Any],
+    args: Sequence[Any],
+    kwargs: Mapping[str, Any],
+    options: StepOptions,
+) -> Any:
+    """Like `step`, but save the result in the same transaction as the function's own writes."""
+    if callable(function):
+        check_arguments(point, functools.partial(function, *args, **kwargs))
+    if not point.has("value"):
+        if not callable(factory):
+            point.fail(f"expected a factory such as engine.begin or atomic, not {factory!r}")
+        await _begin(point)
+    errors = 0
+    while not point.has("value"):
+        try:
+            # Keep this transaction's session out of the checks of other steps.
+            with Changes(functools.partial(int), weakref.WeakSet(), ()):
+                await _attempt(point, factory, _Call(function, args, kwargs, options.timeout))
+        except ClaimLost as error:
+            point.stop(error)
+        except Exception as error:  # noqa: BLE001 - retried, or raised as `TaskFailed`.
+            # The transaction may have committed, although its answer was lost. If it has not, and
+            # the database is to blame, repeat it without using an attempt.
+            outages, errors = point.outages, errors + 1
+            is_blip = type(error) is DatabaseError and errors <= BLIPS
+            if not (await point.read("value") or point.outages > outages or is_blip):
+                await _failed(point, error, options)
+        else:
+            if not await point.read("value"):
+                point.fail(
+                    "its transaction was not committed; pass a factory that commits, such as "
+                    "engine.begin, Session.begin or atomic, and call it outside other transactions"
+                )
+    return _result(point, function)
+
+
+async def _begin(point: Checkpoint) -> None:
+    """Wait until a step may call its function. A job can be resumed before a retry is due."""
+    workflow, tries = point.workflow, point.get("tries")
+    if tries is not None:
+        point.token = f"+{point.digest}{workflow.saved[point.key('tries')].version}"
+        point.resets = ("tries",)
+        point.due = due = tries.get("due", 0)
+        is_due = due <= (workflow.context.job.claimed_at or 0) or point.had_turn()
+        is_hurried = tries.get("run_now") != _run_now(point)
+        if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
+            point.park(left)
+    await point.begin(is_retry=tries is not None)
+    if point.sequencer is not None:
+        point.sequencer.unblock(point)
+    point.started_at = workflow.host.now()
+
+
+def _sessions(point: Checkpoint) -> tuple[weakref.WeakSet[Any], list[Any]]:
+    """Return the sessions that a step's branch has used, and those of the branches above it."""
+    context, above = point.workflow.context, list(point.branch.lineage())[1:]
+    tasks = filter(None, (branch.task() for branch in above))
+    return context.sessions(), [each for task in tasks for each in context.sessions(task)]
+
+
+def _run_now(point: Checkpoint) -> str | None:
+    """Identify the latest request to run the job now, which ends the retry delays before it."""
+    stored = point.workflow.saved.get(run_now_key(point.ref))
+    return None if stored is None else stored.version
+
+
+async def _attempt(point: Checkpoint, factory: Callable[[], Any], call: _Call) -> None:
+    manager = factory()
+    if hasattr(manager, "__aenter__") and not point.blocks:
+        is_shared = point.strand and isinstance(getattr(factory, "__self__", None), Store)
+        async with point.strand.board.store_transaction if is_shared else contextlib.nullcontext():
+            await point.confirm_call()
+            await _transact(point, factory, manager, call)
+    elif not hasattr(manager, "__enter__"):
+        point.fail(f"its factory returned {manager!r}, which `with` cannot enter")
+    elif call.timeout:
+        point.fail(_NO_TIMEOUT)
+    elif point.blocks:
+        _transact_sync(point, factory, manager, call)
+    else:
+        await in_thread(
+            point.workflow,
+            lambda: _transact_sync(point, factory, manager, call),
+            point.confirm_call,
+        )
+
+
+async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Call) -> None:
+    async with contextlib.AsyncExitStack() as stack:
+        with hiding_locals():
+            entered = await stack.enter_async_context(manager)
+        tx, marker = transaction_of(factory, manager, entered), point.write("value")
+        try:
+            # Insert the step's record, still without a value, before calling the function. Another
+            # worker that runs the same job then blocks on that row, and skips the function.
+            if not await once.add(point.store, handle := stores.join(point.store, tx), marker):
+                return
+        except (InvalidArgument, TypeError) as error:
+            _unusable(point, error)
+        value = call.function(tx, *call.args, **call.kwargs)
+        if inspect.isawaitable(value):
+            # The commit is not timed, because cancelling it would leave its outcome unknown.
+            async with time_limit(call.timeout):
+                value = await value
+        elif call.timeout:
+            point.fail(_NO_TIMEOUT)
+        write = _encoded(point, call.function, value)
+        await stores.in_tx(handle, functools.partial(_complete, point, marker, write))
+
+
+def _transact_sync(point: Checkpoint, factory: object, manager: Any, call: _Call) -> None:
+    with contextlib.ExitStack() as stack:
+        with hiding_locals():
+            entered = stack.enter_context(manager)
+        tx, marker = transaction_of(factory, manager, entered), point.write("value")
+        try:
+            if not once.add_sync(point.store, handle := stores.join(point.store, tx), marker):
+                return
+        except (InvalidArgument, TypeError) as error:
+            _unusable(point, error)
+        write = _encoded(point, call.function, call.function(tx, *call.args, **call.kwargs))
+        stores.in_tx_sync(handle, functools.partial(_complete, point, marker, write))
+
+
+async def _complete(
+    point: Checkpoint, marker: RecordWrite, write: RecordWrite, session: Session
+) -> None:
+    if not await session.swap_record(write, marker.version):
+        point.fail("its function rolled the transaction back; raise an exception instead")
+
+
+def _unusable(point: Checkpoint, error: Exception) -> NoReturn:
+    point.fail(str(error).replace("once() needs", "it needs"))
+
+
+def _encoded(point: Checkpoint, call: Callable[..., Any], value: object) -> RecordWrite:
+    if inspect.iscoroutine(value):
+        value.close()
+        point.fail(
+            "an async function needs the async method, and an async transaction; with a blocking "
+            "one, such as Django's atomic, pass a plain function"
+        )
+    try:
+        text, fields = values.encode(call, value)
+        return point.write("value", check_size(text), **fields)
+    except (CodecError, InvalidArgument) as error:
+        # Fail the job instead of raising an error that the workflow could catch: the step itself
+        # has succeeded, and must not be treated as failed.
+        point.fail(f"cannot save its value: {error}")
+
+
+def _result(point: Checkpoint, call: Callable[..., Any]) -> Any:
+    saved = point.outcome("value")
+    if "error" in saved:
+        failure = TaskFailed(f"{point} failed: {saved['error']}")
+        failure.error_type = saved.get("error_type")
+        point.raise_failure(failure, "value", "tries")
+    if "failed" in saved or "raised" in saved or saved["kind"] == "wait_for":
+        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+    if "value" not in saved:
+        point.fail("its function committed the transaction and then failed; remove the commit")
+    try:
+        return values.decode(call, saved, point.workflow.task)
+    except CodecError as error:
+        point.fail(f"cannot decode its saved value: {error}")
+
+
+def _failure_count(point: Checkpoint) -> int:
+    """Return how many attempts of the job's steps have failed before."""
+    workflow, prefix = point.workflow, f"{layout.steps(point.ref)}{ATTEMPT}step-"
+    records = {**workflow.saved, **workflow.deferred, **workflow.times}.values()
+    # A step's `tries` leave out its last failure, and release 0.3 has numbered no failures.
+    retried = sum(
+        json.loads(each.value)["count"] for each in records if each.key.endswith(".tries")
+    )
+    numbers = (json.loads(each.value)["n"] for each in records if each.key.startswith(prefix))
+    return int(max([retried, *numbers]))
+
+
+async def _failed(point: Checkpoint, error: Exception, options: StepOptions) -> None:
+    """Wait for the failed step's next attempt, or save the failure as final."""
+    workflow = point.workflow
+    context = workflow.context
+    if context.cancel_requested or context.overdue:
+        # The step may have raised because of the cancellation or timeout, so do not count this as a
+        # failed attempt of the step.
+        point.stop(error)
+    # If the claim may have expired, do not save the failure: another worker may be running the same
+    # step, and may succeed.
+    point.check_claim()
+    before = point.get("tries") or {"count": 0}
+    tries = before["count"] + 1
+    job = evolve(
+        context.job,
+        attempts=tries,
+        max_attempts=options.max_attempts or context.job.max_attempts,
+        backoff_base_s=context.job.backoff_base_s if options.backoff is None else options.backoff,
+    )
+    cause = None
+    if isinstance(error, StepTimeout):
+        cause, error = Cause.TIMEOUT, TimeoutError(*error.args)
+    decision = decide(job, error, cause, options.timeout, policy=workflow.task.policy)
+    delay = decision.delay + bool(decision.requested and workflow.host.has_real_clock)
+    wait: dict[str, Any] = {"due": await point.now() + delay, "run_now": _run_now(point)}
+    point.resets, point.due = ("tries",), wait["due"]
+    if decision.failure is None:
+        kept = {key: before[key] for key in ("count", "error") if key in before}
+        point.defer(point.write("tries", **kept, **wait))
+        point.park(delay)
+    # A job has `KEPT_ERRORS` numbered error records. Failed attempts of the job use the lowest
+    # numbers, so failed steps count down from the highest.
+    slot = -1 - _failure_count(point)
+    failure = decision.failure._replace(error=f"{point}: {decision.failure.error}")
+    write = failure_record(job, failure, workflow.task.status_ttl)
+    point.defer(write._replace(key=keys.job(point.ref, f"error/{slot % KEPT_ERRORS}")))
+    key = f"{layout.steps(point.ref)}{ATTEMPT}step-{slot % KEPT_ERRORS}"
+    tried = point.write("tries", n=-slot, error=short_error(decision.message))
+    workflow.times[key] = tried._replace(key=key)
+    is_final = decision.outcome is Outcome.DEAD
+    _log.warning(
+        "%s: job %d: %s failed (attempt %d of %d), %s: %s",
+        *(workflow.run.route.executor.label, job.id, point, tries, job.max_attempts),
+        *("giving up" if is_final else f"retrying in {delay} s", decision.message),
+        exc_info=error if decision.unexpected and failure.printable else None,
+        extra=job_event("step.failed", job, step=point.name, error=decision.message),
+    )
+    point.original = error
+    if not is_final:
+        point.defer(point.write("tries", count=tries, error=decision.message, **wait))
+        point.park(delay)
+    point.due = 0
+    final = point.write("value", error=decision.message, error_type=error_type(error))
+    if (await point.add(final)).version != final.version:
+        point.original = None

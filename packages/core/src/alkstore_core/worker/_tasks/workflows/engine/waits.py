@@ -1,0 +1,165 @@
+"""The checkpoints that wait for a time or a signal."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import json
+import math
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._codec.unset import restore_unset
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.layout import MAX_NAME
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import encode_stored
+from alkstore_core.support.durations import duration_problem, to_seconds
+from alkstore_core.support.quoting import quoted
+from alkstore_core.support.times import parse_time
+from alkstore_core.tasks._definition.annotations import codec_of
+
+if TYPE_CHECKING:
+    from alkstore_core._store.records import Records
+    from alkstore_core.spi import RecordWrite, StoredRecord
+    from alkstore_core.tasks._running.job_context import When
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+SENDER_S: Final = 2
+"""Seconds to postpone a timeout while an open transaction holds an uncommitted signal."""
+
+_LONGEST_TEXT_S: Final = 10**9
+"""In text, a larger number is a Unix time and not a duration."""
+
+
+async def sleep(point: Checkpoint, duration: When) -> None:
+    """Suspend the job until a deadline, which is saved when the job first reaches this call."""
+    point.due = (point.get("until") or {}).get("until", 0)
+    if not point.had_turn() and (left := await _seconds_left(point, duration)):
+        point.park(left)
+
+
+async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any) -> Any:
+    """Return the value of a signal, or suspend the job until the signal arrives.
+
+    Without `signal`, the signal's record is the outcome, and a timeout takes its place. With it,
+    the checkpoint saves its own outcome, so that a timeout leaves the signal open.
+    """
+    if signal is not None and not (isinstance(signal, str) and 0 < len(signal) <= MAX_NAME):
+        point.fail(f"a signal's name has 1 to {MAX_NAME} characters, not {signal!r:.{MAX_NAME}}")
+    if point.strand is not None:  # Signals are shared, so no branch may close one.
+        signal = signal or point.name.removeprefix(f"{point.strand.name}/")
+    point.signal = name = signal or point.name
+    part: layout.Part = "value" if signal or point.has("value") else "signal"
+    if not (point.has(part) or point.has("signal")):
+        await _await_signal(point, limit, closes=not signal)
+    sent, deadline = point.get("signal") or {}, point.get("until") or {}
+    until = deadline.get("until", math.inf)
+    # A sender stores a late signal if the name stays open, or if its snapshot lacks the deadline.
+    is_late = limit is not None and sent.get("at", 0) >= until and not sent["dead"]
+    # Release 0.4 accepts a late signal, so keep it if 0.4 has begun the wait or ended it.
+    was_accepted = is_late and part == "signal" and (point.get("waited") or {}).get("to")
+    if is_late and "closes" in deadline and not was_accepted:
+        sent, part = {}, "value"
+    _note_time(point, sent, until)
+    if not point.has(part):
+        text = encode_stored(sent["value"]).decode() if "value" in sent else None
+        await point.add(point.write("value", text, unset=sent.get("unset")))
+    saved = point.outcome(part)
+    point.note_wait(is_over=True, had_value="value" in saved)
+    if "value" not in saved:
+        point.raise_failure(TimeoutError(f"signal {name!r} did not arrive in time"), part, "until")
+    try:
+        return restore_unset(codec_of(kind).decode(saved["value"]), saved.get("unset"))
+    except CodecError as error:
+        # If this error makes the job dead, the invalid signal is deleted, so that the job can wait
+        # for a valid signal after a redrive.
+        point.raise_failure(CodecError(f"signal {name!r}: {error}"), "value", "signal", "until")
+
+
+def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
+    """Note when the signal was sent or the wait timed out, which decides races."""
+    if sent.get("dead"):
+        point.due = 0  # It is meant for the redrive, so it comes before whatever that resumes.
+    elif "at" in sent:
+        # The engine's clock has whole seconds. The sender's supplies the fraction, if they agree.
+        point.wall = sent["wall"]
+        point.due = point.wall if math.floor(point.wall) == sent["at"] else sent["at"]
+    elif "value" not in sent and until < math.inf:
+        point.due = until
+
+
+async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) -> None:
+    """Wait for a signal that has not come. Return if the deadline has passed."""
+    key = layout.step(point.ref, point.signal, "until")
+    if (stored := point.workflow.saved.get(key)) and not (closes and limit is not None):
+        # Senders must not be refused for a deadline that a deploy or a cancellation has removed.
+        value = json.dumps(json.loads(stored.value) | {"closes": False})
+        point.defer(point.write("until")._replace(key=key, value=value))
+    left = layout.FOREVER_S if limit is None else await _seconds_left(point, limit, closes=closes)
+    point.note_wait(is_over=False)
+    if left:
+        point.park(left, signal=point.signal)
+    if not closes:
+        sent, busy = await point.on_store(functools.partial(_peek, point.key("signal")))
+        point.workflow.remember(sent)
+        if busy:
+            point.park(SENDER_S, signal=point.signal)
+    elif first := await point.on_store(functools.partial(_time_out, point.write("signal"))):
+        point.workflow.remember((first,))
+    else:
+        point.park(SENDER_S, signal=point.signal)
+
+
+async def _peek(key: str, records: Records) -> tuple[list[StoredRecord], set[str]]:
+    """Read a signal that an open transaction may hold. On SQLite, this waits for that to end."""
+    async with records.transaction() as session:
+        return await session.peek_records((key,))
+
+
+async def _time_out(write: RecordWrite, records: Records) -> StoredRecord | None:
+    """Store a timeout under the signal's key, so that a later signal is rejected.
+
+    Return the stored record, which is the signal if that arrived first. Return `None` if an open
+    transaction has written the signal and may still commit it.
+    """
+    async with records.transaction() as session:
+        if not await session.reserve_record(write):
+            return None
+        return (await session.get_records((write.key,)))[0]
+
+
+async def _seconds_left(point: Checkpoint, limit: When, **fields: bool) -> int:
+    saved, now = point.get("until"), point.workflow.context.job.claimed_at or 0
+    if saved is None or saved["until"] > now:
+        now = await point.now()
+    if saved is not None:
+        until: int = saved["until"]
+    else:
+        until = min(_deadline(point, limit, now), now + layout.FOREVER_S)
+        point.defer(point.write("until", None, until=until, **fields))
+    point.due = until
+    return max(until - now, 0)
+
+
+def _deadline(point: Checkpoint, limit: When, now: int) -> int:
+    # Try a time first: as a duration, the text "20270304" would be 234 days.
+    if isinstance(limit, str):
+        with contextlib.suppress(ValueError):
+            moment = parse_time(limit)
+            if isinstance(moment, datetime) or moment > _LONGEST_TEXT_S:
+                return math.ceil(moment.timestamp() if isinstance(moment, datetime) else moment)
+    if isinstance(limit, datetime):
+        if limit.utcoffset() is None:
+            point.fail(f"{limit!r} has no time zone")
+        return math.ceil(limit.timestamp())
+    try:
+        seconds = math.ceil(min(to_seconds(limit), layout.FOREVER_S))
+    except (TypeError, ValueError, OverflowError):
+        point.fail(
+            f"expected seconds, a timedelta or a datetime, not {quoted(limit)}"
+            f"{duration_problem(limit)}"
+        )
+    # Add a second on a real clock. The engine rounds its time down, so the wait could otherwise end
+    # up to a second early.
+    return now + seconds + (seconds > 0 and point.workflow.host.has_real_clock)

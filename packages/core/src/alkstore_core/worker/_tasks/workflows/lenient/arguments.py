@@ -1,0 +1,125 @@
+"""Detect a saved checkpoint that gets other arguments because branches ran in another order.
+
+Its saved value then belongs to other work, as with steps that are numbered from a shared list.
+While the order is the same, other arguments are harmless, such as the current time.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import itertools
+import json
+import time
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core._state.keys import digest
+from alkstore_core.errors import CodecError
+from alkstore_core.payload import check_decodable
+from alkstore_core.tasks._definition.annotations import codec_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+_IMMUTABLE: Final = (int, float, str, bytes, tuple, frozenset)
+_LENGTH: Final = 12
+_MANUAL_RUN_S: Final = 60
+"""The real seconds that a run is taken to have lasted, if the store has a manual clock."""
+
+
+def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
+    """Note the arguments that `call` has bound, and compare them with the saved ones."""
+    order = (point.strand or point.workflow).order
+    if "args" in point.fields or not (order or point.strand or point.sequencer):
+        return
+    if point.sequencer is not None and point.sequencer.order.is_late(point):
+        order += 1
+    signature, arguments = fingerprint(call)
+    point.fields |= {"args": [signature, arguments], "order": order}
+    if times := _current_times(point, call):
+        point.fields["times"] = times
+    saved = point.get("value") or point.get("children") or {}
+    # Another signature comes from a deploy, so the arguments cannot be compared.
+    before = saved["args"][1] if saved.get("args", [""])[0] == signature else ""
+    changes = [
+        (f"{signature} {n}", old, new)
+        for n, (old, new) in enumerate(itertools.zip_longest(before.split(), arguments.split()))
+        if old != new and not (n in times and n in saved.get("times", ()))
+    ]
+    has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes)
+    if not (has_moved or (before and changes)):
+        return
+    if point.workflow.check_pace(has_departed=True):
+        raise Suspended
+    if has_moved or saved["order"] != order:
+        point.fail(
+            "its arguments differ from those of an earlier run, and branches may have run in "
+            "another order; use the list that job.map returns instead of one that branches share, "
+            "and get values that change, such as the time, in a step"
+        )
+    if point.strand is not None:
+        point.strand.board.replay.note_mismatch(point)
+
+
+def fingerprint(call: Callable[..., Any]) -> list[str]:
+    """Return the digests of a function's name and parameters, and of the values bound to it."""
+    signature, values = _bound(call)
+    return [digest(signature)[:_LENGTH], " ".join(digest(_text(v))[:_LENGTH] for v in values)]
+
+
+def _current_times(point: Checkpoint, call: Callable[..., Any]) -> list[int]:
+    """Return the positions of the arguments that are a time within this run."""
+    now, found = time.time(), []
+    is_real = point.workflow.host.has_real_clock
+    began = now - (point.store.mark() - point.workflow.run.began_at if is_real else _MANUAL_RUN_S)
+    for position, value in enumerate(_bound(call)[1]):
+        with contextlib.suppress(ValueError, OverflowError, OSError):  # As for `datetime.min`.
+            at = value.timestamp() if isinstance(value, datetime) else value
+            if isinstance(at, float) and began <= at <= now:
+                found.append(position)
+    return found
+
+
+def _bound(call: Callable[..., Any]) -> tuple[str, list[Any]]:
+    bound = functools.partial(call)
+    function: Any = bound.func
+    name, values = getattr(function, "__name__", type(function).__name__), list(bound.args)
+    if name == "<lambda>":
+        # In `lambda: save(item)`, the item is an argument in all but name.
+        name += str(function.__code__.co_names + function.__code__.co_freevars)
+        values += function.__defaults__ or ()
+        for cell in function.__closure__ or ():
+            with contextlib.suppress(ValueError):  # The variable has no value yet.
+                values += [cell.cell_contents] if type(cell.cell_contents) in _IMMUTABLE else []
+    keywords = sorted(bound.keywords)
+    return str([name, len(values), keywords]), values + [bound.keywords[key] for key in keywords]
+
+
+def _text(value: object) -> str:
+    try:
+        return json.dumps(value, default=_plain, sort_keys=True)
+    except (TypeError, ValueError, RuntimeError):
+        return type(value).__name__
+
+
+def _plain(value: object) -> object:
+    if isinstance(value, set | frozenset):
+        return sorted(map(_text, value))
+    kind: type = type(value)
+    if _is_encodable(kind):
+        with contextlib.suppress(CodecError):
+            return codec_of(kind).to_json(value)
+    return kind.__name__
+
+
+@functools.lru_cache(maxsize=256)
+def _is_encodable(kind: type) -> bool:
+    try:
+        check_decodable(kind)
+    except Exception:  # noqa: BLE001 - the annotations of its fields can be any expression.
+        return False
+    return True

@@ -1,0 +1,1 @@
+"""Branches of `map`, `parallel` and `race` that await anything, or have no checkpoint."""

@@ -1,0 +1,166 @@
+"""Run the function of a strand, and note when it awaits something other than a checkpoint."""
+
+from __future__ import annotations
+
+import asyncio
+import functools
+import inspect
+import time
+import types
+import weakref
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
+from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, check_return
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import AlreadyEnded, State
+from alkstore_core.worker._tasks.workflows.engine.run_state import unknown_order
+from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
+from alkstore_core.worker._tasks.workflows.lenient.branches import inside
+from alkstore_core.worker._tasks.workflows.lenient.forks import whole_branches
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Generator
+
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+
+YIELD_S: Final = 0.1
+"""Real seconds for which a strand keeps its turn over `asyncio.sleep(0)`, as in `job.progress`."""
+
+
+class StrandFunction:
+    """One call of a strand's function."""
+
+    def __init__(self, strand: Strand, function: Callable[[], Any]) -> None:
+        self._strand = strand
+        self._function = function
+        self._has_worked = False
+        """Whether it has awaited or called something that may have had an effect."""
+
+    async def run(self) -> None:
+        """Give the strand its outcome, or stop it. This never raises."""
+        strand, workflow = self._strand, self._strand.workflow
+        # An eager task runs before `create_task` has returned it.
+        strand.runner = asyncio.current_task() or strand.runner
+        strand.task = weakref.ref(strand.runner)
+        inside.set(strand)
+        try:
+            await self._finish()
+        except BaseException as error:  # noqa: BLE001 - it ends the attempt.
+            if not (strand.is_stopped or workflow.ending):
+                is_error = isinstance(error, Exception)
+                problem: Any = (
+                    error if is_error else Fail(f"branch {strand.name!r} raised {error!r}")
+                )
+                workflow.end(problem)
+            strand.is_stopped = True
+        fork = strand.fork
+        fork.alive -= 1
+        if not strand.is_stopped:
+            fork.finished.append(strand)
+            fork.moment = max(fork.moment, strand.moment)
+        strand.board.to_advance[fork] = None
+        strand.become(State.DONE)
+
+    async def _finish(self) -> None:
+        strand = self._strand
+        saved, started_at = whole_branches.saved_outcome(strand), strand.workflow.host.now()
+        fork = strand.fork
+        is_new = fork.has_checkpoints and int(strand.key) >= fork.started_before
+        if strand.lost_races() and not saved and (is_new or not strand.has_checkpoints()):
+            strand.stop()
+        strand.has_outcome = "value" in (saved or ())
+        is_skipped = saved is not None and whole_branches.can_restore(strand, saved)
+        try:
+            strand.value = None if is_skipped else await self._call()
+        except AlreadyEnded:
+            is_skipped = True  # A deploy has put its work into a step.
+        except (Retry, Snooze):
+            raise
+        except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
+            if not strand.is_stopped:
+                check_failure(strand, error)
+            strand.error = error
+        if saved and is_skipped:
+            whole_branches.restore(strand, saved)
+            self._lose_order()
+        is_whole = saved or whole_branches.is_whole(strand, has_worked=self._has_worked)
+        if is_whole and strand.point is fork.point and not strand.is_stopped:
+            await whole_branches.finish(strand, started_at, has_worked=self._has_worked)
+
+    async def _call(self) -> Any:
+        strand = self._strand
+        blocks = not strand.has_checkpoints() and _may_block(self._function)
+        if (blocks and strand.races()) or not (strand.has_checkpoints() or strand.has_room()):
+            await strand.block(State.BEGINNING)
+            strand.become(State.RUNNING)
+        if blocks:
+            self._leave_turn(State.CALLING)
+            strand.is_new_call = True
+            value = await in_thread(strand.workflow, self._function, strand.confirm_call)
+            strand.become(State.RUNNING)
+        else:
+            await strand.confirm_call()
+            value = self._function()
+        if inspect.isawaitable(value):
+            value = await self._observe(value)
+            check_return(strand, has_awaited=self._has_worked)
+            return value
+        # A lambda may have called a blocking client, unless it skips the item.
+        self._has_worked |= value is not None
+        return value
+
+    @types.coroutine
+    def _observe(self, work: Any) -> Generator[Any, Any, Any]:
+        """Await `work`. If it blocks while the strand is `RUNNING`, that is not in a checkpoint."""
+        strand, steps = self._strand, work if inspect.isgenerator(work) else work.__await__()
+        thrown: list[BaseException] = []
+        yielded_at = None
+        while True:
+            try:
+                awaited = steps.throw(thrown.pop()) if thrown else steps.send(None)
+            except StopIteration as stop:
+                return stop.value
+            yielded_at = yielded_at or time.monotonic() if awaited is None else None
+            keeps_turn = yielded_at is not None and time.monotonic() < yielded_at + YIELD_S
+            if strand.state is State.RUNNING and not keeps_turn:
+                strand.is_at_lock = _awaits_lock(work)
+                self._leave_turn(State.AWAITING)
+            try:
+                yield awaited
+            except BaseException as error:  # noqa: BLE001 - raised in `work`.
+                thrown.append(error)
+            if strand.state is State.AWAITING and (awaited is not None or thrown):
+                strand.become(State.RUNNING)
+
+    def _leave_turn(self, state: State) -> None:
+        """Let other strands go on. The code after this point runs in an order that is not saved."""
+        strand, self._has_worked = self._strand, True
+        self._lose_order()
+        strand.become(state)
+
+    def _lose_order(self) -> None:
+        """Note that the workflow's variables may differ from run to run, if it can reach any."""
+        call, fork = functools.partial(self._function), self._strand.fork
+        # The last argument of a `map` is its own copy of the item.
+        bound = *call.args[: -1 if fork.point.kind == "map" else None], *call.keywords.values()
+        function = inspect.unwrap(call.func)
+        is_isolated = inspect.isfunction(function) and not function.__closure__
+        if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
+            fork.order = self._strand.order = unknown_order()
+
+
+def _may_block(function: Callable[[], Any]) -> bool:
+    """Return whether to call a function in a thread. A lambda usually returns a coroutine."""
+    outer = functools.partial(function).func
+    forms = outer, inspect.unwrap(outer), type(outer).__call__
+    is_lambda = getattr(outer, "__name__", "") == "<lambda>"
+    return not (is_lambda or any(map(inspect.iscoroutinefunction, forms)))
+
+
+def _awaits_lock(work: object) -> bool:
+    # Look at the function's own `await` only, because HTTP clients use events for their I/O.
+    frame = getattr(getattr(work, "cr_await", None), "cr_frame", None)
+    return frame is not None and frame.f_globals.get("__name__") in {
+        "asyncio.locks",
+        "asyncio.queues",
+    }

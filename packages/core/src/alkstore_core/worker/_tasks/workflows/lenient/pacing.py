@@ -1,0 +1,185 @@
+"""Keep a saved step from overtaking the I/O, sleeps and polls that it has lost to.
+
+Those awaits have no names, and are too many to save a turn for each. So a step saves how many were
+left when its turn came, and a replay holds it back until no more are left. It also saves how many
+polls it has outlasted. Repeating those takes as long as the step did, and seldom matters, so a job
+is *paced* only after a replay without them has taken another path; see `RunState.check_pace`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import bisect
+import contextvars
+import functools
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core.worker._tasks.workflows.lenient import branches
+from alkstore_core.worker._tasks.workflows.lenient.branches import tick
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
+
+MARGIN_S: Final = 1.0
+
+
+class Pacing:
+    """Orders the steps of one run against what its asyncio branches await outside steps."""
+
+    def __init__(self, tasks: Branches) -> None:
+        self._branches = tasks
+        self._watched: dict[Branch, tuple[asyncio.Future[Any], Callable[[Any], None]]] = {}
+        self._outside: set[Branch] = set()
+        self._began = self._woke_at = _time()
+        self._woke = self._cancelled = 0
+        """The `tick` at which such an await last ended, and at which one was last cancelled."""
+        self._slept = 0
+        """The `tick` at which a sleep last ended."""
+        self._reads: list[int] = []
+        """The `tick` at the end of each await of a loop that may poll without sleeping."""
+        self._polls: list[int] = []
+        """The `tick` at the end of each poll, and of each task whose last await was outside."""
+        self._left_at: dict[Branch, float] = {}
+        """When each branch left its last such await, in order, unless it sleeps again."""
+        self._held_since: float | None = None
+        self._held: set[str] = set()
+        self._noted: set[str] = set()
+        self._extension = 0.0
+        """The seconds that have been added to the task's timeout."""
+
+    def watch(self, branch: Branch, notify: Callable[[], None]) -> None:
+        """Call `notify` when the `await` of a blocked branch ends."""
+        if (awaited := branch.awaited()) is None or branch in self._watched:
+            return
+        if awaited.done():
+            self._branches.note_moved(branch)  # It is about to run.
+            return
+        if self._branches.is_outside(branch):
+            self._outside.add(branch)
+        if is_sleep := branch.is_sleeping():
+            self._left_at.pop(branch, None)
+        # A heartbeat has no checkpoints, so it cannot choose between any.
+        ends = (self._polls if is_sleep else self._reads) if branch.latest else []
+        callback = functools.partial(self._woken, branch, is_sleep, ends, notify)
+        self._watched[branch] = awaited, callback
+        awaited.add_done_callback(callback, context=contextvars.Context())
+
+    def close(self) -> None:
+        """Stop watching, because a task of the application can outlive the run."""
+        while self._watched:
+            awaited, callback = self._watched.popitem()[1]
+            awaited.remove_done_callback(callback)
+
+    def delay(self, point: Checkpoint) -> bool:
+        """Return whether to put off a checkpoint's turn."""
+        if not point.has("value") and (point.cancels or point.token.startswith("+")):
+            return False  # This turn is not that of an outcome.
+        workflow, saved = point.workflow, point.get("rivals")
+        if saved is None or point.name in self._noted:
+            self._note(point, is_final=True)
+            return False
+        workflow.has_raced, now = True, self._counts(point)
+        has_rivals = any(now[kind] > saved[kind] for kind in ("sleeps", "awaits"))
+        # The number of awaits in one request varies, so sleeps are the better measure.
+        measure = "polls" if saved["polls"] else "reads"
+        lacks_polls = bool(self._outside) and now[measure] < saved[measure]
+        is_paced = workflow.is_paced or (saved["lost"] and not point.cancels)
+        if (has_rivals or (lacks_polls and is_paced)) and self._hold(point, saved, is_paced):
+            return True
+        workflow.has_overtaken |= has_rivals or lacks_polls
+        if not (saved["final"] or has_rivals or lacks_polls):
+            self._note(point, is_final=True)
+        return False
+
+    async def note_losers(self, point: Checkpoint, others: Iterable[Checkpoint]) -> None:
+        """Note the checkpoints that a new one leaves behind, because their turn may never come."""
+        losers = [
+            each
+            for each in (others if self._woke or self._outside else ())
+            if each.cancels or (each is not point and point.branch in each.branch.lineage())
+            if not each.has("rivals")
+        ]
+        if losers:
+            await asyncio.sleep(0)  # `_woken` runs after the branch that has woken.
+        for each in losers:
+            self._note(each, is_final=bool(each.cancels))
+
+    def note_suspended(self, points: Iterable[Checkpoint]) -> None:
+        """Save what waits have lost to so far. Polls start again in the next run."""
+        self._polls.clear()
+        self._reads.clear()
+        for point in points:
+            if not point.has("rivals"):
+                self._note(point, is_final=False)
+
+    def _note(self, point: Checkpoint, *, is_final: bool) -> None:
+        """Save what a checkpoint has lost to, up to its turn or its cancellation."""
+        if self._woke < point.entered or (point.cancels and point.name in self._noted):
+            return
+        fields = {
+            "seconds": self._woke_at - self._began,
+            "settled": next(reversed(self._left_at.values()), self._began) - self._began,
+            "slept": self._slept > point.entered > self._cancelled,
+            "final": is_final,
+            "lost": bool(point.cancels),
+        }
+        point.defer(point.write("rivals", None, **self._counts(point), **fields))
+        point.workflow.has_raced = True
+        self._noted.add(point.name)
+
+    def _counts(self, point: Checkpoint) -> dict[str, int]:
+        """Return how many awaits are left, and how many have ended beside a checkpoint."""
+        return {
+            "sleeps": len(self._branches.sleeps),
+            "awaits": len(self._outside),
+            "polls": len(self._polls) - bisect.bisect(self._polls, point.entered),
+            "reads": len(self._reads) - bisect.bisect(self._reads, point.entered),
+        }
+
+    def _woken(
+        self,
+        branch: Branch,
+        is_sleep: bool,
+        ends: list[int],
+        notify: Callable[[], None],
+        awaited: Any,
+    ) -> None:
+        if self._watched.pop(branch, None) is None:
+            return
+        if branch in self._outside:
+            self._outside.remove(branch)
+            self._woke, self._woke_at, task = tick(), _time(), branch.task()
+            self._left_at.pop(branch, None)
+            self._left_at[branch] = self._woke_at
+            if awaited.cancelled():
+                self._cancelled = self._woke
+            else:
+                (self._polls if task is None or task.done() else ends).append(self._woke)
+                self._slept = self._woke if is_sleep else self._slept
+            if branch.latest:
+                self.watch(branch, notify)  # The sequencer may be waiting for the database.
+        self._branches.note_moved(branch)
+        notify()
+
+    def _hold(self, point: Checkpoint, saved: dict[str, Any], is_paced: bool) -> bool:
+        """Wait, but not much longer than the earlier run did: a new await may never end."""
+        workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
+        seconds: float = saved["seconds" if is_paced else "settled"] + MARGIN_S
+        if point.name not in self._held and len(sleeps) == 1 == len(self._outside):
+            is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
+            has_ended = saved["slept"] and not (saved["sleeps"] or is_timed)
+            if has_ended and sleeps[0].due < _time() + seconds:
+                sleeps[0].expire()  # There is no doubt which sleep it was, so do not wait again.
+        self._held.add(point.name)
+        seconds += branches.MAX_GRACE_S * workflow.is_paced
+        workflow.run.ends_at += max(seconds - self._extension, 0)
+        self._extension = max(seconds, self._extension)
+        self._held_since = self._held_since or _time()
+        return _time() < self._held_since + seconds
+
+
+def _time() -> float:
+    return asyncio.get_running_loop().time()

@@ -1,0 +1,135 @@
+"""Save the order of the turns of asyncio branches, and notice when a replay departs from it."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import json
+import zlib
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import record
+from alkstore_core.worker._tasks.workflows.lenient import timeouts
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+    from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
+
+_NOT_OUTCOMES: Final = ("+", timeouts.MARK)
+
+
+def start_of(point: Checkpoint) -> str:
+    """Return the token of the turn in which a checkpoint begins its first attempt."""
+    return "+" + point.digest
+
+
+class SavedOrder:
+    """One run's position in `RunState.history`."""
+
+    def __init__(self, workflow: RunState, branches: Branches) -> None:
+        self._branches = branches
+        self._workflow = workflow
+        self._passed: set[str] = set()
+        """The saved turns that this run went on without, and no longer waits for."""
+        self._overtaken: set[str] = set()
+        """The saved turns that a later outcome has come before."""
+        self._has_departed = False
+        self._is_partial = False
+        """Whether a branch has awaited something else, which may end in another order."""
+        self._lost: set[tuple[str, str]] = set()
+        self._gained: set[tuple[str, str]] = set()
+
+    def head(self) -> str | None:
+        """Return the saved turn that should come next."""
+        return next((each for each in self._workflow.history if each not in self._passed), None)
+
+    def arrived(self, point: Checkpoint) -> None:
+        """Note that a checkpoint waits for its turn."""
+        if point.token in self._passed:
+            self._passed.clear()  # They were only late, so follow the order again.
+        # Skip the saved beginnings of the attempts that are over.
+        history, start = self._workflow.history, start_of(point)
+        has_tried = point.has("tries") or self._workflow.void  # A redrive deletes that record.
+        retries = [each for each in history if each.startswith(start)] if has_tried else []
+        for token in {start, *retries} - {point.token}:
+            history.pop(token, None)
+        self._pass_omitted(point)
+
+    def _pass_omitted(self, point: Checkpoint) -> None:
+        """Stop waiting for the steps that came just before a saved one, and that its branch omits.
+
+        Holding it back for them would let a rival outside steps win after a deploy.
+        """
+        workflow, tokens = self._workflow, set[str]()
+        prefix, previous = layout.steps(point.ref), point.fields["after"]
+        digest = (point.get("value") or {}).get("after", previous)
+        while digest != previous:
+            stored = workflow.saved.get(f"{prefix}{digest}.value")
+            if stored is None or stored.version in tokens:
+                return
+            if (fields := json.loads(stored.value))["name"] in workflow.entered:
+                return
+            tokens |= {stored.version, *(t for t in workflow.history if t.startswith(f"+{digest}"))}
+            digest = fields.get("after")
+        self._passed |= tokens
+
+    def take(self, token: str) -> None:
+        """Note that a turn begins. That of a checkpoint without any rival is not listed."""
+        workflow, earlier = self._workflow, []
+        if token in workflow.history:
+            earlier = list(itertools.takewhile(token.__ne__, workflow.history))
+            self._passed.update(earlier)
+            del workflow.history[token]
+        if not token.startswith(_NOT_OUTCOMES):
+            self._overtaken.update(earlier)
+            self._has_departed |= not all(each.startswith(_NOT_OUTCOMES) for each in earlier)
+            if self._has_departed:
+                # With a checksum, two runs that depart in the same way still agree.
+                workflow.order = zlib.crc32(token.encode(), workflow.order)
+
+    def is_late(self, point: Checkpoint) -> bool:
+        """Return whether an outcome has come that followed this checkpoint's saved beginning."""
+        return start_of(point) in self._overtaken
+
+    def has_moved(self, changes: list[tuple[str, str | None, str]]) -> bool:
+        """Return whether awaits that have no turn gave one step's saved argument to another.
+
+        Each change has a parameter, the digest of its saved value if any, and that of its new one.
+        """
+        lost = {(parameter, old) for parameter, old, _ in changes if old}
+        if lost and not self._is_partial:
+            self.note_busy(self._branches.busy())
+        self._lost |= lost
+        self._gained.update((parameter, new) for parameter, _, new in changes)
+        moved = self._lost & self._gained if self._is_partial else ()
+        # A value that several steps had, such as a server chosen at random, is not an item.
+        return any(self._saved_arguments[each] == 1 for each in moved)
+
+    def note_busy(self, busy: list[Branch]) -> None:
+        """Note the branches that await something other than a checkpoint."""
+        self._is_partial = self._is_partial or not all(each.is_acquiring() for each in busy)
+
+    @functools.cached_property
+    def _saved_arguments(self) -> Counter[tuple[str, str]]:
+        values = (
+            each.value for key, each in self._workflow.saved.items() if key.endswith(".value")
+        )
+        calls = filter(None, (json.loads(value).get("args") for value in values))
+        return Counter(
+            (f"{signature} {n}", value)
+            for signature, arguments in calls
+            for n, value in enumerate(arguments.split())
+        )
+
+    async def append(self, point: Checkpoint, begun: list[str], tokens: list[str]) -> None:
+        """Save the turns that have already `begun`, and those that come next."""
+        workflow = self._workflow
+        await point.flush()  # These turns may depend on a deadline or a failed attempt.
+        key, ttl = workflow.next_order_key(), workflow.task.status_ttl
+        await point.decide(record(key, begun + tokens, ttl, point.ref))
+        workflow.read_order()
+        for token in begun:
+            del workflow.history[token]

@@ -1,0 +1,93 @@
+"""End an `asyncio.sleep` on time although the job is suspended, because it may be a deadline.
+
+Each run starts the sleep again, so a long one would never end. A suspension saves when it is due,
+and a later run ends it then, in a turn like that of a timeout. This applies only to the first sleep
+of a branch after a checkpoint. Further ones are polls, which would keep the job from resting.
+The timeout of an `asyncio.wait` for steps is kept in the same way over their retry delays.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import math
+from collections import Counter
+from typing import TYPE_CHECKING
+
+from alkstore_core._state.flows import layout
+from alkstore_core._state.keys import digest
+from alkstore_core._store.records import record
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+    from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.lenient.timeouts import Timeouts
+
+
+class Sleeps:
+    """The sleeps of one run that outlast a suspension."""
+
+    def __init__(self, workflow: RunState, branches: Branches, timeouts: Timeouts) -> None:
+        self._workflow = workflow
+        self._branches = branches
+        self._limits_branches = timeouts.limits_branches
+        self._timers: list[Timeout] = []
+        self._seen: set[tuple[Branch, str]] = set()
+        self._counts: Counter[str] = Counter()
+
+    def name(self, branch: Branch) -> None:
+        """Name the sleep of a blocked branch, if it is in one that qualifies."""
+        sleep: Timeout | None = self._branches.sleeps.get(branch.awaited())
+        if sleep is None and (live := branch.live_timeouts()) and self._limits_branches(live[-1]):
+            sleep = live[-1]
+        if sleep is None or (branch, branch.latest) in self._seen or not branch.may_set_deadline():
+            return
+        self._seen.add((branch, branch.latest))
+        latest = next((each.latest for each in branch.lineage() if each.latest), "")
+        place = digest(f"{latest} {branch.function_name()}")
+        # Another run may start other sleeps here, and a long one must not get a short one's time.
+        self._counts[kind := f"{place}:{digest(str(float(sleep.seconds)))}"] += 1
+        sleep.name = f"{kind}:{self._counts[kind]}"
+        self._timers.append(sleep)
+
+    def seconds_left(self) -> float | None:
+        """Return the time until the next sleep is due, among those that end during this run."""
+        workflow = self._workflow
+        dues = [due for _, _, due in self._named() if due is not None and due > workflow.began_at]
+        return max(min(dues) - workflow.host.now(), 0) if dues else None
+
+    def overdue(self, ready: Iterable[Checkpoint]) -> list[Timeout]:
+        """Return the sleeps whose saved time has come, and before that of the `ready` outcomes."""
+        saved = [(due, sleep) for sleep, _, due in self._named() if due is not None]
+        until = min([self._workflow.host.now(), *(each.due for each in ready)]) if saved else 0
+        return [sleep for due, sleep in sorted(saved, key=lambda each: each[0]) if due <= until]
+
+    def suspend(self, point: Checkpoint) -> None:
+        """Save when each sleep is due, and run the job again by then."""
+        workflow, now = self._workflow, self._workflow.host.now()
+        for sleep, key, due in self._named():
+            left = sleep.due - asyncio.get_running_loop().time() if due is None else due - now
+            # A random pause has a new name in every run, and must not resume the job for ever.
+            if due is None and sleep.seconds % 1 and now + left > self._last_due(key) + 1:
+                continue
+            if left < layout.FOREVER_S:
+                point.defer(record(key, due or now + left, workflow.task.status_ttl, point.ref))
+                workflow.waits.end_by(point.store.mark() + left)
+
+    def _last_due(self, key: str) -> float:
+        """Return the latest time that earlier runs have saved for a sleep in the same place."""
+        place, saved = key.rsplit(":", 2)[0], self._workflow.saved.values()
+        dues = (float(each.value) for each in saved if each.key.startswith(place))
+        return max(dues, default=math.inf)
+
+    def _named(self) -> Iterator[tuple[Timeout, str, float | None]]:
+        workflow = self._workflow
+        # A retry or a redrive that has undone a turn starts the sleeps afresh.
+        prefix = f"{layout.steps(workflow.context.ref)}sleep-{len(workflow.void)}-"
+        self._timers = [each for each in self._timers if not each.cancelled()]
+        for sleep in self._timers:
+            stored = workflow.saved.get(key := prefix + sleep.name)
+            yield sleep, key, json.loads(stored.value) if stored else None
