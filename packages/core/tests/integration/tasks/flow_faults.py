@@ -21,10 +21,10 @@ from alkstore_core.worker import Outcome
 from alkstore_core.worker._tasks.drain import Drain
 from alkstore_core.worker._tasks.workflows.engine import steps
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
-from alkstore_core.worker._tasks.workflows.lenient.branches import inside
 
-READS = {"read", "_read", "<lambda>"}
+READS = {"read", "read_records", "<lambda>"}
 """The names of the functions that `Checkpoint.on_store` gets and that write nothing."""
 
 

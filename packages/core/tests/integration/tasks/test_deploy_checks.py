@@ -17,7 +17,7 @@ from alkstore_core._store.records import Records, record
 from alkstore_core.worker import DeadJob, Snooze
 from alkstore_core.worker._tasks.workflows.deploy_checks import begin_checks
 from alkstore_core.worker._tasks.workflows.deploys import Deploys
-from alkstore_core.worker._tasks.workflows.lenient.branches import inside
+from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_mem.testing import drain
 
 in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)

@@ -14,8 +14,9 @@ from waiting import until
 from alkstore_core import StopToken
 from alkstore_core.worker import Fail, current_job
 from alkstore_core.worker._tasks import thread_limit
-from alkstore_core.worker._tasks.workflows.engine.forks import batching, scheduler, strands
+from alkstore_core.worker._tasks.workflows.engine.forks import batching
 from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+from alkstore_core.worker._tasks.workflows.lenient.forks import scheduler, strands
 from alkstore_mem.testing import drain
 
 

@@ -1,1 +1,4 @@
-"""Run a workflow's checkpoints: steps, waits, children and branches."""
+"""Run a workflow's checkpoints: steps, waits, children and branches.
+
+Start with `workflow.py`. Wherever the decorators differ, the engine calls a method of `Rules`.
+"""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import json
 import logging
 import math
@@ -31,15 +30,13 @@ from alkstore_core.errors import AlkstoreError, DatabaseError, InvalidArgument, 
 from alkstore_core.spi import RecordWrite
 from alkstore_core.support.logs import job_event
 from alkstore_core.tasks._stores import stores
-from alkstore_core.worker._tasks.workflows.lenient.branches import tick
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+    from collections.abc import Awaitable, Callable, Coroutine, Sequence
 
     from alkstore_core._store.records import Records
     from alkstore_core.spi import StoredRecord
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
-    from alkstore_core.worker._tasks.workflows.lenient.branches import Branch
 
 T = TypeVar("T")
 
@@ -56,14 +53,8 @@ class MustWait(BaseException):
 class Checkpoint:
     """A checkpoint that a branch has entered. `blocks` is true for a synchronous caller."""
 
-    sequencer: Any = None
-    """The run's `Sequencer`, or `None` if the caller is synchronous or the only branch."""
     due: float = 0
     """The time at which the outcome occurred, if that is a deadline. Earlier ones go first."""
-    cancel_token = ""
-    cancelled_at = 0
-    cause: Checkpoint | None = None
-    """The checkpoint whose outcome made the function cancel this one."""
     wait: tuple[float, str | None, tuple[str, int] | None]
     error: BaseException | None = None
     """The failure that the task function gets."""
@@ -73,8 +64,6 @@ class Checkpoint:
     """The records to delete so that a redrive runs this checkpoint again."""
     signal = ""
     outages = 0
-    strand: Any = None
-    """The `Strand` that has entered it, if it is in a branch of `map`, `parallel` or `race`."""
     inner: Sequence[Checkpoint] = ()
     """The failures in its strands that a redrive resumes together with it."""
     may_recover = False
@@ -82,30 +71,27 @@ class Checkpoint:
     on_begin: Callable[[Checkpoint], Awaitable[None]] | None = None
     calls: Any = None
     """The children of a `gather`. An iterator gives them only once, but a wait repeats the work."""
-    called_at = math.inf
     wakes_at = math.inf
     """The `Store.mark` at which its wait ends if the job keeps running."""
     wall: float = 0
     """The time of a signal or a child's end by that host's clock, to break ties of `due`."""
 
     def __init__(
-        self, workflow: RunState, branch: Branch, kind: str, name: str, *, blocks: bool
+        self, workflow: RunState, strand: Any, kind: str, name: str, *, blocks: bool
     ) -> None:
         self.workflow = workflow
-        self.branch = branch
+        self.strand = strand
+        """The `Strand` that has entered it, or `None` outside `map`, `parallel` and `race`."""
         self.kind = kind
         self.name = name
         self.blocks = blocks
         self.ref: str = workflow.context.ref
         self.store = workflow.context.store
         self.digest = self.token = keys.digest(name)
-        """`token` identifies the checkpoint's next turn; see `sequencer.py`."""
+        """`token` identifies the checkpoint's next attempt or its outcome."""
         self.prefix = f"{layout.steps(self.ref)}{self.token}."
-        self.cancels: list[Any] = []
-        """The messages of the cancellations that wait for the checkpoint's turn."""
         self.fields: dict[str, Any] = {}
         """Saved in each of its records."""
-        self.entered = tick()
         self.started_at = workflow.host.now()
         self._position = len(workflow.entered) + 1
 
@@ -114,14 +100,28 @@ class Checkpoint:
 
     def stop(self, ending: Exception) -> NoReturn:
         """End the attempt with `ending`, an exception that the task function cannot catch."""
-        if self.sequencer is not None and self.workflow.is_over:
-            raise Suspended
         self.workflow.stop(ending)
 
     def fail(self, problem: str) -> NoReturn:
         """Stop the task function and dead-letter the job, because the workflow's code is wrong."""
-        self.workflow.check_pace(has_departed=True)  # The first ending counts.
         self.stop(Fail(f"{self}: {problem}"))
+
+    def mismatch(self, problem: str) -> NoReturn:
+        """Stop the task function, because this run contradicts an earlier one."""
+        self.workflow.mismatch(self, problem)
+
+    def has_siblings(self) -> bool:
+        """Return whether other checkpoints may go on while this one waits."""
+        return self.strand is not None
+
+    def is_alone(self) -> bool:
+        """Return whether no other checkpoint is calling a step's function."""
+        return self.strand is None or bool(self.strand.is_alone())
+
+    def outer_tasks(self) -> list[asyncio.Task[Any]]:
+        """Return the asyncio tasks of the branches that this checkpoint's branch is inside."""
+        forks = self.strand.path if self.strand else ()
+        return [fork.owner.runner for fork in forks if fork.owner]
 
     def check_claim(self) -> None:
         """Stop the task function if the job's claim may have expired."""
@@ -141,7 +141,7 @@ class Checkpoint:
         if self.due and self.workflow.host.has_real_clock:
             # `seconds` count from the start of the engine's current second.
             self.wakes_at -= min(max(seconds - (self.due - self.workflow.host.now()), 0), 1) - 0.01
-        if self.sequencer is not None or self.strand is not None:
+        if self.has_siblings():
             raise MustWait
         self.suspend()
         raise Suspended
@@ -153,31 +153,15 @@ class Checkpoint:
         workflow.ending = ending = workflow.ending or Parked(0)
         ending.__cause__, self.original = ending.__cause__ or self.original, None
 
-    async def begin(self, *, is_retry: bool = False) -> None:
-        """Wait until the checkpoint may have an effect; see `Sequencer.begin`."""
-        if self.sequencer is not None:
-            await self.sequencer.begin(self, is_retry=is_retry)
-        elif self.on_begin is not None:
-            await self.on_begin(self)
-        if self.workflow.has_raced:
-            if self.workflow.check_pace():
-                raise Suspended
-            # After a crash, a replay must know how the race ended, and what has followed it.
-            lock = None if self.blocks else self.workflow.flush_locks[asyncio.get_running_loop()]
-            async with lock or contextlib.nullcontext():
-                await self.flush()
-            if not self.has("begun"):
-                await self.add(self.write("begun", attempt=None))
-        self.workflow.has_advanced = True
-        self.called_at, self.original = self.store.mark(), None
+    async def begin(self) -> None:
+        """Wait until the checkpoint may have an effect."""
+        await self.await_permission()
+        self.workflow.has_advanced, self.original = True, None
 
-    def reject_timeouts(self, branches: Iterable[Branch]) -> None:
-        """Fail the job if an asyncio timeout limits one of these branches."""
-        if not self.workflow.is_unordered and any(each.live_timeouts() for each in branches):
-            self.fail(
-                "it is inside an asyncio timeout, which cannot outlast a wait; use "
-                "job.wait_for(timeout=...), or job.race with job.sleep"
-            )
+    async def await_permission(self) -> None:
+        """Wait until the other branches let the checkpoint begin."""
+        if self.on_begin is not None:
+            await self.on_begin(self)
 
     async def confirm_call(self) -> None:
         """Check that a step's function is still to be called, after it may have queued."""
@@ -185,17 +169,9 @@ class Checkpoint:
         if self.strand is not None:
             await self.strand.confirm_call()
 
-    def reject_overlap(self, branch: Branch) -> None:
-        """Fail the job if an asyncio timeout surrounds this fork, or a strand's checkpoint."""
-        if branch.live_timeouts():
-            self.fail(
-                "it is inside an asyncio timeout, which a later run would not repeat; use "
-                "job.using(timeout=...), or job.race with job.sleep"
-            )
-
     def had_turn(self) -> bool:
         """Return whether an earlier run got past this wait, whatever the clock says now."""
-        return self.token in self.workflow.history or (self.kind == "sleep" and self.has("turn"))
+        return self.kind == "sleep" and self.has("turn")
 
     def raise_failure(self, error: BaseException, *resets: layout.Part) -> NoReturn:
         """Raise a saved failure, which deleting the records in `resets` would undo."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import functools
 import itertools
 import json
 from operator import methodcaller
@@ -24,7 +23,6 @@ from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
 from alkstore_core.tasks._stores import stores
 from alkstore_core.values import JobState
 from alkstore_core.worker._tasks.workflows.endings import ended_at, error_key
-from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -47,13 +45,13 @@ async def gather(
 ) -> list[Any]:
     """Return the children's results, or suspend the job until all of them have ended."""
     calls = point.calls = point.calls or _checked(point, given)
-    check_arguments(point, functools.partial(list, [(c.name, c._payload) for c in calls]))
+    point.workflow.check_children(point, [(call.name, call._payload) for call in calls])
     if not point.has("value"):
         point.resets = ("value",)
         await _collect(point, await _start(point, calls))
     saved = point.outcome("value")
     if "failed" not in saved:
-        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+        point.mismatch(f"its value was saved by a {saved['kind']}; give it another name")
     point.due, point.wall = saved.get("at", (0, 0))
     names = [name for name, count in saved["tasks"] for _ in range(count)]
     functions = {call.name: call._task.function for call in calls}
@@ -64,7 +62,7 @@ async def gather(
             try:
                 result = codecs.get(name, codec_of(Any)).decode(value)
             except CodecError as error:
-                point.fail(f"cannot decode the result of task {name!r}: {error}")
+                point.mismatch(f"cannot decode the result of task {name!r}: {error}")
             results.append(restore_unset(result, saved.get("unset", {}).get(str(index))))
             continue
         label = f"{point}: job {layout.child(saved['base'], index)!r} of task {name!r}"
@@ -111,7 +109,6 @@ async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any
     again, now = workflow.saved.get(point.key("again")), workflow.context.job.claimed_at or 0
     if started is not None and again is None:
         return started
-    point.reject_timeouts((point.branch,))
     await point.begin()
     names = itertools.groupby(call.name for call in calls)
     tasks = [[name, len(list(same))] for name, same in names]

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NoReturn
 
 from alkstore_core._attempts.exceptions import Fail
 from alkstore_core._state.flows.layout import MAX_CHECKPOINTS, MAX_NAME
 from alkstore_core.tasks._running.factories import in_atomic_block
-from alkstore_core.worker._tasks.workflows.lenient.branches import inside
+from alkstore_core.worker._tasks.workflows.engine.current import inside
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
@@ -15,29 +15,26 @@ if TYPE_CHECKING:
 
 
 def check_entry(
-    workflow: RunState, kind: str, name: object, strand: Strand | None, *, is_mixed: bool
+    workflow: RunState, kind: str, name: object, strand: Strand | None, *, blocks: bool
 ) -> None:
-    """Fail the job if its function must not enter this checkpoint here."""
+    """End the run if its function must not enter this checkpoint here."""
     if not isinstance(name, str) or not 0 < len(name) <= MAX_NAME:
         problem = f"needs a name of 1 to {MAX_NAME} characters as its first argument"
-    elif (outer := inside.get()) is not strand and outer.workflow is workflow:
-        problem = f"is inside {outer}; checkpoints cannot be nested"
-    elif is_mixed:
-        problem = (
-            "mixes job.map, job.parallel or job.race with asyncio tasks or _sync methods; "
-            "await it directly, and start all branches with those three"
-        )
-    elif in_atomic_block():
+        reject(workflow, kind, name, problem)
+    if (outer := inside.get()) is not strand and outer.workflow is workflow:
+        reject(workflow, kind, name, f"is inside {outer}; checkpoints cannot be nested")
+    workflow.check_caller(kind, name, strand, blocks=blocks)
+    if in_atomic_block():
         problem = "is inside atomic(), which a wait would roll back; use job.transaction instead"
     elif (f"{strand.name}/{name}" if strand else name) in workflow.entered:
         problem = "repeats the name of another checkpoint; in a loop, add the index to it"
     elif len(workflow.entered) >= MAX_CHECKPOINTS:
         problem = f"exceeds the limit of {MAX_CHECKPOINTS} checkpoints; continue in a new job"
-    elif workflow.timed_out:
-        problem = (
-            f"follows an asyncio timeout around {workflow.timed_out}, which a later run would not "
-            "repeat; use job.using(timeout=...), or job.race with job.sleep"
-        )
     else:
         return
+    reject(workflow, kind, name, problem)
+
+
+def reject(workflow: RunState, kind: str, name: object, problem: str) -> NoReturn:
+    """Fail the job instead of entering a checkpoint."""
     workflow.stop(Fail(f"{kind} {name!r:.{MAX_NAME}} {problem}"))

@@ -10,7 +10,6 @@ from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._job_records.history import ERROR
 from alkstore_core._state.flows import layout
 from alkstore_core._state.statistics.failures import attempt_record
-from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
 
 if TYPE_CHECKING:
@@ -37,18 +36,19 @@ def with_records(
         deletions += _attached_children(workflow)
     elif decision.outcome is Outcome.DEAD:
         keys = {each.key(part) for each in resets for part in (*each.resets, *_ORDER)}
-        # Outside strands, this record shows the path that followed a race; see `pacing.py`.
+        # Outside strands, this record is not a permission, so it stays.
         keys.update(each.key("begun") for each in resets if each.strand)
         records = [write for write in records if write.key not in keys]
-        records += _for_redrive(workflow, resets)
+        records += _for_redrive(resets)
+        records += workflow.undoing(resets, is_dead=True)
         deletions += _versions(workflow, sorted(keys))
     elif not isinstance(workflow.ending, Parked):
-        # The next attempt may get past an error outside steps, or past an asyncio timeout.
+        # The next attempt may get past an error outside steps.
         # A fork that a step has failed will fail again, so it keeps its place in the saved order.
         for point in resets:
             if point.may_recover:
                 deletions += _versions(workflow, (point.key("value"), point.key("turn")))
-        records += _void(workflow, [each for each in resets if each.kind == "timeout"])
+        records += workflow.undoing(resets, is_dead=False)
     elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:
         settlement = workflow.waits.suspend(
             workflow.context, workflow.task, workflow.run, workflow.saved, settlement
@@ -74,7 +74,7 @@ def _attached_children(workflow: RunState) -> Iterator[tuple[str, str]]:
             yield layout.fan_outs(workflow.context.ref) + base, base
 
 
-def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
+def _for_redrive(resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
     """Yield the records of a dead job, whose redrive is going to resume `resets`."""
     for point in resets:
         # The timeline still shows an outcome that is being deleted.
@@ -85,18 +85,6 @@ def _for_redrive(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[R
             yield point.write("failure", None, retries=retries, **copy, **_UNTIMED)
         if point.has("children"):
             yield point.write("again")
-    yield from _void(workflow, resets)
-    if resets and workflow.left_over:
-        # These steps may have begun only because of a failure; see `SavedOrder.is_late`.
-        ttl, ref = workflow.task.status_ttl, workflow.context.ref
-        yield record(workflow.next_order_key(), workflow.left_over, ttl, ref)
-
-
-def _void(workflow: RunState, resets: Sequence[Checkpoint]) -> Iterator[RecordWrite]:
-    """Yield the record that removes these outcomes from the saved order."""
-    if tokens := [point.token for point in resets if point.sequencer]:
-        ttl, ref = workflow.task.status_ttl, workflow.context.ref
-        yield record(workflow.void_key, workflow.void + tokens, ttl, ref)
 
 
 def _attempt_start(workflow: RunState) -> Iterator[RecordWrite]:

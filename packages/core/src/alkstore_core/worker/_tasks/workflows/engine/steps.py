@@ -38,7 +38,6 @@ from alkstore_core.worker._tasks.workflows.engine.step_calls import (
     in_thread,
     time_limit,
 )
-from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -67,7 +66,7 @@ class _Call(NamedTuple):
 
 async def step(point: Checkpoint, call: functools.partial[Any], options: StepOptions) -> Any:
     """Return the step's saved result. If there is none, call the function and save its result."""
-    check_arguments(point, call)
+    point.workflow.check_call(point, call)
     if not point.has("value"):
         if point.blocks and options.timeout:
             point.fail(_NO_TIMEOUT)
@@ -85,9 +84,7 @@ async def step(point: Checkpoint, call: functools.partial[Any], options: StepOpt
             # An open transaction is fine if the store is joined to the application's connection,
             # because the step's value is then saved in that same transaction.
             is_joined = isinstance(point.store, JoinedStore)
-            is_alone = point.sequencer is None or len(point.sequencer.open) == 1
-            if point.strand is not None:
-                is_alone = point.strand.is_alone()
+            is_alone = point.is_alone()
             if not is_joined and await changes.are_uncommitted(blocks=point.blocks, alone=is_alone):
                 point.fail(
                     "it returned with a transaction still open, so a wait or a crash would undo "
@@ -107,7 +104,7 @@ async def transaction(
 ) -> Any:
     """Like `step`, but save the result in the same transaction as the function's own writes."""
     if callable(function):
-        check_arguments(point, functools.partial(function, *args, **kwargs))
+        point.workflow.check_call(point, functools.partial(function, *args, **kwargs))
     if not point.has("value"):
         if not callable(factory):
             point.fail(f"expected a factory such as engine.begin or atomic, not {factory!r}")
@@ -147,16 +144,13 @@ async def _begin(point: Checkpoint) -> None:
         is_hurried = tries.get("run_now") != _run_now(point)
         if not (is_due or is_hurried) and (left := due - await point.now()) > 0:
             point.park(left)
-    await point.begin(is_retry=tries is not None)
-    if point.sequencer is not None:
-        point.sequencer.unblock(point)
+    await point.begin()
     point.started_at = workflow.host.now()
 
 
 def _sessions(point: Checkpoint) -> tuple[weakref.WeakSet[Any], list[Any]]:
     """Return the sessions that a step's branch has used, and those of the branches above it."""
-    context, above = point.workflow.context, list(point.branch.lineage())[1:]
-    tasks = filter(None, (branch.task() for branch in above))
+    context, tasks = point.workflow.context, point.outer_tasks()
     return context.sessions(), [each for task in tasks for each in context.sessions(task)]
 
 
@@ -258,13 +252,13 @@ def _result(point: Checkpoint, call: Callable[..., Any]) -> Any:
         failure.error_type = saved.get("error_type")
         point.raise_failure(failure, "value", "tries")
     if "failed" in saved or "raised" in saved or saved["kind"] == "wait_for":
-        point.fail(f"its value was saved by a {saved['kind']}; give it another name")
+        point.mismatch(f"its value was saved by a {saved['kind']}; give it another name")
     if "value" not in saved:
         point.fail("its function committed the transaction and then failed; remove the commit")
     try:
         return values.decode(call, saved, point.workflow.task)
     except CodecError as error:
-        point.fail(f"cannot decode its saved value: {error}")
+        point.mismatch(f"cannot decode its saved value: {error}")
 
 
 def _failure_count(point: Checkpoint) -> int:

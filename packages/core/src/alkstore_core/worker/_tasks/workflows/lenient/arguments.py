@@ -23,7 +23,7 @@ from alkstore_core.tasks._definition.annotations import codec_of
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
 
 _IMMUTABLE: Final = (int, float, str, bytes, tuple, frozenset)
 _LENGTH: Final = 12
@@ -31,7 +31,7 @@ _MANUAL_RUN_S: Final = 60
 """The real seconds that a run is taken to have lasted, if the store has a manual clock."""
 
 
-def check_arguments(point: Checkpoint, call: Callable[..., Any]) -> None:
+def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
     """Note the arguments that `call` has bound, and compare them with the saved ones."""
     order = (point.strand or point.workflow).order
     if "args" in point.fields or not (order or point.strand or point.sequencer):
@@ -71,7 +71,7 @@ def fingerprint(call: Callable[..., Any]) -> list[str]:
     return [digest(signature)[:_LENGTH], " ".join(digest(_text(v))[:_LENGTH] for v in values)]
 
 
-def _current_times(point: Checkpoint, call: Callable[..., Any]) -> list[int]:
+def _current_times(point: LenientCheckpoint, call: Callable[..., Any]) -> list[int]:
     """Return the positions of the arguments that are a time within this run."""
     now, found = time.time(), []
     is_real = point.workflow.host.has_real_clock

@@ -13,16 +13,17 @@ from alkstore_core._attempts.exceptions import Fail
 from alkstore_core._store.records import record
 from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.lenient.branches import MAX_GRACE_S, Branch
+from alkstore_core.worker._tasks.workflows.lenient.noting import awaited_by
 from alkstore_core.worker._tasks.workflows.lenient.sequencer import Sequencer
-from alkstore_core.worker._tasks.workflows.loop_hooks import awaited_by, tracking
+from alkstore_core.worker._tasks.workflows.loop_hooks import tracking
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.redrive import Failures
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branches
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.redrive import BranchFailures
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 MANUAL_STALLS: Final = 3
 WATCH_S: Final = 0.1
@@ -34,7 +35,9 @@ _log = logging.getLogger("alkstore_core.worker.tasks")
 class AsyncioRun:
     """The asyncio tasks of one run, from its first checkpoint beside one of them."""
 
-    def __init__(self, workflow: RunState, branches: Branches, failures: Failures) -> None:
+    def __init__(
+        self, workflow: LenientState, branches: Branches, failures: BranchFailures
+    ) -> None:
         self._workflow = workflow
         self.branches = branches
         self.sequencer = Sequencer(workflow, branches, failures, self._suspend)
@@ -127,7 +130,7 @@ class AsyncioRun:
         self.sequencer.pacing.close()
         del self.sequencer
 
-    def _suspend(self, points: Sequence[Checkpoint]) -> None:
+    def _suspend(self, points: Sequence[LenientCheckpoint]) -> None:
         """End the attempt, because all of the function's branches wait at these checkpoints."""
         workflow = self._workflow
         self.branches.note_members()

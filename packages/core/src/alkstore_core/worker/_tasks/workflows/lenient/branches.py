@@ -1,16 +1,17 @@
-"""The asyncio tasks and timeouts that a task function has started; see `loop_hooks.py`."""
+"""The asyncio tasks and timeouts that a task function has started; see `noting.py`."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import itertools
 import sys
 import weakref
-from contextvars import ContextVar, copy_context
+from contextvars import copy_context
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core.worker._tasks.workflows.engine.current import tick
+from alkstore_core.worker._tasks.workflows.lenient import asyncio_internals
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Collection, Iterator
@@ -23,11 +24,6 @@ LOCK_SHARE: Final = 0.2
 """The share of the grace period for a branch at a lock, which a waiting branch probably holds."""
 
 _ASYNCIO: Final = ("asyncio.", "anyio.")
-
-inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
-"""The checkpoint in which the current code runs."""
-tick: Final = itertools.count(1).__next__
-"""Returns increasing numbers, which tell the order of two events in this process."""
 
 
 class Branch:
@@ -96,7 +92,7 @@ class Branch:
         if self.latest or parent is None or not parent.latest:
             return bool(self.latest)
         # `as_completed` adds a callback, which a background task of the application lacks.
-        callbacks = getattr(task, "_callbacks", None) or ()
+        callbacks = asyncio_internals.callbacks(task)
         modules = (getattr(callback, "__module__", None) for callback, _ in callbacks)
         return task in parent.waited_tasks() or (
             parent.is_consuming() and "asyncio.tasks" in modules
@@ -122,7 +118,7 @@ class Branch:
 
     def awaited(self) -> asyncio.Future[Any] | None:
         """Return the future that this branch awaits, unless it is running or at a checkpoint."""
-        awaited = getattr(self.task(), "_fut_waiter", None)
+        awaited = asyncio_internals.awaited(self.task())
         return awaited if isinstance(awaited, asyncio.Future) else None
 
     def live_timeouts(self) -> list[Timeout]:
@@ -133,7 +129,7 @@ class Branch:
         """Return what it has passed to `asyncio.wait`, if it is in that call."""
         for module, frame in self._frames():
             if (module, frame.f_code.co_name) == ("asyncio.tasks", "wait"):
-                return list(frame.f_locals["fs"])
+                return asyncio_internals.waited_in(frame)
         return ()
 
     def function_name(self) -> str:
@@ -248,9 +244,8 @@ class Branches:
         """Set `is_member`, before the calls of `gather` end."""
         for branch in list(self.tasks.values()):
             is_own = branch.latest or branch.is_member
-            for task in getattr(branch.awaited(), "_children", ()) if is_own else ():
-                # `gather` clears this attribute on the tasks that it creates.
-                if task in self.tasks and not getattr(task, "_log_destroy_pending", True):
+            for task in asyncio_internals.members(branch.awaited()) if is_own else ():
+                if task in self.tasks and asyncio_internals.is_made_by_gather(task):
                     self.tasks[task].is_member = True
 
     def note_fork(self) -> None:
@@ -265,5 +260,5 @@ def _is_gather(future: asyncio.Future[Any]) -> bool:
 
 def _has_plain_future(future: Any) -> bool:
     if _is_gather(future):
-        return any(map(_has_plain_future, future._children))  # noqa: SLF001
+        return any(map(_has_plain_future, asyncio_internals.members(future)))
     return not (future.done() or isinstance(future, asyncio.Task))

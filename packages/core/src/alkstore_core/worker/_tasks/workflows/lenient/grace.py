@@ -10,14 +10,14 @@ from alkstore_core.worker._tasks.workflows.lenient import branches
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branches
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
     from alkstore_core.worker._tasks.workflows.lenient.saved_order import SavedOrder
 
 
 def has_time(
-    workflow: RunState, tasks: Branches, order: SavedOrder, blocked: Iterable[Checkpoint]
+    workflow: LenientState, tasks: Branches, order: SavedOrder, blocked: Iterable[LenientCheckpoint]
 ) -> bool:
     """Return whether the `blocked` checkpoints should keep waiting for a busy branch."""
     run, is_real = workflow.run, workflow.host.has_real_clock

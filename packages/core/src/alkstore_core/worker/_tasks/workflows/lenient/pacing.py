@@ -3,7 +3,7 @@
 Those awaits have no names, and are too many to save a turn for each. So a step saves how many were
 left when its turn came, and a replay holds it back until no more are left. It also saves how many
 polls it has outlasted. Repeating those takes as long as the step did, and seldom matters, so a job
-is *paced* only after a replay without them has taken another path; see `RunState.check_pace`.
+is *paced* only after a replay without them has taken another path; see `LenientState.check_pace`.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ import contextvars
 import functools
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.worker._tasks.workflows.engine.current import tick
 from alkstore_core.worker._tasks.workflows.lenient import branches
-from alkstore_core.worker._tasks.workflows.lenient.branches import tick
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
 
 MARGIN_S: Final = 1.0
 
@@ -73,7 +73,7 @@ class Pacing:
             awaited, callback = self._watched.popitem()[1]
             awaited.remove_done_callback(callback)
 
-    def delay(self, point: Checkpoint) -> bool:
+    def delay(self, point: LenientCheckpoint) -> bool:
         """Return whether to put off a checkpoint's turn."""
         if not point.has("value") and (point.cancels or point.token.startswith("+")):
             return False  # This turn is not that of an outcome.
@@ -94,7 +94,9 @@ class Pacing:
             self._note(point, is_final=True)
         return False
 
-    async def note_losers(self, point: Checkpoint, others: Iterable[Checkpoint]) -> None:
+    async def note_losers(
+        self, point: LenientCheckpoint, others: Iterable[LenientCheckpoint]
+    ) -> None:
         """Note the checkpoints that a new one leaves behind, because their turn may never come."""
         losers = [
             each
@@ -107,7 +109,7 @@ class Pacing:
         for each in losers:
             self._note(each, is_final=bool(each.cancels))
 
-    def note_suspended(self, points: Iterable[Checkpoint]) -> None:
+    def note_suspended(self, points: Iterable[LenientCheckpoint]) -> None:
         """Save what waits have lost to so far. Polls start again in the next run."""
         self._polls.clear()
         self._reads.clear()
@@ -115,7 +117,7 @@ class Pacing:
             if not point.has("rivals"):
                 self._note(point, is_final=False)
 
-    def _note(self, point: Checkpoint, *, is_final: bool) -> None:
+    def _note(self, point: LenientCheckpoint, *, is_final: bool) -> None:
         """Save what a checkpoint has lost to, up to its turn or its cancellation."""
         if self._woke < point.entered or (point.cancels and point.name in self._noted):
             return
@@ -130,7 +132,7 @@ class Pacing:
         point.workflow.has_raced = True
         self._noted.add(point.name)
 
-    def _counts(self, point: Checkpoint) -> dict[str, int]:
+    def _counts(self, point: LenientCheckpoint) -> dict[str, int]:
         """Return how many awaits are left, and how many have ended beside a checkpoint."""
         return {
             "sleeps": len(self._branches.sleeps),
@@ -164,7 +166,7 @@ class Pacing:
         self._branches.note_moved(branch)
         notify()
 
-    def _hold(self, point: Checkpoint, saved: dict[str, Any], is_paced: bool) -> bool:
+    def _hold(self, point: LenientCheckpoint, saved: dict[str, Any], is_paced: bool) -> bool:
         """Wait, but not much longer than the earlier run did: a new await may never end."""
         workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
         seconds: float = saved["seconds" if is_paced else "settled"] + MARGIN_S

@@ -14,22 +14,22 @@ from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.lenient import timeouts
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 _NOT_OUTCOMES: Final = ("+", timeouts.MARK)
 
 
-def start_of(point: Checkpoint) -> str:
+def start_of(point: LenientCheckpoint) -> str:
     """Return the token of the turn in which a checkpoint begins its first attempt."""
     return "+" + point.digest
 
 
 class SavedOrder:
-    """One run's position in `RunState.history`."""
+    """One run's position in `LenientState.history`."""
 
-    def __init__(self, workflow: RunState, branches: Branches) -> None:
+    def __init__(self, workflow: LenientState, branches: Branches) -> None:
         self._branches = branches
         self._workflow = workflow
         self._passed: set[str] = set()
@@ -46,7 +46,7 @@ class SavedOrder:
         """Return the saved turn that should come next."""
         return next((each for each in self._workflow.history if each not in self._passed), None)
 
-    def arrived(self, point: Checkpoint) -> None:
+    def arrived(self, point: LenientCheckpoint) -> None:
         """Note that a checkpoint waits for its turn."""
         if point.token in self._passed:
             self._passed.clear()  # They were only late, so follow the order again.
@@ -58,7 +58,7 @@ class SavedOrder:
             history.pop(token, None)
         self._pass_omitted(point)
 
-    def _pass_omitted(self, point: Checkpoint) -> None:
+    def _pass_omitted(self, point: LenientCheckpoint) -> None:
         """Stop waiting for the steps that came just before a saved one, and that its branch omits.
 
         Holding it back for them would let a rival outside steps win after a deploy.
@@ -90,7 +90,7 @@ class SavedOrder:
                 # With a checksum, two runs that depart in the same way still agree.
                 workflow.order = zlib.crc32(token.encode(), workflow.order)
 
-    def is_late(self, point: Checkpoint) -> bool:
+    def is_late(self, point: LenientCheckpoint) -> bool:
         """Return whether an outcome has come that followed this checkpoint's saved beginning."""
         return start_of(point) in self._overtaken
 
@@ -124,7 +124,7 @@ class SavedOrder:
             for n, value in enumerate(arguments.split())
         )
 
-    async def append(self, point: Checkpoint, begun: list[str], tokens: list[str]) -> None:
+    async def append(self, point: LenientCheckpoint, begun: list[str], tokens: list[str]) -> None:
         """Save the turns that have already `begun`, and those that come next."""
         workflow = self._workflow
         await point.flush()  # These turns may depend on a deadline or a failed attempt.

@@ -19,23 +19,25 @@ from alkstore_core._state import keys
 from alkstore_core.support.spawning import start_task
 from alkstore_core.tasks._running.context import running_job
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import MustWait
+from alkstore_core.worker._tasks.workflows.engine.current import inside, tick
 from alkstore_core.worker._tasks.workflows.engine.live_waits import LiveWaits
-from alkstore_core.worker._tasks.workflows.lenient.branches import Sleep, inside, tick
+from alkstore_core.worker._tasks.workflows.lenient.asyncio_internals import running_loop
+from alkstore_core.worker._tasks.workflows.lenient.branches import Sleep
 from alkstore_core.worker._tasks.workflows.lenient.grace import has_time
+from alkstore_core.worker._tasks.workflows.lenient.noting import settle
 from alkstore_core.worker._tasks.workflows.lenient.pacing import Pacing
 from alkstore_core.worker._tasks.workflows.lenient.saved_order import SavedOrder, start_of
 from alkstore_core.worker._tasks.workflows.lenient.shield import shield
 from alkstore_core.worker._tasks.workflows.lenient.sleeps import Sleeps
 from alkstore_core.worker._tasks.workflows.lenient.timeouts import Timeouts
-from alkstore_core.worker._tasks.workflows.loop_hooks import settle
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.redrive import Failures
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.redrive import BranchFailures
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 T = TypeVar("T")
 
@@ -47,22 +49,22 @@ class Sequencer:
 
     def __init__(
         self,
-        workflow: RunState,
+        workflow: LenientState,
         tasks: Branches,
-        failures: Failures,
-        suspend: Callable[[list[Checkpoint]], None],
+        failures: BranchFailures,
+        suspend: Callable[[list[LenientCheckpoint]], None],
     ) -> None:
         self._workflow = workflow
         self._branches = tasks
         self._failures = failures
         self._suspend = suspend
-        self.open: dict[Checkpoint, Any] = {}
+        self.open: dict[LenientCheckpoint, Any] = {}
         """The asyncio task at each checkpoint, which this keeps from being garbage collected."""
-        self._undecided: set[Checkpoint] = set()
+        self._undecided: set[LenientCheckpoint] = set()
         """The checkpoints that are still finding out whether they have to wait."""
-        self._blocked: dict[Checkpoint, asyncio.Future[None]] = {}
-        self._ready: dict[str, Checkpoint] = {}
-        self._unlisted: set[Checkpoint] = set()
+        self._blocked: dict[LenientCheckpoint, asyncio.Future[None]] = {}
+        self._ready: dict[str, LenientCheckpoint] = {}
+        self._unlisted: set[LenientCheckpoint] = set()
         """The checkpoints that have begun, although the saved order does not say so yet."""
         self.order = SavedOrder(workflow, tasks)
         self._timeouts = Timeouts(workflow, tasks)
@@ -70,13 +72,13 @@ class Sequencer:
         self.pacing = Pacing(tasks)
         self._waits: LiveWaits | None = None
         self._latest = ""
-        self._cause: Checkpoint | None = None
+        self._cause: LenientCheckpoint | None = None
         self._changed: asyncio.Future[None] | None = None
         self._dispatcher: asyncio.Task[None] | None = None
 
-    async def run(self, point: Checkpoint, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    async def run(self, point: LenientCheckpoint, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Do a checkpoint's work, and return or raise its outcome in its turn."""
-        point.sequencer, point.branch.busy_since = self, None
+        point.branch.busy_since = None
         point.fields["after"], point.branch.previous = point.branch.previous, point.digest
         self._timeouts.entered(point)
         self.open[point] = asyncio.current_task()
@@ -96,7 +98,7 @@ class Sequencer:
             self._unlisted.discard(point)
             self.unblock(point)
 
-    async def begin(self, point: Checkpoint, *, is_retry: bool) -> None:
+    async def begin(self, point: LenientCheckpoint, *, is_retry: bool) -> None:
         """Wait until a checkpoint may have an effect.
 
         The saved outcomes go first, because one of them may cancel its branch. If an earlier run
@@ -115,7 +117,7 @@ class Sequencer:
         point.due = 0
         await self.pacing.note_losers(point, self.open)
 
-    def unblock(self, point: Checkpoint) -> None:
+    def unblock(self, point: LenientCheckpoint) -> None:
         """Let other checkpoints take their turns while this one calls its function."""
         self._undecided.discard(point)
         self._notify()
@@ -127,7 +129,7 @@ class Sequencer:
         self._notify()
         return True
 
-    async def _take(self, point: Checkpoint) -> None:
+    async def _take(self, point: LenientCheckpoint) -> None:
         """Wait for a checkpoint's turn. One without a token waits until its wait may be over."""
         if self._has_ended():
             raise Suspended
@@ -162,7 +164,7 @@ class Sequencer:
         while self.open and self._dispatcher is not None:
             await asyncio.wait((self._dispatcher,))
 
-    async def _run(self, point: Checkpoint, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
+    async def _run(self, point: LenientCheckpoint, work: Callable[[], Coroutine[Any, Any, T]]) -> T:
         while True:
             try:
                 value = await work()
@@ -179,7 +181,7 @@ class Sequencer:
             await self._take(point)
             point.token = point.digest  # Its wait may have ended.
 
-    def _postpone(self, point: Checkpoint, message: object) -> bool:
+    def _postpone(self, point: LenientCheckpoint, message: object) -> bool:
         """Postpone a cancellation until the checkpoint's turn, if another branch asks for it."""
         workflow = self._workflow
         if inside.get() is point or workflow.is_interrupted():
@@ -207,14 +209,14 @@ class Sequencer:
         self._notify()
         return True
 
-    def _offer(self, point: Checkpoint) -> None:
+    def _offer(self, point: LenientCheckpoint) -> None:
         if point.cancels:
             point.token, point.due = point.cancel_token, 0
         if point.token:
             self._ready[point.token] = point
         self.unblock(point)
 
-    def _wake(self, point: Checkpoint) -> None:
+    def _wake(self, point: LenientCheckpoint) -> None:
         self._ready.pop(point.token, None)
         if not (turn := self._blocked.pop(point)).done():
             turn.set_result(None)
@@ -223,11 +225,11 @@ class Sequencer:
         return self._workflow.ending is not None or self._workflow.is_over
 
     def _notify(self) -> None:
-        if self._dispatcher and self._dispatcher.get_loop() is not asyncio._get_running_loop():  # noqa: SLF001
+        if self._dispatcher and self._dispatcher.get_loop() is not running_loop():
             self._dispatcher = self._changed = None  # A plain function has started another loop.
         if self._changed is not None and not self._changed.done():
             self._changed.set_result(None)
-        if self._dispatcher is None and self._has_work() and asyncio._get_running_loop():  # noqa: SLF001
+        if self._dispatcher is None and self._has_work() and running_loop():
             token = inside.set(self)  # The new task is not a branch.
             self._dispatcher = start_task(self._dispatch())
             self._dispatcher.add_done_callback(self._dispatched)
@@ -333,7 +335,7 @@ class Sequencer:
         due = min((point.due for point in self._ready.values()), default=0)
         return [token for token, point in self._ready.items() if point.due == due]
 
-    def _give_turn(self, point: Checkpoint) -> bool:
+    def _give_turn(self, point: LenientCheckpoint) -> bool:
         if self.pacing.delay(point):
             return False
         self.order.take(point.token)
@@ -373,7 +375,7 @@ class Sequencer:
     def _has_time(self) -> bool:
         return has_time(self._workflow, self._branches, self.order, self._blocked)
 
-    async def _save(self, point: Checkpoint, tokens: list[str]) -> None:
+    async def _save(self, point: LenientCheckpoint, tokens: list[str]) -> None:
         begun = [start_of(each) for each in self._unlisted if each not in self._blocked]
         self._unlisted.clear()
         await self.order.append(point, begun, tokens)

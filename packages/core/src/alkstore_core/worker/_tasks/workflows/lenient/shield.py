@@ -10,6 +10,8 @@ import asyncio
 import types
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from alkstore_core.worker._tasks.workflows.lenient.asyncio_internals import set_blocking
+
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine, Generator
     from contextvars import Context
@@ -45,9 +47,9 @@ class _Guard:
     ) -> None:
         self._future = future
         self._intercept = intercept
-        self._asyncio_future_blocking = True
+        set_blocking(self, is_blocking=True)
         if future is not None:
-            future._asyncio_future_blocking = False  # noqa: SLF001 - the protocol of futures.
+            set_blocking(future, is_blocking=False)
 
     def get_loop(self) -> asyncio.AbstractEventLoop:
         return asyncio.get_running_loop() if self._future is None else self._future.get_loop()

@@ -21,16 +21,16 @@ from alkstore_core._store.records import record
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
     from alkstore_core.worker._tasks.workflows.lenient.timeouts import Timeouts
 
 
 class Sleeps:
     """The sleeps of one run that outlast a suspension."""
 
-    def __init__(self, workflow: RunState, branches: Branches, timeouts: Timeouts) -> None:
+    def __init__(self, workflow: LenientState, branches: Branches, timeouts: Timeouts) -> None:
         self._workflow = workflow
         self._branches = branches
         self._limits_branches = timeouts.limits_branches
@@ -59,13 +59,13 @@ class Sleeps:
         dues = [due for _, _, due in self._named() if due is not None and due > workflow.began_at]
         return max(min(dues) - workflow.host.now(), 0) if dues else None
 
-    def overdue(self, ready: Iterable[Checkpoint]) -> list[Timeout]:
+    def overdue(self, ready: Iterable[LenientCheckpoint]) -> list[Timeout]:
         """Return the sleeps whose saved time has come, and before that of the `ready` outcomes."""
         saved = [(due, sleep) for sleep, _, due in self._named() if due is not None]
         until = min([self._workflow.host.now(), *(each.due for each in ready)]) if saved else 0
         return [sleep for due, sleep in sorted(saved, key=lambda each: each[0]) if due <= until]
 
-    def suspend(self, point: Checkpoint) -> None:
+    def suspend(self, point: LenientCheckpoint) -> None:
         """Save when each sleep is due, and run the job again by then."""
         workflow, now = self._workflow, self._workflow.host.now()
         for sleep, key, due in self._named():

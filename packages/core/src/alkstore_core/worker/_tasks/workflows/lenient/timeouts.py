@@ -9,12 +9,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._store.records import new_id
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.lenient.branches import Sleep
+from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches, Timeout
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 MARK: Final = "@"
 """How the token of a timeout starts."""
@@ -23,20 +23,20 @@ MARK: Final = "@"
 class Timeouts:
     """The asyncio timeouts of one run."""
 
-    def __init__(self, workflow: RunState, branches: Branches) -> None:
+    def __init__(self, workflow: LenientState, branches: Branches) -> None:
         self._workflow = workflow
         self._branches = branches
         self._named: dict[str, Branch] = {}
         """Each branch by every value that its `latest` has had."""
         self._held: list[Timeout] = []
 
-    def entered(self, point: Checkpoint) -> None:
+    def entered(self, point: LenientCheckpoint) -> None:
         """Name a branch and its ancestors after a checkpoint, which is the same in every run."""
         for depth, branch in enumerate(point.branch.lineage()):
             branch.latest = f"{point.digest}-{depth}"
             self._named[branch.latest] = branch
 
-    def hold(self, timeout: Timeout, open_points: list[Checkpoint]) -> bool:
+    def hold(self, timeout: Timeout, open_points: list[LenientCheckpoint]) -> bool:
         """Keep a timeout for its turn if it may be racing a checkpoint, and return whether so."""
         branch = timeout.branch
         is_beside = open_points and all(point.branch is not branch for point in open_points)
@@ -54,7 +54,7 @@ class Timeouts:
         waited = map(self._branches.tasks.get, timeout.branch.waited_tasks())
         return any(branch and branch.latest for branch in waited)
 
-    def are_racing(self, point: Checkpoint) -> bool:
+    def are_racing(self, point: LenientCheckpoint) -> bool:
         """Return whether another branch has a timeout, which this checkpoint is about to beat."""
         branches = list(self._branches.tasks.values())
         return any(each.live_timeouts() for each in branches if each is not point.branch)
@@ -79,9 +79,9 @@ class Timeouts:
         live = (each for branch in branches for each in branch.live_timeouts())
         return next((each for each in live if self._place(each) == place), None)
 
-    def as_failure(self, timeout: Timeout, token: str) -> Checkpoint:
+    def as_failure(self, timeout: Timeout, token: str) -> LenientCheckpoint:
         """Return a stand-in checkpoint, so that a retry undoes a timeout that nothing followed."""
-        point = Checkpoint(self._workflow, timeout.branch, "timeout", token, blocks=False)
+        point = LenientCheckpoint(self._workflow, timeout.branch, "timeout", token, blocks=False)
         point.token, point.resets = token, ("turn",)
         return point
 

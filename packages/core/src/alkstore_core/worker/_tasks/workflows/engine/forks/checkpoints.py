@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import functools
-import zlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, TypeVar
 
-from alkstore_core._attempts.exceptions import Fail, Snooze, Suspended
+from alkstore_core._attempts.exceptions import Fail, Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import MustWait
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_success
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment
@@ -15,10 +14,8 @@ from alkstore_core.worker._tasks.workflows.engine.forks.strands import (
     CALLS,
     CANCELLED,
     FORKS,
-    AlreadyEnded,
     State,
 )
-from alkstore_core.worker._tasks.workflows.lenient.forks.moves import check_move
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -26,16 +23,12 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
 
+T = TypeVar("T")
 
-async def pass_through(
-    strand: Strand, point: Checkpoint, work: Callable[[], Awaitable[Any]]
-) -> Any:
+
+async def pass_through(strand: Strand, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
     """Do a checkpoint's work, again after each wait, and return or raise in the strand's turn."""
-    if strand.has_outcome and point.kind != "branch":
-        raise AlreadyEnded
-    point.strand, point.fields["branch"] = strand, strand.name
-    if strand.fork.has_other_code:
-        point.fields["other_code"] = True  # The code that started the fork may run the job again.
+    point.fields["branch"] = strand.name
     point.on_begin = functools.partial(_begin, strand)
     strand.point, strand.failures, entered_at = point, [], strand.moment
     strand.become(State.CALLING if point.kind == "branch" else State.STORING)
@@ -66,27 +59,9 @@ async def pass_through(
         strand.become(State.RUNNING)
 
 
-async def take_turn(strand: Strand, token: str) -> None:
-    """Wait for a turn that has been saved."""
-    turn = strand.board.replay.turns[token]
-    strand.resume_at(turn.moment)
-    strand.board.turns.offer(token, strand)
-    await strand.block(State.READY)
-    strand.resume_at(turn.moment)
-    for fork in strand.path:
-        fork.order = zlib.crc32(token.encode(), fork.order)
-
-
 async def _enter(strand: Strand, point: Checkpoint) -> None:
-    fork, replay = strand.fork, strand.board.replay
-    point.reject_overlap(strand)
-    replay.branches.add(strand.name)
-    if fork.point.kind == "map" and not fork.has_checkpoints:
-        fork.has_checkpoints = True
-        if fork.has_skipped:
-            # The items before this one must be replayed after all; see `whole_branches.py`.
-            await point.put([point.write("begun", attempt=None)])
-            point.stop(Snooze(0))
+    replay = strand.board.replay
+    await strand.enter(point)
     if _is_inserted(strand, point):
         point.fields["inserted"], strand.board.inserted[strand] = True, None
     # A loser repeats what it had permission for, and nothing else.
@@ -96,7 +71,7 @@ async def _enter(strand: Strand, point: Checkpoint) -> None:
         inner = list(strand.path.items())[list(strand.path).index(lost) :]
         steps = (replay.unreached_step(each.strands[key].name) for each, key in inner)
         if step := next(filter(None, steps), None):
-            point.fail(
+            point.mismatch(
                 f"it is new in a branch that has already lost its race, and hides the saved "
                 f"{step!r}; keep that checkpoint, and put new ones behind it"
             )
@@ -122,13 +97,11 @@ async def _begin(strand: Strand, point: Checkpoint) -> None:
     strand.is_new_call = (point.get("begun") or {}).get("attempt") != point.token
     if strand.is_new_call:
         in_race = bool(strand.races()) and not is_fork
-        is_held = board.turns.is_replaying() or strand.lost_races() or not strand.has_room()
-        if (check_move(strand, point) or in_race or is_held) and strand not in board.inserted:
+        if (strand.must_wait(point) or in_race) and strand not in board.inserted:
             await strand.block(State.BEGINNING)
         for fork, key in () if strand.is_behind() else strand.path.items():
             await check_success(fork, key)
-        may_have_moved = strand.fork.point.kind == "parallel" or strand.is_behind()
-        board.replay.check_new(point, may_have_moved=may_have_moved)
+        strand.note_begun(point)
         if in_race:
             point.check_claim()
             write = point.write("begun", attempt=point.token)
@@ -152,4 +125,4 @@ async def _leave(strand: Strand, point: Checkpoint) -> None:
         point.check_claim()
         outcome = point.write("value" if point.kind in CALLS and point.has("value") else "turn")
         await strand.save_turn(point.prefix, outcome, strand.moment)
-    await take_turn(strand, point.prefix)
+    await strand.take_turn(point.prefix)

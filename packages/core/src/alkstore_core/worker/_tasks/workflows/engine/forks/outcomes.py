@@ -35,7 +35,7 @@ async def check_success(fork: Fork, key: str) -> None:
     point, replay = fork.point, fork.board.replay
     above = fork.owner.path.items() if fork.owner else ()
     if any(map(replay.is_behind, ["", *(each.strands[side].name for each, side in above)])):
-        point.fail(
+        point.mismatch(
             f"the workflow has acted on an error of branch {key!r}, which this run does not raise; "
             "put what can fail in a step"
         )
@@ -48,20 +48,6 @@ async def check_success(fork: Fork, key: str) -> None:
     # No checkpoint has followed the error, so start over without it.
     await point.on_store(discard)
     point.stop(Snooze(0))
-
-
-def check_return(strand: Strand, *, has_awaited: bool) -> None:
-    """Fail the job if something that a strand has read made it skip its saved checkpoints."""
-    fork, replay = strand.fork, strand.board.replay
-    if not strand.is_behind() or strand.is_stopped:
-        return
-    # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
-    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(strand.name)):
-        fork.point.fail(
-            f"branch {strand.key!r} returned before {replay.last(strand.name)!r}, "
-            "which an earlier run had reached; read what it decides on in a step, or if a "
-            "deploy has removed that checkpoint, keep an empty step with its name"
-        )
 
 
 def check_failure(strand: Strand, error: Exception) -> None:

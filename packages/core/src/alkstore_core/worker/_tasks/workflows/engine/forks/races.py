@@ -11,7 +11,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import CALLS, FORKS, State
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import CALLS, FORKS, WORKING, State
 
 if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Board, Fork, Strand
@@ -25,13 +25,10 @@ def requests(board: Board) -> list[Strand]:
     return [each for each in asking if not each.lost_races()]
 
 
-def delays(board: Board, *, is_patient: bool) -> dict[Strand, float]:
-    """Return the real seconds for which to hold back each request, earliest request first.
-
-    If `is_patient`, wait for the rivals that await something on the way to a saved checkpoint.
-    """
+def delays(board: Board) -> dict[Strand, float]:
+    """Return the real seconds for which to hold back each request, earliest request first."""
     asking = requests(board)
-    busy = board.strands(State.RUNNING, State.AWAITING, State.STORING, State.CALLING, State.READY)
+    busy = board.strands(State.RUNNING, State.STORING, State.READY, *WORKING)
     sides: dict[Fork, dict[str, list[Strand]]] = {}
     for strand in (*busy, *asking):
         for race, side in strand.races():
@@ -46,23 +43,16 @@ def delays(board: Board, *, is_patient: bool) -> dict[Strand, float]:
             found[strand] = math.inf
         others = (s for race, own in strand.races() for key, s in sides[race].items() if key != own)
         for rival in (each for side in others for each in side):
-            found[strand] = max(
-                found[strand], _delay(strand, rival, overdue, is_patient=is_patient)
-            )
+            found[strand] = max(found[strand], _delay(strand, rival, overdue))
             if found[strand] == math.inf:
                 break
     return found
 
 
-def _delay(strand: Strand, rival: Strand, overdue: float, *, is_patient: bool) -> float:
+def _delay(strand: Strand, rival: Strand, overdue: float) -> float:
     if rival.state in {State.BEGINNING, State.LEAVING, State.DONE}:
         return math.inf if _rank(rival, overdue) < _rank(strand, overdue) else 0
-    is_working = (
-        rival.state is State.CALLING
-        or (rival.state is State.READY and rival.point.kind in CALLS)
-        or (rival.state is State.AWAITING and not (is_patient and rival.is_behind()))
-    )
-    if not is_working:
+    if not rival.is_working():
         return math.inf  # It may be about to find that its wait ended earlier.
     is_held = strand.state is not State.BEGINNING and _is_overdue(strand)
     return rival.seconds_until(strand.moment) if is_held else 0

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import json
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from alkstore_core._state.flows import layout
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
 _PARTS: Final = {"value", "turn", "begun", "tries", "until", "waited", "children", "items"}
@@ -44,14 +43,10 @@ class Replay:
         self.branches: set[str] = set()
         """The strands that have entered a checkpoint."""
         self.whole: set[str] = set()
-        """The strands that have ended without one."""
-        self.effects: dict[str, set[str]] = {}
-        """The steps, transactions and children that each branch has begun."""
+        """The strands that have ended without one, and were saved like a step by `lenient/`."""
         self._ordered: dict[str, list[str]] = {}
         self._steps: dict[str, list[str]] = {}
-        self._latest: dict[str, tuple[float, int, str, bool]] = {}
-        self._calls: dict[tuple[str, ...], set[str]] = {}
-        self._mismatched: set[str] = set()
+        self._latest: dict[str, tuple[float, int, str]] = {}
         numbered = {}
         for key, stored in workflow.saved.items():
             part = key.rpartition(".")[2]
@@ -75,42 +70,18 @@ class Replay:
         """Return the name of the last checkpoint that a branch has saved."""
         return self._latest[branch][2]
 
-    def is_last_from_other_code(self, branch: str) -> bool:
-        """Return whether other code than that which started its fork has saved `last`."""
-        return self._latest[branch][3]
-
     def unreached_step(self, branch: str) -> str | None:
         """Return a step that a branch has saved, and has not got to in this run."""
         steps = self._steps.get(branch, ()) if self.is_behind(branch) else ()
         return next((each for each in steps if each not in self._entered), None)
-
-    def unreached_effects(self, branch: str) -> set[str]:
-        """Return those of a branch's `effects` that it has not got to in this run."""
-        return self.effects.get(branch, set()).difference(self._entered)
 
     def has_turn_ahead(self, branch: str) -> bool:
         """Return whether a branch has yet to get to an outcome that is in the saved order."""
         names = self._ordered.get(branch, ()) if self.is_behind(branch) else ()
         return any(each not in self._entered for each in names)
 
-    def note_mismatch(self, point: Checkpoint) -> None:
-        """Note that a saved checkpoint has got other arguments, which must not be a sibling's."""
-        self._mismatched.add(point.name)
-        self.check_new(point, may_have_moved=False)
-
-    def check_new(self, point: Checkpoint, *, may_have_moved: bool) -> None:
-        """Fail the job if a new checkpoint repeats one that a sibling has saved and now omits."""
-        for other in self._same_calls(point):
-            if other in self._mismatched or (may_have_moved and other not in self._entered):
-                _reject_move(point, other)
-
-    def _same_calls(self, point: Checkpoint) -> list[str]:
-        return sorted(self._calls.get(_call_of(point.name, point.fields), set()) - {point.name})
-
     def _read(self, part: str, fields: dict[str, Any]) -> None:
         name, branch = fields["name"], fields.get("branch", "")
-        if part == "children" or fields["kind"] in {"step", "transaction"}:
-            self.effects.setdefault(branch, set()).add(name)
         if fields["kind"] == "branch":
             self.whole.add(branch)
         if fields["kind"] == "branch" or "inserted" in fields:
@@ -118,20 +89,5 @@ class Replay:
         if part in {"value", "items"} and fields["kind"] != "wait_for":
             self._steps.setdefault(branch, []).append(name)
         self.branches.update((branch, *fields.get("losers", ())))
-        place = fields["to"] or fields["from"], fields["n"], name, "other_code" in fields
+        place = fields["to"] or fields["from"], fields["n"], name
         self._latest[branch] = max(self._latest.get(branch, place), place)
-        if branch and part in {"value", "children", "items"}:
-            self._calls.setdefault(_call_of(name, fields), set()).add(name)
-
-
-def _call_of(name: str, fields: dict[str, Any]) -> tuple[str, ...]:
-    """Identify a checkpoint by its fork, its local name and its arguments."""
-    branch = fields["branch"]
-    return branch.rpartition("/")[0], name.removeprefix(branch), *fields.get("args", ())
-
-
-def _reject_move(point: Checkpoint, other: str) -> NoReturn:
-    point.fail(
-        f"an earlier run made this call in another branch, as {other!r}; keep the functions of "
-        "job.parallel in one order, and let job.map hand out the items"
-    )

@@ -4,26 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from typing import TYPE_CHECKING, Final
 
 from alkstore_core._attempts.exceptions import Fail, Parked, Suspended
 from alkstore_core._policy.error_text import storable_error
-from alkstore_core.support.spawning import start_task
 from alkstore_core.worker._tasks.workflows.engine.forks import races
+from alkstore_core.worker._tasks.workflows.engine.forks.functions import start_strand
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import save_outcome
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import CANCELLED, State, Strand
-from alkstore_core.worker._tasks.workflows.lenient.forks.functions import StrandFunction
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import CANCELLED, WORKING, State
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork
-
-STALL_S: Final = 30.0
-"""Real seconds for which strands that await something else may hold up all the others."""
-LOCK_STALL_S: Final = 1.0
-"""The same on a manual clock if they are at locks, because it moves only between runs."""
-LOCK_RETRY_S: Final = 300
-"""Seconds until a job runs again if a strand was at a lock, which another job may have held."""
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
 
 _BLOCKED: Final = State.WAITING, State.BEGINNING, State.LEAVING
 _ACTIVE: Final = State.RUNNING, State.STORING, State.CALLING
@@ -34,8 +25,6 @@ class Scheduler:
 
     def __init__(self, fork: Fork) -> None:
         self._point, self._board, self._workflow = fork.point, fork.board, fork.point.workflow
-        self._is_patient = True
-        """Whether a replay still waits for strands that await something else."""
 
     async def run(self) -> None:
         """Return when no strand is left."""
@@ -85,10 +74,9 @@ class Scheduler:
             del board.to_advance[fork := next(iter(board.to_advance))]
             self._advance(fork)
         if not board.changed.is_set() and self._workflow.ending is None:
-            may_come = board.has(State.STORING) or (self._is_patient and board.has(State.AWAITING))
             if strand := board.turns.take():
                 strand.wake(State.RUNNING)
-            elif board.turns.is_replaying() and not may_come:
+            elif board.turns.is_replaying() and not self._may_come():
                 self._pass_missing_turn()
         return board.changed.is_set()
 
@@ -99,7 +87,7 @@ class Scheduler:
             if self._board.turns.next_name().startswith(
                 tuple(f"{fork.point.name}/{key}/" for key, _ in fork.functions[len(fork.strands) :])
             ):
-                _start(fork)
+                start_strand(fork)
                 return
         self._board.turns.skip()
         self._board.changed.set()
@@ -110,7 +98,7 @@ class Scheduler:
         while goes_on and len(fork.strands) < min(
             len(fork.functions), len(fork.finished) + fork.limit
         ):
-            _start(fork)
+            start_strand(fork)
         has_lost = fork.owner is not None and fork.owner.lost_races()
         needs_winner = goes_on and fork.is_undecided() and fork.finished and not has_lost
         if fork in board.forks and not (fork.alive or needs_winner):
@@ -120,22 +108,25 @@ class Scheduler:
             if fork.owner is not None:
                 fork.owner.wake()
 
+    def _may_come(self) -> bool:
+        """Return whether a strand may be on its way to the next saved turn."""
+        return self._board.has(State.STORING)
+
     def _stop_strands(self) -> None:
         """Stop the losers of races, or all strands if the run has ended. Steps finish first."""
         board = self._board
         if self._workflow.ending is not None:
             board.to_advance |= board.races
             stopped = board.strands(*_BLOCKED, State.READY)
-            stopped += [each for each in board.states[State.AWAITING] if _is_replayable(each)]
         elif won := {race for race in board.races if race.has_winner_ended()}:
             # Between checkpoints, a loser runs on to the next one, in every run alike.
-            idle = [each for each in board.states[State.AWAITING] if not each.has_checkpoints()]
-            others = (*board.strands(*_BLOCKED), *idle)
-            stopped = [each for each in others if won.intersection(each.lost_races())]
+            blocked = board.strands(*_BLOCKED)
+            stopped = [each for each in blocked if won.intersection(each.lost_races())]
         else:
             return
         for strand in stopped:
-            _stop(strand)
+            strand.is_stopped = True
+            strand.wake(State.RUNNING)
 
     async def _unblock(self) -> float:
         """End waits and answer requests. Return the real seconds after which to try again."""
@@ -146,18 +137,15 @@ class Scheduler:
             await self._end_waits()
         if not board.turns.is_replaying() and races.requests(board):
             seconds = await self._answer_requests()
-        busy = (board.states[state] for state in (State.CALLING, State.AWAITING))
+        busy = (board.states[state] for state in WORKING)
         board.waits.extend_timeout(each.resumed_at for strands in busy for each in strands)
-        if board.has(State.CALLING, State.AWAITING):
+        if board.has(*WORKING):
             board.waits.arm()
             if workflow.deferred:
                 await self._point.flush()
         if board.changed.is_set() or board.has(*_ACTIVE):
             return seconds
-        if board.has(State.AWAITING):
-            return min(seconds, self._check_stall())
-        self._suspend()
-        return seconds
+        return min(seconds, self._when_idle())
 
     async def _end_waits(self) -> None:
         for point in await self._board.waits.ended([each.point for each in self._waiting()]):
@@ -165,12 +153,12 @@ class Scheduler:
 
     async def _answer_requests(self) -> float:
         board = self._board
-        delays = races.delays(board, is_patient=self._is_patient)
+        delays = races.delays(board)
         asked = [each for each, delay in delays.items() if delay <= 0]
         if board.has(State.WAITING) and any(each.races() for each in asked):
             # A rival's signal may have come, although its notification has not.
             await self._end_waits()
-            delays = races.delays(board, is_patient=self._is_patient)
+            delays = races.delays(board)
         permitted = [each for each in asked if delays[each] <= 0]
         winners = {each.fork: each for each in permitted if each.state is State.DONE}
         saves = [save_outcome(race, [each], each.key) for race, each in winners.items()]
@@ -183,35 +171,10 @@ class Scheduler:
             strand.wake()
         return min((delay for delay in delays.values() if delay > 0), default=math.inf)
 
-    def _check_stall(self) -> float:
-        """Handle strands that may be awaiting a sibling. Return the real seconds they have left."""
-        board, workflow = self._board, self._workflow
-        awaiting = [each for each in board.states[State.AWAITING] if not each.is_stopped]
-        at_locks = all(each.is_at_lock for each in awaiting)
-        limit = LOCK_STALL_S if at_locks and not workflow.host.has_real_clock else STALL_S
-        if (left := board.changed_at + limit - time.monotonic()) > 0:
-            return left
-        if self._is_patient:
-            self._is_patient = False
-        elif losers := [each for each in awaiting if each.lost_races()]:
-            for strand in losers:
-                _stop(strand)
-        elif not (awaiting and all(map(_is_replayable, awaiting))):
-            return math.inf  # A branch without checkpoints is a step, and may take any time.
-        elif at_locks and self._waiting():
-            if workflow.host.has_real_clock:
-                workflow.waits.end_by(self._point.store.mark() + LOCK_RETRY_S)
-            self._suspend()
-        elif (failures := self._failures()) or self._waiting():
-            sibling = next((f"{k!r} has failed with {v}" for k, v in failures.items()), "waits")
-            self._point.fail(
-                f"branch {awaiting[0].name!r} has awaited something other than a checkpoint for "
-                f"{limit:g} s, and its sibling {sibling}; put slow calls in steps, and do not let "
-                "branches wait for each other"
-            )
-        else:
-            return math.inf
-        return 0
+    def _when_idle(self) -> float:
+        """Act when no strand runs or calls a step. Return the real seconds until the next try."""
+        self._suspend()
+        return math.inf
 
     def _suspend(self) -> None:
         if not (waiting := self._waiting()):
@@ -228,23 +191,3 @@ class Scheduler:
         """Return the error of each strand whose fork still waits for other strands."""
         finished = (each for fork in self._board.forks for each in fork.finished)
         return {each.name: storable_error(each.error) for each in finished if each.error}
-
-
-def _is_replayable(strand: Strand) -> bool:
-    return strand.has_checkpoints() or strand.is_at_lock
-
-
-def _start(fork: Fork) -> None:
-    key, function = fork.functions[len(fork.strands)]
-    fork.strands[key] = strand = Strand(fork, key)
-    fork.alive += 1
-    work = StrandFunction(strand, function).run()
-    strand.runner = start_task(work, context=fork.context.copy())
-
-
-def _stop(strand: Strand) -> None:
-    was_stopped, strand.is_stopped = strand.is_stopped, True
-    if strand.state is not State.AWAITING:
-        strand.wake(State.RUNNING)
-    elif not was_stopped:  # Otherwise it is cleaning up.
-        strand.runner.cancel()

@@ -11,12 +11,11 @@ import time
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core.worker._tasks.workflows.engine.current import tick
 from alkstore_core.worker._tasks.workflows.engine.forks.batching import MAX_LENGTH, Batcher
 from alkstore_core.worker._tasks.workflows.engine.forks.replay import Moment, Replay
 from alkstore_core.worker._tasks.workflows.engine.forks.turns import Turns
 from alkstore_core.worker._tasks.workflows.engine.live_waits import LiveWaits
-from alkstore_core.worker._tasks.workflows.lenient.branches import Branch
-from alkstore_core.worker._tasks.workflows.versions import version_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -26,7 +25,7 @@ if TYPE_CHECKING:
 
 FORKS: Final = frozenset({"map", "parallel", "race"})
 CALLS: Final = frozenset({"step", "transaction", "branch"})
-"""The kinds of checkpoints that call a function. For `branch`, see `whole_branches.py`."""
+"""The kinds of checkpoints that call a function. Only `lenient/` saves a whole `branch`."""
 CANCELLED: Final = "was cancelled through asyncio; use job.race or job.using(timeout=...)"
 
 
@@ -34,7 +33,7 @@ class State(enum.Enum):
     """What a strand is doing."""
 
     RUNNING = "running its own code, or about to"
-    AWAITING = "awaiting something other than a checkpoint"
+    AWAITING = "awaiting something other than a checkpoint, which only `lenient/` allows"
     STORING = "reading or writing a checkpoint's records"
     CALLING = "calling a step's function, or saving its value"
     WAITING = "waiting for a time, a signal or children"
@@ -47,8 +46,8 @@ class State(enum.Enum):
     __hash__ = object.__hash__  # That of `Enum` is written in Python, and is slow.
 
 
-class AlreadyEnded(BaseException):
-    """Unwinds a strand that comes to a checkpoint although it `has_outcome`."""
+WORKING: Final = State.CALLING, State.AWAITING
+"""The states in which a strand may spend any time, while the others go on."""
 
 
 class Board:
@@ -73,8 +72,6 @@ class Board:
         """
         self.is_aborted = False
         """Whether the scheduler has cancelled the strands, and will not wake any."""
-        self.has_moved = False
-        """Whether a checkpoint has been rejected because it was saved outside its branch."""
         self.forks: dict[Fork, None] = {}
         self.races: dict[Fork, None] = {}
         self.to_advance: dict[Fork, None] = {}
@@ -106,24 +103,13 @@ class Fork:
         """The strands that have returned or raised. The others count against the limit."""
         self.alive = 0
         self.saved = point.get("value")
-        version = (point.get("items") or {}).get("version")
-        self.has_other_code = version != version_of(point.workflow.task.function)
-        """Whether another version of the code has started it."""
         self.winner: str | None = self.saved["value"] if self.saved else None
         self.moment: Moment = self.owner.moment if self.owner else Moment(point.started_at)
         """That of the last strand to finish, at which the next one starts."""
-        self.order = 0
-        """A checksum of the order of the turns inside it; see `RunState.order`."""
-        names, replay = [f"{point.name}/{key}" for key in functions], self.board.replay
-        known = (
-            n for n, name in enumerate(names, 1) if name in replay.branches or name in replay.whole
-        )
-        self.started_before = max(known, default=0)
-        """How many strands earlier runs are known to have started."""
-        self.has_checkpoints = point.kind == "map" and not replay.branches.isdisjoint(names)
-        """Whether this is a `map` whose function has entered a checkpoint for any item."""
-        self.has_skipped = False
-        """Whether this run has skipped a strand that it would replay if `has_checkpoints`."""
+
+    def new_strand(self, key: str) -> Strand:
+        """Create the strand for one of its functions."""
+        return Strand(self, key)
 
     def is_undecided(self) -> bool:
         """Return whether this is a race without a winner."""
@@ -141,7 +127,7 @@ class Fork:
         return self.winner in self.strands and self.strands[self.winner].state is State.DONE
 
 
-class Strand(Branch):
+class Strand:
     """One branch of a `Fork`: an asyncio task that is at one checkpoint at a time."""
 
     runner: asyncio.Task[None]
@@ -151,22 +137,17 @@ class Strand(Branch):
     error: Exception | None = None
     is_stopped = False
     """Whether it is unwinding without an outcome, because it has lost or the run has ended."""
-    has_outcome = False
-    """Whether an earlier run saved its outcome, because it ended without a checkpoint."""
     is_new_call = False
     """Whether it is about to make a call that no earlier run has begun."""
-    is_at_lock = False
-    """Whether its function last awaited one of asyncio's locks, events or queues."""
     _woken: asyncio.Future[None]
 
     def __init__(self, fork: Fork, key: str) -> None:
-        super().__init__(None, fork.point.branch)
+        self.born = tick()
         owner, self.point = fork.owner, fork.point
         self.fork, self.key, self.name = fork, key, f"{fork.point.name}/{key}"
         self.board, self.workflow = fork.board, fork.point.workflow
         self.path: dict[Fork, str] = {**(owner.path if owner else {}), fork: key}
         """The forks that it is inside, each with the key of its side."""
-        self.order: int = (owner or self.workflow).order
         self.has_waited: bool = bool(owner and owner.has_waited)
         """Whether it has waited in this run, and so has nothing left to catch up on."""
         self.failures: list[Checkpoint] = []
@@ -212,8 +193,32 @@ class Strand(Branch):
         return [fork for fork, key in self.path.items() if fork.winner not in {None, key}]
 
     def has_checkpoints(self) -> bool:
-        """Return whether its function is known to use checkpoints, and so can be replayed."""
-        return self.fork.has_checkpoints or self.name in self.board.replay.branches
+        """Return whether it has entered a checkpoint, in this run or an earlier one."""
+        return self.name in self.board.replay.branches
+
+    def is_working(self) -> bool:
+        """Return whether it is busy with a call, and so is not about to find that a wait ended."""
+        has_value = self.state is State.READY and self.point.kind in CALLS
+        return self.state is State.CALLING or has_value
+
+    async def enter(self, point: Checkpoint) -> None:  # noqa: ARG002
+        """Note that it has come to a checkpoint."""
+        self.board.replay.branches.add(self.name)
+
+    def must_wait(self, point: Checkpoint) -> bool:  # noqa: ARG002
+        """Return whether a new effect needs the scheduler's permission, even outside a race."""
+        return self.board.turns.is_replaying() or bool(self.lost_races()) or not self.has_room()
+
+    def note_begun(self, point: Checkpoint) -> None:
+        """Note that a new effect is about to begin."""
+
+    async def take_turn(self, token: str) -> None:
+        """Wait for a turn that has been saved."""
+        turn = self.board.replay.turns[token]
+        self.resume_at(turn.moment)
+        self.board.turns.offer(token, self)
+        await self.block(State.READY)
+        self.resume_at(turn.moment)
 
     def is_behind(self) -> bool:
         """Return whether an earlier run got further."""

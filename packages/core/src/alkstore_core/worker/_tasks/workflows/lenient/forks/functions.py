@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import functools
 import inspect
 import time
@@ -10,18 +9,18 @@ import types
 import weakref
 from typing import TYPE_CHECKING, Any, Final
 
-from alkstore_core._attempts.exceptions import Fail, Retry, Snooze
-from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, check_return
-from alkstore_core.worker._tasks.workflows.engine.forks.strands import AlreadyEnded, State
-from alkstore_core.worker._tasks.workflows.engine.run_state import unknown_order
+from alkstore_core._attempts.exceptions import Retry, Snooze
+from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
-from alkstore_core.worker._tasks.workflows.lenient.branches import inside
 from alkstore_core.worker._tasks.workflows.lenient.forks import whole_branches
+from alkstore_core.worker._tasks.workflows.lenient.forks.whole_branches import AlreadyEnded
+from alkstore_core.worker._tasks.workflows.lenient.run_state import unknown_order
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
 
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientStrand
 
 YIELD_S: Final = 0.1
 """Real seconds for which a strand keeps its turn over `asyncio.sleep(0)`, as in `job.progress`."""
@@ -30,46 +29,21 @@ YIELD_S: Final = 0.1
 class StrandFunction:
     """One call of a strand's function."""
 
-    def __init__(self, strand: Strand, function: Callable[[], Any]) -> None:
+    def __init__(self, strand: LenientStrand, function: Callable[[], Any]) -> None:
         self._strand = strand
         self._function = function
         self._has_worked = False
         """Whether it has awaited or called something that may have had an effect."""
 
     async def run(self) -> None:
-        """Give the strand its outcome, or stop it. This never raises."""
-        strand, workflow = self._strand, self._strand.workflow
-        # An eager task runs before `create_task` has returned it.
-        strand.runner = asyncio.current_task() or strand.runner
+        """Give the strand its outcome."""
+        strand, fork, whole = self._strand, self._strand.fork, self._strand.fork.whole
         strand.task = weakref.ref(strand.runner)
-        inside.set(strand)
-        try:
-            await self._finish()
-        except BaseException as error:  # noqa: BLE001 - it ends the attempt.
-            if not (strand.is_stopped or workflow.ending):
-                is_error = isinstance(error, Exception)
-                problem: Any = (
-                    error if is_error else Fail(f"branch {strand.name!r} raised {error!r}")
-                )
-                workflow.end(problem)
-            strand.is_stopped = True
-        fork = strand.fork
-        fork.alive -= 1
-        if not strand.is_stopped:
-            fork.finished.append(strand)
-            fork.moment = max(fork.moment, strand.moment)
-        strand.board.to_advance[fork] = None
-        strand.become(State.DONE)
-
-    async def _finish(self) -> None:
-        strand = self._strand
-        saved, started_at = whole_branches.saved_outcome(strand), strand.workflow.host.now()
-        fork = strand.fork
-        is_new = fork.has_checkpoints and int(strand.key) >= fork.started_before
+        saved, started_at = whole.saved_outcome(strand), strand.workflow.host.now()
+        is_new = whole.has_checkpoints and int(strand.key) >= whole.started_before
         if strand.lost_races() and not saved and (is_new or not strand.has_checkpoints()):
             strand.stop()
-        strand.has_outcome = "value" in (saved or ())
-        is_skipped = saved is not None and whole_branches.can_restore(strand, saved)
+        is_skipped = saved is not None and whole.can_restore(strand, saved)
         try:
             strand.value = None if is_skipped else await self._call()
         except AlreadyEnded:
@@ -81,9 +55,9 @@ class StrandFunction:
                 check_failure(strand, error)
             strand.error = error
         if saved and is_skipped:
-            whole_branches.restore(strand, saved)
+            whole.restore(strand, saved)
             self._lose_order()
-        is_whole = saved or whole_branches.is_whole(strand, has_worked=self._has_worked)
+        is_whole = saved or whole.is_whole(strand, has_worked=self._has_worked)
         if is_whole and strand.point is fork.point and not strand.is_stopped:
             await whole_branches.finish(strand, started_at, has_worked=self._has_worked)
 
@@ -103,7 +77,7 @@ class StrandFunction:
             value = self._function()
         if inspect.isawaitable(value):
             value = await self._observe(value)
-            check_return(strand, has_awaited=self._has_worked)
+            _check_return(strand, has_awaited=self._has_worked)
             return value
         # A lambda may have called a blocking client, unless it skips the item.
         self._has_worked |= value is not None
@@ -147,6 +121,20 @@ class StrandFunction:
         is_isolated = inspect.isfunction(function) and not function.__closure__
         if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
             fork.order = self._strand.order = unknown_order()
+
+
+def _check_return(strand: LenientStrand, *, has_awaited: bool) -> None:
+    """Fail the job if something that a strand has read made it skip its saved checkpoints."""
+    fork, replay = strand.fork, strand.workflow.replay
+    if not strand.is_behind() or strand.is_stopped:
+        return
+    # A deploy may remove checkpoints, but beside another `await` that looks like a decision.
+    if has_awaited or not (fork.has_other_code or replay.is_last_from_other_code(strand.name)):
+        fork.point.fail(
+            f"branch {strand.key!r} returned before {replay.last(strand.name)!r}, "
+            "which an earlier run had reached; read what it decides on in a step, or if a "
+            "deploy has removed that checkpoint, keep an empty step with its name"
+        )
 
 
 def _may_block(function: Callable[[], Any]) -> bool:

@@ -12,20 +12,21 @@ from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
 if TYPE_CHECKING:
     from alkstore_core._store.records import Records
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 _NO_EFFECT: Final = FORKS | {"sleep", "wait_for"}
 
 
-def check_move(strand: Strand, point: Checkpoint) -> bool:
+def check_move(workflow: LenientState, point: Checkpoint) -> bool:
     """Fail the job if a new checkpoint has moved. Return whether one in a sibling may have."""
-    replay, local = strand.board.replay, point.name.removeprefix(f"{strand.name}/")
+    strand = point.strand
+    replay, local = workflow.replay, point.name.removeprefix(f"{strand.name}/")
     if point.kind in {*FORKS, "branch"} or point.name in replay.effects.get(strand.name, ()):
         return False
     outer = [fork.owner.name if fork.owner else "" for fork in strand.path]
     for branch in outer:
         if (old := f"{branch}/{local}" if branch else local) in replay.unreached_effects(branch):
-            strand.board.has_moved = True
+            workflow.has_moved = True
             point.fail(
                 f"the job has saved {old!r} outside this branch, and this run has not reached it; "
                 "if a deploy has moved it, it would run twice, so roll the code back and define a "

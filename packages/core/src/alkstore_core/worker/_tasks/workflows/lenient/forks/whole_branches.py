@@ -10,59 +10,100 @@ from __future__ import annotations
 import json
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core._attempts.exceptions import Snooze
 from alkstore_core._job_records.history import short_error
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.flows import layout
 from alkstore_core.errors import CodecError, InvalidArgument
 from alkstore_core.worker._tasks.workflows.engine import values
-from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import pass_through
 
 if TYPE_CHECKING:
-    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
 
 
-def saved_outcome(strand: Strand) -> dict[str, Any] | None:
-    """Return what an earlier run saved for a strand that ended without a checkpoint."""
-    stored = strand.workflow.saved.get(layout.step(strand.point.ref, f"{strand.name}/", "value"))
-    return None if stored is None else json.loads(stored.value)
+class AlreadyEnded(BaseException):
+    """Unwinds a strand that comes to a checkpoint although its outcome is saved."""
 
 
-def is_whole(strand: Strand, *, has_worked: bool) -> bool:
-    """Return whether to treat a strand that has entered no checkpoint as a step."""
-    is_skip = strand.fork.has_checkpoints and not has_worked
-    return not is_skip and strand.name not in strand.board.replay.branches
+class WholeBranches:
+    """Decides which strands of one fork are saved like a step, and which are replayed."""
 
-
-def can_restore(strand: Strand, saved: dict[str, Any]) -> bool:
-    """Return whether to use a strand's saved outcome instead of calling its function."""
-    if "value" in saved:
-        return is_whole(strand, has_worked=saved["worked"])
-    if saved["worked"] and "error" not in saved and not strand.has_checkpoints():
-        strand.fork.point.fail(
-            f"branch {strand.key!r} has no checkpoint and its value could not be saved, so this "
-            f"run would repeat its work; return another value: {saved['unsaved']}"
+    def __init__(self, fork: Fork) -> None:
+        point, replay = fork.point, fork.board.replay
+        self._is_map = point.kind == "map"
+        names = [f"{point.name}/{key}" for key, _ in fork.functions]
+        known = (
+            n for n, name in enumerate(names, 1) if name in replay.branches or name in replay.whole
         )
-    return False
+        self.started_before = max(known, default=0)
+        """How many strands earlier runs are known to have started."""
+        self.has_checkpoints = self._is_map and not replay.branches.isdisjoint(names)
+        """Whether this is a `map` whose function has entered a checkpoint for any item."""
+        self.has_skipped = False
+        """Whether this run has skipped a strand that it would replay if `has_checkpoints`."""
+        self._ended: set[str] = set()
+        """The keys of the strands that have a saved outcome."""
 
+    def saved_outcome(self, strand: Strand) -> dict[str, Any] | None:
+        """Return what an earlier run saved for a strand that ended without a checkpoint."""
+        key = layout.step(strand.point.ref, f"{strand.name}/", "value")
+        if (stored := strand.workflow.saved.get(key)) is None:
+            return None
+        saved: dict[str, Any] = json.loads(stored.value)
+        if "value" in saved:
+            self._ended.add(strand.key)
+        return saved
 
-def restore(strand: Strand, saved: dict[str, Any]) -> None:
-    """Give a strand its saved outcome."""
-    fork = strand.fork
-    fork.has_skipped |= not saved["worked"]
-    try:
-        if "error" in saved:
-            strand.error = values.decode_error(saved, strand.workflow.task)
-        else:
-            strand.value = values.decode_typed(saved, strand.workflow.task)
-    except CodecError as error:
-        fork.point.fail(f"cannot decode the saved outcome of branch {strand.key!r}: {error}")
+    def check_entry(self, strand: Strand) -> None:
+        """Keep a strand whose outcome is saved from entering a checkpoint."""
+        if strand.key in self._ended:
+            raise AlreadyEnded
+
+    async def note_checkpoint(self, point: Checkpoint) -> None:
+        """Note that a strand has entered a checkpoint."""
+        if self._is_map and not self.has_checkpoints:
+            self.has_checkpoints = True
+            if self.has_skipped:
+                # The items before this one must be replayed after all.
+                await point.put([point.write("begun", attempt=None)])
+                point.stop(Snooze(0))
+
+    def is_whole(self, strand: Strand, *, has_worked: bool) -> bool:
+        """Return whether to treat a strand that has entered no checkpoint as a step."""
+        is_skip = self.has_checkpoints and not has_worked
+        return not is_skip and strand.name not in strand.board.replay.branches
+
+    def can_restore(self, strand: Strand, saved: dict[str, Any]) -> bool:
+        """Return whether to use a strand's saved outcome instead of calling its function."""
+        if "value" in saved:
+            return self.is_whole(strand, has_worked=saved["worked"])
+        is_replayable = self.has_checkpoints or strand.has_checkpoints()
+        if saved["worked"] and "error" not in saved and not is_replayable:
+            strand.fork.point.mismatch(
+                f"branch {strand.key!r} has no checkpoint and its value could not be saved, so "
+                f"this run would repeat its work; return another value: {saved['unsaved']}"
+            )
+        return False
+
+    def restore(self, strand: Strand, saved: dict[str, Any]) -> None:
+        """Give a strand its saved outcome."""
+        self.has_skipped |= not saved["worked"]
+        try:
+            if "error" in saved:
+                strand.error = values.decode_error(saved, strand.workflow.task)
+            else:
+                strand.value = values.decode_typed(saved, strand.workflow.task)
+        except CodecError as error:
+            problem = f"cannot decode the saved outcome of branch {strand.key!r}: {error}"
+            strand.fork.point.mismatch(problem)
 
 
 async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None:
     """Save the outcome of a strand that has entered no checkpoint, and wait for its turn."""
     workflow = strand.workflow
-    point = Checkpoint(workflow, strand, "branch", f"{strand.name}/", blocks=False)
+    point = workflow.new_checkpoint("branch", f"{strand.name}/", strand, blocks=False)
     workflow.entered[point.name], point.started_at = point.prefix, started_at
 
     async def save() -> None:

@@ -1,0 +1,12 @@
+"""Where in a workflow the current code runs."""
+
+from __future__ import annotations
+
+import itertools
+from contextvars import ContextVar
+from typing import Any, Final
+
+inside: Final[ContextVar[Any]] = ContextVar("alkstore_checkpoint", default=None)
+"""The `Checkpoint` or `Strand` in which the current code runs, or `None` outside both."""
+tick: Final = itertools.count(1).__next__
+"""Returns increasing numbers, which tell the order of two events in this process."""

@@ -1,0 +1,46 @@
+"""Start the asyncio task of a strand, and tell its fork when it has ended."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core._attempts.exceptions import Fail
+from alkstore_core.support.spawning import start_task
+from alkstore_core.worker._tasks.workflows.engine.current import inside
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+
+
+def start_strand(fork: Fork) -> None:
+    """Start a fork's next strand."""
+    key, function = fork.functions[len(fork.strands)]
+    fork.strands[key] = strand = fork.new_strand(key)
+    fork.alive += 1
+    strand.runner = start_task(_run(strand, function), context=fork.context.copy())
+
+
+async def _run(strand: Strand, function: Callable[[], Any]) -> None:
+    """Give the strand its outcome, or stop it. This never raises."""
+    workflow, fork = strand.workflow, strand.fork
+    # An eager task runs before `create_task` has returned it.
+    strand.runner = asyncio.current_task() or strand.runner
+    inside.set(strand)
+    try:
+        await workflow.run_branch(strand, function)
+    except BaseException as error:  # noqa: BLE001 - it ends the attempt.
+        if not (strand.is_stopped or workflow.ending):
+            is_error = isinstance(error, Exception)
+            problem: Any = error if is_error else Fail(f"branch {strand.name!r} raised {error!r}")
+            workflow.end(problem)
+        strand.is_stopped = True
+    fork.alive -= 1
+    if not strand.is_stopped:
+        fork.finished.append(strand)
+        fork.moment = max(fork.moment, strand.moment)
+    strand.board.to_advance[fork] = None
+    strand.become(State.DONE)

@@ -1,0 +1,81 @@
+"""Save what a fork is given in its first run, which also marks its start."""
+
+from __future__ import annotations
+
+import itertools
+from typing import TYPE_CHECKING, Any, TypeAlias
+
+from alkstore_core._state.flows.layout import MAX_CHECKPOINTS, check_size
+from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.worker._tasks.workflows.engine import values
+from alkstore_core.worker._tasks.workflows.versions import version_of
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+Encoded: TypeAlias = tuple[str, dict[str, Any]]
+"""The JSON of a fork's items, and the other fields of their record."""
+
+
+def is_new(point: Checkpoint) -> bool:
+    """Return whether no earlier run has opened this fork, or saved a value under its name."""
+    return not (point.has("items") or point.has("value"))
+
+
+async def listed(point: Checkpoint, given: Any) -> list[Any]:
+    """Return the items of an iterable or an async iterable."""
+    room, items = MAX_CHECKPOINTS - len(point.workflow.entered), []
+    try:
+        # This comes first, because an async function cannot iterate a Django query otherwise.
+        if hasattr(given, "__aiter__"):
+            async for item in given:
+                items.append(item)
+                if len(items) > room:
+                    break
+        else:
+            items += itertools.islice(given, room + 1)
+    except Exception as error:  # noqa: BLE001 - if it were caught, a replay might not repeat it.
+        point.stop(error)
+    if len(items) > room:
+        point.fail(
+            f"its items exceed the limit of {MAX_CHECKPOINTS} checkpoints per job; pass batches, "
+            "or run them as child jobs with job.gather"
+        )
+    return items
+
+
+def encode(point: Checkpoint, items: list[Any]) -> Encoded:
+    """Encode items for `save`, or fail the job."""
+    try:
+        text, fields = values.encode_typed(items)
+        return check_size(text), {"count": len(items), **fields}
+    except (CodecError, InvalidArgument) as error:
+        point.fail(f"cannot save its items; pass their ids instead: {error}")
+
+
+async def save(point: Checkpoint, encoded: Encoded) -> None:
+    """Store the items of a new fork, which has got permission to begin."""
+    text, fields = encoded
+    version = version_of(point.workflow.task.function)
+    await point.decide(point.write("items", text, version=version, **fields))
+
+
+async def start(point: Checkpoint) -> dict[str, Any]:
+    """Wait for the turn in which a saved fork starts, and return the record of its items."""
+    strand, saved = point.strand, point.get("items") or point.get("value") or {}
+    if saved["kind"] != point.kind:
+        point.mismatch(f"its value was saved by a {saved['kind']}; give it another name")
+    point.started_at = saved["from"]
+    if strand is not None:
+        if (token := point.key("items")) not in strand.board.replay.turns:
+            await strand.save_turn(token, point.write("items"), strand.moment)
+        await strand.take_turn(token)
+    return saved
+
+
+def decode(point: Checkpoint, saved: dict[str, Any]) -> list[Any]:
+    """Return a copy of the saved items."""
+    try:
+        return list(values.decode_typed(saved, point.workflow.task))
+    except CodecError as error:
+        point.mismatch(f"cannot decode its saved items: {error}")

@@ -1,0 +1,93 @@
+"""The questions that the engine asks wherever the decorators of a task differ.
+
+Each decorator has a subclass of `Workflow` that answers them, and `selection.py` chooses it.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias, TypeVar
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
+
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._running.job_context import JobContext
+
+T = TypeVar("T")
+
+# The modules of these two classes import this one.
+Checkpoint: TypeAlias = Any
+Strand: TypeAlias = Any
+
+Timer: TypeAlias = Literal["sleep", "timeout"]
+
+
+class Rules(ABC):
+    """What a task function may do, and what happens if a run contradicts an earlier one."""
+
+    @classmethod
+    @abstractmethod
+    def create_task(
+        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
+    ) -> T:
+        """Return `create(coro, **options)`, which starts an asyncio task; see `loop_hooks.py`."""
+
+    @classmethod
+    @abstractmethod
+    def start_timer(
+        cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
+    ) -> T:
+        """Return `start(*given, **options)`, which is the loop's `call_at` or `call_later`."""
+
+    @abstractmethod
+    def read_history(self) -> None:
+        """Index the saved records, which have just been loaded."""
+
+    @abstractmethod
+    def check_caller(self, kind: str, name: str, strand: Strand | None, *, blocks: bool) -> None:
+        """End the run if this thread or asyncio task must not enter a checkpoint."""
+
+    @abstractmethod
+    def new_checkpoint(
+        self, kind: str, name: str, strand: Strand | None, *, blocks: bool
+    ) -> Checkpoint:
+        """Create the checkpoint that the caller is entering. `name` is its whole path."""
+
+    @abstractmethod
+    async def run_checkpoint(self, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
+        """Return `await work()`, which gives a checkpoint's outcome."""
+
+    @abstractmethod
+    def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
+        """Compare the arguments of a step or transaction with those of earlier runs."""
+
+    @abstractmethod
+    def check_children(self, point: Checkpoint, calls: Sequence[tuple[str, bytes]]) -> None:
+        """Like `check_call`, given the task's name and the payload of each child."""
+
+    @abstractmethod
+    def mismatch(self, point: Checkpoint, problem: str) -> NoReturn:
+        """End the run, because it contradicts what an earlier one has saved."""
+
+    @abstractmethod
+    async def open_fork(self, point: Checkpoint, given: Any) -> list[Any]:
+        """Save the items or functions of a fork, or compare them. Return the items of a `map`."""
+
+    @abstractmethod
+    async def run_fork(
+        self, point: Checkpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
+    ) -> list[Strand]:
+        """Run a strand for each function, and return those whose outcome counts."""
+
+    @abstractmethod
+    async def run_branch(self, strand: Strand, function: Callable[[], Any]) -> None:
+        """Call a strand's function, and give the strand its value or its error."""
+
+    @abstractmethod
+    def check_end(self, error: BaseException | None) -> None:
+        """Set or replace `ending`, now that the task function has returned or raised `error`."""
+
+    def undoing(self, resets: Sequence[Checkpoint], *, is_dead: bool) -> list[RecordWrite]:  # noqa: ARG002
+        """Return more records to store, because a redrive or a retry will resume `resets`."""
+        return []

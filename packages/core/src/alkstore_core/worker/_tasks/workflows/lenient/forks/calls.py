@@ -1,0 +1,69 @@
+"""Open and run the forks of an `App.task`, whose later runs use the saved items."""
+
+from __future__ import annotations
+
+import functools
+import zlib
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.worker._tasks.workflows.engine.forks import items
+from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
+from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
+from alkstore_core.worker._tasks.workflows.lenient.forks.replay import LenientReplay
+from alkstore_core.worker._tasks.workflows.lenient.forks.scheduler import LenientScheduler
+from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientFork
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+
+
+async def open_fork(point: LenientCheckpoint, given: Any) -> list[Any]:
+    """Return the saved items of a fork. If there are none, save those that are `given`."""
+    context, is_parallel = point.workflow.context, point.kind == "parallel"
+    described = [fingerprint(each) for each in given] if is_parallel else given
+    if point.strand is None and context.branches is not None:
+        point.reject_overlap(context.branches.current())
+    if items.is_new(point):
+        await point.begin()
+        await items.save(point, items.encode(point, await items.listed(point, described)))
+    saved = items.decode(point, await items.start(point))
+    if is_parallel:
+        _check_functions(point, given, described, saved)
+    return saved
+
+
+async def run_fork(
+    point: LenientCheckpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
+) -> list[Strand]:
+    """Run a fork, and add the order of its turns to that of its caller."""
+    workflow = point.workflow
+    workflow.replay = workflow.replay or LenientReplay(workflow)
+    strands = await join(fork := LenientFork(point, functions, limit), LenientScheduler)
+    for holder in (fork.owner, fork.owner.fork) if fork.owner else (workflow,):
+        holder.order = zlib.crc32(fork.order.to_bytes(4), holder.order)
+    return strands
+
+
+def _check_functions(
+    point: LenientCheckpoint,
+    functions: Sequence[Callable[[], Any]],
+    given: list[list[str]],
+    saved: list[list[str]],
+) -> None:
+    """Fail the job if the fingerprints of a `parallel` show that its branches have moved."""
+    if len(saved) != len(given):
+        point.mismatch(
+            f"it had {len(saved)} functions in an earlier run, and now has {len(given)}; for a "
+            "list that can change, use job.map"
+        )
+    # Calls of one function differ only in their arguments, so those identify them.
+    codes = {getattr(functools.partial(each).func, "__code__", None) for each in functions}
+    is_batch = len(codes) == len({signature for signature, _ in saved + given}) == 1
+    if saved != given and (is_batch or sorted(saved) == sorted(given)):
+        point.mismatch(
+            "its functions have another order or other arguments than in an earlier run; for a "
+            "list that can change, use job.map"
+        )

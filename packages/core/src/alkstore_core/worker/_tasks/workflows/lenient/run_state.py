@@ -1,0 +1,119 @@
+"""What the checkpoints of one run of an `App.task` share, beyond the engine's state."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import logging
+import os
+from collections import defaultdict
+from typing import TYPE_CHECKING
+
+from alkstore_core._attempts.exceptions import Snooze
+from alkstore_core._state.flows import layout
+from alkstore_core._store.records import record
+from alkstore_core.support.logs import job_event
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import FORMAT
+from alkstore_core.worker._tasks.workflows.engine.run_state import PARTS
+from alkstore_core.worker._tasks.workflows.engine.workflow import Workflow
+
+if TYPE_CHECKING:
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.host import Host
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def unknown_order() -> int:
+    """Return a value for `LenientState.order` that no other run has."""
+    return int.from_bytes(os.urandom(4))
+
+
+class LenientState(Workflow):
+    """The saved order of asyncio's branches, and what this run has inferred about them."""
+
+    def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
+        super().__init__(context, task, run, host)
+        self.is_unordered = False
+        """Whether release 0.3 has run the job. It did not save the order of its branches."""
+        self.flush_locks: defaultdict[object, asyncio.Lock] = defaultdict(asyncio.Lock)
+        """One per event loop, so that steps which begin together do not each store `deferred`."""
+        self.timed_out = ""
+        """A checkpoint that an asyncio timeout has cancelled."""
+        self.history: dict[str, None] = {}
+        """The saved order of the outcomes that this run has not reached; see `sequencer.py`."""
+        self.left_over: list[str] = []
+        """The unsaved beginnings of the steps that the end of the run has left without a turn."""
+        self.order = 0
+        """A checksum of the order in which branches have run so far; see `arguments.py`."""
+        self.has_raced = False
+        """Whether an `await` outside steps has ended during a step; see `pacing.py`."""
+        self.has_overtaken = False
+        """Whether this run has got such a step's saved value earlier than the first run did."""
+        self.is_patient = True
+        """Whether the replay of a fork still waits for strands that await something else."""
+        self.has_moved = False
+        """Whether a checkpoint has been rejected because it was saved outside its branch."""
+        self._paced_key = f"{layout.steps(context.ref)}paced"
+        self.stalls_key = f"{layout.steps(context.ref)}stalls"
+        self.void_key = f"{layout.steps(context.ref)}void"
+        self.void: list[str] = []
+        """The turns whose outcome a redrive has replaced."""
+        self._order_records = 0
+
+    @property
+    def is_paced(self) -> bool:
+        """Whether saved steps wait for the polls that they have outlasted; see `pacing.py`."""
+        return self._paced_key in self.saved
+
+    def read_history(self) -> None:
+        self.is_unordered = any(
+            key.endswith(PARTS) and not each.value.startswith(FORMAT)
+            for key, each in self.saved.items()
+        )
+        self.read_order()
+        self.void = (
+            json.loads(self.saved[self.void_key].value) if self.void_key in self.saved else []
+        )
+        for token in self.void:
+            self.history.pop(token, None)
+
+    def check_pace(self, *, has_departed: bool = False) -> bool:
+        """End the run if a saved step's speed may have changed its path. Return whether so."""
+        if (
+            not self.has_overtaken
+            or self.is_paced
+            or self.run.cause
+            or self.context.cancel_requested
+        ):
+            return False
+        if not has_departed and self.has_reached((*PARTS, ".begun", ".waited")):
+            return False
+        if (key := self._paced_key) not in self.deferred:
+            self.deferred[key] = record(key, None, self.task.status_ttl, self.context.ref)
+            _log.warning(
+                "%s: job %d has taken another path after a step raced an await outside steps, so "
+                "it now replays that race at its original speed; use job.race",
+                *(self.run.route.executor.label, self.run.job.id),
+                extra=job_event("branch.paced", self.run.job),
+            )
+        self.end(Snooze(0))
+        return True
+
+    def stalls(self) -> int:
+        """Return how many runs in a row were suspended beside a busy branch, and got no further."""
+        stored = self.saved.get(self.stalls_key)
+        entered, count = json.loads(stored.value) if stored else (0, 0)
+        return min(int(count), 20) if entered >= len(self.entered) else 0
+
+    def next_order_key(self) -> str:
+        """Return the key of the next record that lists turns."""
+        return f"{layout.steps(self.context.ref)}order-{self._order_records}"
+
+    def read_order(self) -> None:
+        """Add the turns from newly saved records to `history`."""
+        while (stored := self.saved.get(self.next_order_key())) is not None:
+            self.history.update(dict.fromkeys(json.loads(stored.value)))
+            self._order_records += 1

@@ -1,0 +1,223 @@
+"""The rules of `App.task`: accept any program, and fail the job if a replay may be wrong."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+
+from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core._store.records import record
+from alkstore_core.worker._tasks.workflows.engine.current import inside
+from alkstore_core.worker._tasks.workflows.engine.entry import reject
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
+from alkstore_core.worker._tasks.workflows.lenient import noting
+from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
+from alkstore_core.worker._tasks.workflows.lenient.asyncio_run import AsyncioRun
+from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
+from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+from alkstore_core.worker._tasks.workflows.lenient.forks import calls as forks
+from alkstore_core.worker._tasks.workflows.lenient.forks.functions import StrandFunction
+from alkstore_core.worker._tasks.workflows.lenient.redrive import BranchFailures
+from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
+
+    from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.host import Host
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.engine.rules import Timer
+    from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientStrand
+
+T = TypeVar("T")
+
+
+class LenientWorkflow(LenientState):
+    """One execution of an `App.task`, created at its first checkpoint."""
+
+    failures: BranchFailures
+
+    def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
+        super().__init__(context, task, run, host)
+        self.failures = BranchFailures()
+        self._root = Branch(None, None)
+        self._asyncio: AsyncioRun | None = None
+        self._loading = asyncio.Lock()
+        self._open: set[Checkpoint] = set()
+        """The checkpoints that the function is at, apart from those in strands."""
+        self._is_forked = self._is_aborted = False
+
+    @classmethod
+    def create_task(
+        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
+    ) -> T:
+        task: T = noting.create_task(attempt, create, coro, **options)
+        return task
+
+    @classmethod
+    def start_timer(
+        cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
+    ) -> T:
+        note = noting.start_sleep if kind == "sleep" else noting.start_timeout
+        timer: T = note(attempt, start, *given, **options)
+        return timer
+
+    async def checkpoint(
+        self, kind: str, name: str, work: Callable[..., Awaitable[T]], *args: Any, blocks: bool
+    ) -> T:
+        try:
+            if kind in FORKS and self._asyncio is not None and inside.get() is None:
+                await self._asyncio.join_cancelled()
+            return await super().checkpoint(kind, name, work, *args, blocks=blocks)
+        except Suspended:
+            if self._asyncio is not None and not blocks and self.current_strand() is None:
+                self._asyncio.watch_unwinding()
+            raise
+
+    def check_caller(self, kind: str, name: str, strand: Strand | None, *, blocks: bool) -> None:
+        if self._is_mixed(kind, strand, blocks=blocks):
+            problem = (
+                "mixes job.map, job.parallel or job.race with asyncio tasks or _sync methods; "
+                "await it directly, and start all branches with those three"
+            )
+            reject(self, kind, name, problem)
+        if self.timed_out:
+            problem = (
+                f"follows an asyncio timeout around {self.timed_out}, which a later run would not "
+                "repeat; use job.using(timeout=...), or job.race with job.sleep"
+            )
+            reject(self, kind, name, problem)
+
+    def new_checkpoint(
+        self, kind: str, name: str, strand: LenientStrand | None, *, blocks: bool
+    ) -> LenientCheckpoint:
+        if strand is not None:
+            return strand.new_checkpoint(kind, name, blocks=blocks)
+        tasks = None if blocks else self._asyncio_run()
+        branch = self._root if tasks is None else tasks.branches.current()
+        point = LenientCheckpoint(self, branch, kind, name, blocks=blocks)
+        if tasks is not None and kind in FORKS:
+            tasks.branches.note_fork()
+        elif tasks is not None:
+            point.sequencer = tasks.sequencer
+        return point
+
+    async def run_checkpoint(self, point: LenientCheckpoint, work: Callable[[], Awaitable[T]]) -> T:
+        if point.strand is not None:
+            point.strand.fork.whole.check_entry(point.strand)
+            return await work()
+        self._open.add(point)
+        self._is_forked = point.kind in FORKS
+        try:
+            return await (work() if point.sequencer is None else point.sequencer.run(point, work))
+        finally:
+            self._is_forked = False
+            self._open.remove(point)
+
+    async def load(self, point: Checkpoint) -> None:
+        async with self._loading if point.has_siblings() else contextlib.nullcontext():
+            if not self.is_loaded:
+                await super().load(point)
+
+    def check_call(self, point: LenientCheckpoint, call: Callable[..., Any]) -> None:
+        check_arguments(point, call)
+
+    def check_children(self, point: LenientCheckpoint, calls: Sequence[tuple[str, bytes]]) -> None:
+        check_arguments(point, functools.partial(list, calls))
+
+    def mismatch(self, point: Checkpoint, problem: str) -> NoReturn:
+        point.fail(problem)
+
+    async def open_fork(self, point: LenientCheckpoint, given: Any) -> list[Any]:
+        return await forks.open_fork(point, given)
+
+    async def run_fork(
+        self,
+        point: LenientCheckpoint,
+        functions: Mapping[str, Callable[[], Any]],
+        limit: int | None,
+    ) -> list[Strand]:
+        return await forks.run_fork(point, functions, limit)
+
+    async def run_branch(self, strand: LenientStrand, function: Callable[[], Any]) -> None:
+        await StrandFunction(strand, function).run()
+
+    def is_interrupted(self) -> bool:
+        return self._is_aborted or super().is_interrupted()
+
+    async def close(self, *, abort: bool) -> None:
+        """End the branches of a function that has ended. Unless `abort`, save their steps first."""
+        await super().close(abort=abort)
+        if (tasks := self._asyncio) is None:
+            return
+        try:
+            await tasks.release(abort=abort)
+        finally:
+            self._is_aborted = True
+            await tasks.cancel_rest()
+
+    def finish(self, error: BaseException | None, *, keeps_wait: bool = False) -> None:
+        tasks, self._asyncio, self.is_over = self._asyncio, None, True
+        if tasks is not None:
+            tasks.close()
+            is_unwound = tasks.has_cancelled and not self.run.cause
+            if is_unwound and isinstance(error, asyncio.CancelledError):
+                error = Suspended()
+        # A thread that waits does not hold up a failure in another one. A branch does, if a
+        # `TaskGroup` that has failed is still waiting for it.
+        super().finish(error, keeps_wait=keeps_wait or tasks is not None)
+
+    def check_end(self, error: BaseException | None) -> None:
+        # A failed deploy check leaves the job as it was, so a typo must not slow it down for good.
+        is_excused = error is not None and not self.has_advanced and self.is_deploy_check
+        if (self.ending is None and not is_excused) or isinstance(self.ending, Parked):
+            self.check_pace()
+
+    def undoing(self, resets: Sequence[LenientCheckpoint], *, is_dead: bool) -> list[RecordWrite]:
+        ttl, ref, records = self.task.status_ttl, self.context.ref, []
+        # A retry may get past an asyncio timeout, but only a redrive past a failed step.
+        undone = (each for each in resets if is_dead or each.kind == "timeout")
+        if tokens := [point.token for point in undone if point.sequencer]:
+            records.append(record(self.void_key, self.void + tokens, ttl, ref))
+        if is_dead and resets and self.left_over:
+            # These steps may have begun only because of a failure; see `SavedOrder.is_late`.
+            records.append(record(self.next_order_key(), self.left_over, ttl, ref))
+        return records
+
+    def _asyncio_run(self) -> AsyncioRun | None:
+        """Return what runs the function's asyncio tasks, or `None` if it has only its own."""
+        context, task = self.context, asyncio.current_task()
+        if context.root is None:
+            if self.task.is_async:
+                return None  # The caller is an `around` function.
+        elif (
+            task is None
+            or task.get_loop() is not context.root.get_loop()
+            or (task is context.root and context.branches is None)
+        ):
+            return None
+        if self._asyncio is None:
+            context.branches = context.branches or Branches(context.root)
+            self._asyncio = AsyncioRun(self, context.branches, self.failures)
+            # Failures from before the first branch belong to the function's own task.
+            self._root.parent = self._root = context.branches.root
+        self._asyncio.track_loop()
+        return self._asyncio
+
+    def _is_mixed(self, kind: str, strand: Strand | None, *, blocks: bool) -> bool:
+        """Return whether a fork would overlap a thread or an asyncio task that has checkpoints."""
+        if strand is not None:
+            return blocks or asyncio.current_task() is not strand.runner
+        branches: Branches | None = self.context.branches
+        if kind in FORKS:
+            is_branch = self.context.root not in {None, asyncio.current_task()}
+            return bool(is_branch or self._open or (branches and branches.others()))
+        if self._is_forked or blocks or branches is None:
+            return self._is_forked
+        return branches.current().spans_fork
