@@ -78,10 +78,10 @@ class DictSession(Session):
 
     def live(self, queue, claim):
         """The job of a live claim."""
-        job = self.held(queue, claim)
+        job = self.claimed(queue, claim)
         return job if job and self.now <= job.claim_expires_at else None
 
-    def held(self, queue, claim):
+    def claimed(self, queue, claim):
         """The job of a claim, live or lapsed."""
         job = self.data.jobs.get(claim.id)
         if job is None or job.queue != queue or job.state is not JobState.PROCESSING:
@@ -194,7 +194,7 @@ class DictSession(Session):
         return [job.id for job in jobs]
 
     async def release(self, queue, claims, *, unseen=False, wake=()):
-        find = self.held if unseen else self.live
+        find = self.claimed if unseen else self.live
         jobs = [job for claim in claims if (job := find(queue, claim))]
         for job in jobs:
             self.put(job, state=JobState.PENDING, attempts=job.attempts - 1, **FRESH)

@@ -251,8 +251,8 @@ async def test_what_is_claimed_at_the_very_end_is_refused(filled, target, engine
     def claim_last(at):
         if (at.step, at.kind) == ("copying", "consumers"):
             job = engine.data.jobs[2]
-            held = {"state": JobState.PROCESSING, "claim_expires_at": 9_999, "worker_id": "w"}
-            engine.data.jobs[2] = evolve(job, **held)
+            claimed = {"state": JobState.PROCESSING, "claim_expires_at": 9_999, "worker_id": "w"}
+            engine.data.jobs[2] = evolve(job, **claimed)
 
     await refused(filled, target, "live claims", progress=claim_last)
 

@@ -115,11 +115,11 @@ async def test_nothing_is_claimed_while_no_slot_is_free(engine, store, work):
     await store.queue("q").enqueue(0)
     await until_quiet(engine)
     claims = engine.calls.count("claim")
-    held = sum(j.state is JobState.PROCESSING for j in engine.data.jobs.values())
+    claimed = sum(j.state is JobState.PROCESSING for j in engine.data.jobs.values())
 
     assert [0, 1] == running
     assert claims == 1
-    assert held == 2
+    assert claimed == 2
 
     gates[0].set()
     await until(lambda: running == [0, 1, 2])

@@ -150,8 +150,8 @@ def outage_scenarios():
         yield {"tasks": {"t0": {"body": [work]}}, "events": [backlog, outage]}
 
 
-def held_scenarios():
-    """Yield backlogs in which held jobs absorb enqueues, approach a limit, and have to go back."""
+def prefetch_scenarios():
+    """Yield backlogs in which prefetched jobs absorb enqueues, approach a limit, and go back."""
     body = [{"do": "work", "name": "work1", "takes": 0.005}]
     tasks = {
         "quick": {"options": {"queue": "bulk"}, "body": body},
@@ -160,10 +160,10 @@ def held_scenarios():
     quick, near = {"task": "quick"}, {"task": "near"}
     unique = quick | {"options": {"unique_key": "u", "unique_until": "started"}}
     locked = [each | {"options": {"lock": "l1"}} for each in (near, quick)]
-    pause = [{"do": "wait", "held": "lock"}, {"do": "pause", "target": "near", "after": 0.05}]
+    pause = [{"do": "wait", "prefetched": "lock"}, {"do": "pause", "target": "near", "after": 0.05}]
     last = quick | {"options": {"max_attempts": 1}}
     for parts, events in [
-        ([unique, near | {"count": 13}], [{"do": "repeat", "held": "unique_until"}]),
+        ([unique, near | {"count": 13}], [{"do": "repeat", "prefetched": "unique_until"}]),
         ([quick | {"takes": 0.6, "count": 2}, *locked, near | {"count": 11}], pause),
         ([last, quick | {"count": 20}], []),
     ]:
@@ -172,9 +172,9 @@ def held_scenarios():
 
 
 @pytest.mark.slow
-def test_outages_and_held_jobs(tmp_path):
-    """Neither an outage nor a return of held jobs costs an attempt or breaks another promise."""
-    for n, scenario in enumerate([*outage_scenarios(), *held_scenarios()]):
+def test_outages_and_prefetched_jobs(tmp_path):
+    """Neither an outage nor returning prefetched jobs costs an attempt or breaks a promise."""
+    for n, scenario in enumerate([*outage_scenarios(), *prefetch_scenarios()]):
         settings = {"seed": n, "brief": True, "concurrency": 2, "latency": 0.002}
         (tmp_path / f"{n}.py").write_text(repr(settings | scenario))
     log = simulate("--replay", *sorted(tmp_path.glob("*.py")), "--no-shrink", "--verbose")

@@ -167,10 +167,10 @@ async def test_escaping(look, store, path):
     """Nothing that is stored becomes markup."""
     queue = store.queue("q")
     await queue.enqueue_many([{NASTY: NASTY}] * 3, EnqueueOpts(headers={NASTY: NASTY}))
-    dead, held = await queue.claim_batch(NASTY, 2)
+    dead, claimed = await queue.claim_batch(NASTY, 2)
     await dead.fail(NASTY)
     await store.schedule(NASTY, "@every 1h", NASTY, NASTY)
-    for address in (path, "/job?queue=q&id=1", f"/job?queue=q&id={held.job.id}"):
+    for address in (path, "/job?queue=q&id=1", f"/job?queue=q&id={claimed.job.id}"):
         page = (await look(address)).text
         assert "<script>alert" not in page
         assert 1 == page.count("<script")

@@ -91,7 +91,7 @@ class Backlog:
         """Return the live and dead jobs with a ref."""
         return [self.jobs.get(job_id) or self.dead[job_id] for job_id in self.refs.get(ref, ())]
 
-    def held(self, claim: Claim) -> Job | None:
+    def by_claim(self, claim: Claim) -> Job | None:
         """The job that is under this very claim, live or lapsed."""
         job = self.jobs.get(claim.id)
         if job is None or job.state is not JobState.PROCESSING or job.attempts != claim.attempt:
@@ -100,7 +100,7 @@ class Backlog:
 
     def live(self, claim: Claim, now: int) -> Job | None:
         """The job that is under this very claim, unless it has lapsed."""
-        job = self.held(claim)
+        job = self.by_claim(claim)
         return job if job is not None and is_live(job, now) else None
 
     def make_ready(self, now: int) -> None:

@@ -82,19 +82,19 @@ class QueuePart(Part):
     async def ack(self, queue: str, claims: Sequence[Claim]) -> int:
         backlog = (await self.change()).queues.change(queue)
         now = self.now()
-        held = [job for claim in claims if (job := backlog.live(claim, now))]
-        for job in held:
+        claimed = [job for claim in claims if (job := backlog.live(claim, now))]
+        for job in claimed:
             backlog.drop(job)
-        return len(held)
+        return len(claimed)
 
     async def ack_ids(self, queue: str, ids: Sequence[int], worker_id: str) -> int:
         backlog = (await self.change()).queues.change(queue)
         now = self.now()
         jobs = [job for job_id in ids if (job := backlog.jobs.get(job_id)) and is_live(job, now)]
-        held = [job for job in jobs if job.worker_id == worker_id]
-        for job in held:
+        claimed = [job for job in jobs if job.worker_id == worker_id]
+        for job in claimed:
             backlog.drop(job)
-        return len(held)
+        return len(claimed)
 
     async def requeue(
         self,
@@ -118,10 +118,10 @@ class QueuePart(Part):
     async def extend(self, queue: str, claims: Sequence[Claim], seconds: int) -> list[int]:
         backlog = (await self.change(urgent=True)).queues.change(queue)
         now = self.now()
-        held = [job for claim in claims if (job := backlog.live(claim, now))]
-        for job in held:
+        claimed = [job for claim in claims if (job := backlog.live(claim, now))]
+        for job in claimed:
             backlog.put(evolve(job, claim_expires_at=saturating_add(now, seconds)), now)
-        return [job.id for job in held]
+        return [job.id for job in claimed]
 
     async def release(
         self,
@@ -133,14 +133,14 @@ class QueuePart(Part):
     ) -> int:
         backlog = (await self.change(urgent=True)).queues.change(queue)
         now = self.now()
-        held = [job for claim in claims if (job := backlog.held(claim))]
-        held = [job for job in held if unseen or is_live(job, now)]
-        for job in held:
+        claimed = [job for claim in claims if (job := backlog.by_claim(claim))]
+        claimed = [job for job in claimed if unseen or is_live(job, now)]
+        for job in claimed:
             changes = {"attempts": job.attempts - 1, **UNCLAIMED}
             backlog.put(evolve(job, state=JobState.PENDING, **changes), now)
-        if held:
+        if claimed:
             self.wake(wake)
-        return len(held)
+        return len(claimed)
 
     async def delete_job(self, queue: str, job_id: int) -> bool:
         backlog = (await self.change()).queues.change(queue)
@@ -158,13 +158,13 @@ class QueuePart(Part):
     ) -> int:
         backlog = (await self.change(urgent=True)).queues.change(queue)
         now = self.now()
-        held = [job for claim in claims if (job := backlog.live(claim, now))]
+        claimed = [job for claim in claims if (job := backlog.live(claim, now))]
         changes = {"state": JobState.PENDING, "run_at": saturating_add(now, delay), **UNCLAIMED}
-        for job in held:
+        for job in claimed:
             backlog.put(evolve(job, attempts=job.attempts - 1, **changes), now)
-        if held:
+        if claimed:
             self.wake(wake)
-        return len(held)
+        return len(claimed)
 
     async def promote(self, queue: str, job_id: int, *, wake: Sequence[Topic] = ()) -> bool:
         backlog = (await self.change()).queues.change(queue)

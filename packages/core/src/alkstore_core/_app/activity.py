@@ -69,9 +69,9 @@ class Activity:
         """Return the ids under which this process claims jobs."""
         return [worker.worker_id for worker in self._workers]
 
-    def held(self) -> int:
+    def started(self) -> int:
         """Return the number of jobs that have started and whose outcome is not yet saved."""
-        return sum(each.held for each in self._snapshots())
+        return sum(each.started for each in self._snapshots())
 
     def is_finished(self) -> bool:
         """Return whether the process can stop without waiting for any of its jobs.
@@ -79,7 +79,9 @@ class Activity:
         That is the case if each remaining job has exceeded its timeout or belongs to an unreachable
         shard.
         """
-        return all(each.unreachable or each.held == len(each.stuck) for each in self._snapshots())
+        return all(
+            each.unreachable or each.started == len(each.stuck) for each in self._snapshots()
+        )
 
     def stuck(self) -> list[tuple[str, int, float, int]]:
         """Return `(queue, id, timeout, maximum backoff)` for each job running past its timeout."""
@@ -145,7 +147,7 @@ class Activity:
         return sum(each.claimed for each in self._snapshots())
 
     def _quiet(self, claimed: int | None = None) -> bool:
-        idle = all(not each.busy and each.held == len(each.stuck) for each in self._snapshots())
+        idle = all(not each.busy and each.started == len(each.stuck) for each in self._snapshots())
         is_open = all(runner.store.is_open for runner in self._runners)
         return is_open and idle and not self._unfired and claimed in {None, self._claimed()}
 
@@ -178,10 +180,12 @@ async def _has_work(worker: Loop) -> bool:
     return bool(await worker.report_deaths())
 
 
-async def _has_jobs(records: Records, snapshot: Snapshot, held_back: Collection[str] = ()) -> bool:
+async def _has_jobs(
+    records: Records, snapshot: Snapshot, still_waiting: Collection[str] = ()
+) -> bool:
     in_use = set(await records.reader().names("queue"))
     for queue in in_use.intersection(snapshot.queues).difference(snapshot.paused):
         stats = await records.reader().stats(queue)
-        if stats.ready or stats.lapsed or queue in held_back:
+        if stats.ready or stats.lapsed or queue in still_waiting:
             return True
     return False

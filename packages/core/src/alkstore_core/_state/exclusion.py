@@ -20,9 +20,9 @@ from alkstore_core._state.unique import busy_keys
 from alkstore_core._state.waits import (
     PLACEHOLDERS,
     end_waits,
-    held_back,
     identity,
     locate_waits,
+    wait_settlement,
     waiter_key,
 )
 from alkstore_core._store.records import PAGE, new_id, record, ref_of
@@ -100,7 +100,7 @@ def parked(handle: JobHandle, gate: str, unique_key: str | None = None) -> Settl
     until = (job.claimed_at or 0) + PLACEHOLDERS[reason]
     value = {"run_at": job.run_at, "until": until, "key": unique_key, **identity(job)}
     waiter = record(waiter_key(gate, job), value, keys.STATUS_TTL, ref_of(job))
-    return held_back(handle, reason, waiter)
+    return wait_settlement(handle, reason, waiter)
 
 
 async def has_waiters(records: Records) -> bool:

@@ -155,10 +155,13 @@ class Limiter:
         self._lock = asyncio.Lock()
         self._publish()
 
-    async def admit(self, refs: Sequence[str], held: int = 0, queues: Collection[str] = ()) -> int:
+    async def admit(
+        self, refs: Sequence[str], prefetched: int = 0, queues: Collection[str] = ()
+    ) -> int:
         """Admit jobs from the start of `refs` until a limit is reached, and return how many.
 
-        The last `held` jobs have no slot yet. They must leave half of each limit to other workers.
+        The last `prefetched` jobs have no slot yet. They must leave half of each limit to other
+        workers.
         `queues` are the task's queues in which other workers may have jobs to admit.
         """
         if self._limits.global_concurrency is None and self._has_spare(len(refs)):
@@ -169,9 +172,9 @@ class Limiter:
             # Postgres, inserting a record that already exists is slow, because it reads all the
             # row's unvacuumed versions.
             if cached.version and len(cached.running) <= UNCHECKED_REFS and not self._is_contended:
-                count = await self._try(refs, held, cached, fresh=False)
+                count = await self._try(refs, prefetched, cached, fresh=False)
             if count is None:
-                count = await self._reload_and_admit(refs, held, queues)
+                count = await self._reload_and_admit(refs, prefetched, queues)
             return self._use(refs[:count])
 
     def started(self, ref: str, *, really: bool) -> None:
@@ -283,7 +286,7 @@ class Limiter:
         return sys.maxsize if limit is None else limit - len(running)
 
     async def _reload_and_admit(
-        self, refs: Sequence[str], held: int, queues: Collection[str]
+        self, refs: Sequence[str], prefetched: int, queues: Collection[str]
     ) -> int:
         """Reload the record until a write, by this worker or another, has admitted `refs`."""
         records, limits, known = self._records, self._limits, self._state.version
@@ -291,7 +294,7 @@ class Limiter:
         while True:
             wanted = queues if self._is_contended else ()
             usage = await current_usage(records, stored, wanted)
-            if (count := await self._try(refs, held, usage, fresh=True)) is not None:
+            if (count := await self._try(refs, prefetched, usage, fresh=True)) is not None:
                 self._is_contended &= usage.version != known or not {*usage.unlisted} <= {*refs}
                 return count
             self._is_contended = limits.global_concurrency is not None
@@ -299,14 +302,16 @@ class Limiter:
             # Trust only a version that was written after these jobs were claimed. An older one may
             # list a job from its last attempt, which another worker is just removing.
             is_newer = first is None or usage.version != first.version
-            has_room = len(usage.running) <= (limits.global_concurrency or 0) // (2 if held else 1)
+            has_room = len(usage.running) <= (limits.global_concurrency or 0) // (
+                2 if prefetched else 1
+            )
             has_starts = limits.rate is None or self._has_spare(len(refs))
             if is_newer and has_room and has_starts and usage.running.issuperset(refs):
                 self._state = usage
                 return len(refs)
 
     async def _try(
-        self, refs: Sequence[str], held: int, usage: Usage, *, fresh: bool
+        self, refs: Sequence[str], prefetched: int, usage: Usage, *, fresh: bool
     ) -> int | None:
         """Admit as many of `refs` as the limits allow, with one write, and return how many.
 
@@ -314,7 +319,7 @@ class Limiter:
         """
 
         def within(free: int, limit: int) -> int:
-            return min(len(refs), max(min(len(refs) - held, free), free - _half(limit)))
+            return min(len(refs), max(min(len(refs) - prefetched, free), free - _half(limit)))
 
         version, starts, running, unlisted = usage
         # Some of `refs` may already be in `running`. Leave them there even if they are not admitted

@@ -117,7 +117,7 @@ class Activity:
             return sorted(dead, key=lambda job: job.id)[:limit]
         if state == "dead" or self.now is None:
             return await source.jobs(state, limit, after)
-        running, waiting = await self._held(source)
+        running, waiting = await self._claimed(source)
         found = {job.id: self.actual(job) for job in await source.jobs(state, limit, after)}
         found = {id_: job for id_, job in found.items() if state in {None, job.state}}
         ids = found.keys() | (waiting if state == "pending" else running)
@@ -135,7 +135,7 @@ class Activity:
             stats = evolve(stats, dead=stats.dead + len(raised))
         if not (stats.processing or source.name in self.queues):
             return stats
-        running, waiting = await self._held(source)
+        running, waiting = await self._claimed(source)
         ages = [max((self.now or 0) - since, 0) for since in waiting.values()]
         oldest = stats.oldest_ready_age_s
         return evolve(
@@ -145,7 +145,7 @@ class Activity:
             oldest_ready_age_s=max(*ages, oldest or 0) if ages else oldest,
         )
 
-    async def _held(self, source: JobSource) -> tuple[dict[int, bool], dict[int, int]]:
+    async def _claimed(self, source: JobSource) -> tuple[dict[int, bool], dict[int, int]]:
         """Return two maps by id: whether a job still runs, and when a prefetched one was due."""
         running = {id_: True for id_, job in self.started.items() if job.queue == source.name}
         waiting = {}

@@ -44,17 +44,17 @@ async def replace_holders(
         holders: The result of `take_keys`.
 
     """
-    held = {holders[key]: key for key, (ref, _) in calls.items() if holders[key] != ref}
-    if not held:
+    key_of = {holders[key]: key for key, (ref, _) in calls.items() if holders[key] != ref}
+    if not key_of:
         return dict(calls)
-    jobs = {ref_of(job): job for job in await session.locate_jobs(list(held))}
+    jobs = {ref_of(job): job for job in await session.locate_jobs(list(key_of))}
     keepers = {ref for ref, job in jobs.items() if keys.UNIQUE_HEADER not in (job.headers or ())}
     wanted = [key for ref, job in jobs.items() for key in (keys.CANCELS + ref, *waiter_keys(job))]
     stored = await session.get_records(sorted(set(wanted))) if wanted else []
     # A job that was cancelled while it was claimed can be pending again, but will never run.
     excluded = keepers | {each.owner for each in stored if each.key.startswith(keys.CANCELS)}
     pairs = [
-        (job, with_ref(calls[held[ref]][1], ref))
+        (job, with_ref(calls[key_of[ref]][1], ref))
         for ref, job in jobs.items()
         if not job.attempts and ref not in excluded and _TRACKED.isdisjoint(job.headers or ())
     ]
@@ -63,10 +63,10 @@ async def replace_holders(
     replaced = {ref for ref, job in jobs.items() if job.id in ids}
     if waiters := [(each.key, each.version) for each in stored if each.owner in replaced]:
         await session.discard_records(waiters)
-    if taken := sorted(held[ref] for ref in held.keys() - replaced - keepers):
+    if taken := sorted(key_of[ref] for ref in key_of.keys() - replaced - keepers):
         await session.put_records([held_by(key, calls[key][0]) for key in taken])
-    results = {**calls, **{held[ref]: (ref, calls[held[ref]][1]) for ref in replaced}}
-    if kept := [held[ref] for ref in keepers]:
+    results = {**calls, **{key_of[ref]: (ref, calls[key_of[ref]][1]) for ref in replaced}}
+    if kept := [key_of[ref] for ref in keepers]:
         moved = dict(_with_second_key(key, *calls[key]) for key in kept)
         holders = await take_keys(session, [(key, ref, True) for key, (ref, _) in moved.items()])
         results |= zip(kept, (await replace_holders(session, moved, holders)).values(), strict=True)

@@ -54,7 +54,7 @@ class Server:
     busy: int | None = None
     """Its concurrency, if all its slots are in use."""
     full: dict[str, list[Any]] = Factory(dict)
-    """For each stored queue held up by a limit in this process: `task` or `queue`, and its size."""
+    """For each stored queue blocked by a limit in this process: `task` or `queue`, and its size."""
 
     def takes(self, queue: str, default: str) -> bool:
         """Return whether it would claim from a stored queue, whose task normally uses `default`."""

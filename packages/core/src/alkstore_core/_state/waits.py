@@ -96,7 +96,7 @@ def workflow_reason(wait: dict[str, Any]) -> Reason:
     return "sleep" if any(kind == "sleep" for kind, _ in wait["for"]) else "retry"
 
 
-def held_back(handle: JobHandle, reason: Reason, *records: RecordWrite) -> Settlement:
+def wait_settlement(handle: JobHandle, reason: Reason, *records: RecordWrite) -> Settlement:
     """Return the settlement that makes a claimed job wait before it starts. It uses no attempt."""
     job = handle.job
     delay, wait = PLACEHOLDERS[reason], NewWait(reason, job.run_at)
@@ -112,8 +112,8 @@ def has_due_time(job: Job, now: int) -> bool:
     """Return false if a task's job expired or died while it had a placeholder as its `run_at`."""
     if not ref_of(job) or job.standing(now) == "delayed" or job.run_at <= (job.died_at or now):
         return True
-    is_held = waiter_keys(job) and job.run_at - job.created_at >= PLACEHOLDERS["lock"]
-    return not is_held and job.run_at - now <= layout.FOREVER_S // 2
+    was_waiting = waiter_keys(job) and job.run_at - job.created_at >= PLACEHOLDERS["lock"]
+    return not was_waiting and job.run_at - now <= layout.FOREVER_S // 2
 
 
 def waiter_key(gate: str, job: Job) -> str:

@@ -94,7 +94,7 @@ class Child:
             # interrupted at every replacement.
             if (retiring or stopping) and activity.is_finished():
                 self.stop.stop()
-                if activity.held() and not any(consumer.live for consumer in activity.consumers):
+                if activity.started() and not any(consumer.live for consumer in activity.consumers):
                     self.abort.stop()
             if time.monotonic() >= beat_at:
                 beat_at = time.monotonic() + HEARTBEAT_S

@@ -127,11 +127,13 @@ class Causes:
             until = next_start(stored, Rate(*rate))
             text = f"the rate limit of task {task!r} ({Rate(*rate)})"
             found.append((Cause("rate_limit", text, advice, until), until is not None))
-        held = sorted(self.running.intersection(value.get("running", ())))
-        if most and (len(held) >= most or sum(each.slots.get(task, 0) for each in takers) >= most):
+        running = sorted(self.running.intersection(value.get("running", ())))
+        if most and (
+            len(running) >= most or sum(each.slots.get(task, 0) for each in takers) >= most
+        ):
             text = f"a slot under the global concurrency limit of task {task!r} ({most})"
-            cause = Cause("global_concurrency", text, advice, None, next(iter(held), None))
-            found.append((cause, len(held) >= most))
+            cause = Cause("global_concurrency", text, advice, None, next(iter(running), None))
+            found.append((cause, len(running) >= most))
         if not declared and value and any(each.named is None for each in takers):
             text = f"a worker or a limit of task {task!r}; older workers do not report which"
             kind: CauseKind = "global_concurrency" if value.get("running") else "rate_limit"
@@ -139,11 +141,11 @@ class Causes:
         return found
 
     def _crowded(self, queue: str, takers: list[Server]) -> Cause:
-        if not (held := [each.full[queue] for each in takers if not each.busy]):
+        if not (full := [each.full[queue] for each in takers if not each.busy]):
             slots = sum(each.busy or 0 for each in takers)
             text = f"a free slot: all its workers are busy ({slots} of {slots} slots)"
             return Cause("workers_busy", text, "start more workers, or raise their concurrency")
-        whose, size = held[0]
+        whose, size = full[0]
         name = self.pairs.get(queue, (queue, queue))[whose == "queue"]
         text = f"a slot under the concurrency limit of {whose} {name!r} ({size} per worker)"
         return Cause("concurrency", text, "raise that limit, or start more workers")

@@ -163,8 +163,8 @@ class _Facts:
             return self._cancelling(job) or self._lost(job)
         if PREFETCHED_HEADER in (job.headers or ()):
             text = f"its turn on worker {job.worker_id!r}, which has prefetched it"
-            held = WaitReason(kind="prefetched", text=text, since=job.claimed_at or 0)
-            return self._lost(job) or self._cancelling(job) or held
+            prefetched = WaitReason(kind="prefetched", text=text, since=job.claimed_at or 0)
+            return self._lost(job) or self._cancelling(job) or prefetched
         if standing == "delayed":
             own, causes = self._delayed(job), self.causes.stops(job.queue, is_task=is_task)
             return evolve(own, text=", and ".join([own.text, *(each.text for each in causes)]))

@@ -31,15 +31,18 @@ class TestPauses(OnEveryEngine):
         task = app.task(_nothing, name="t", every=10, keep_result=60)
         other = app.task(_nothing, name="other", keep_result=60)
         await fleet.pause("t")
-        held, expiring = await task.enqueue(), await task.using(expires=5).enqueue()
+        waiting, expiring = await task.enqueue(), await task.using(expires=5).enqueue()
         async with running(app):
             await until(fleet.periodic)
             await clock.advance(10)
             await counts(store.queue("t"), ready=2)
             await (await other.enqueue()).result()
-            assert [(await ref.status()).state for ref in (held, expiring)] == ["pending", "failed"]
+            assert [(await ref.status()).state for ref in (waiting, expiring)] == [
+                "pending",
+                "failed",
+            ]
             await fleet.resume("t")
-            await held.result()
+            await waiting.result()
 
     async def test_running_job_finishes(self, app, fleet):
         """Its result is stored."""

@@ -226,18 +226,18 @@ async def test_cancelling_claimed_jobs(store, page, monkeypatch, is_task):
 
     queue, get_job = store.queue("q"), JobSource.get_job
     enqueue = App(store).task(work, name="q").enqueue if is_task else queue.enqueue
-    held = []
+    claimed = []
 
     async def read_then_claim(source, job_id):
         job = await get_job(source, job_id)
-        held.extend(await queue.claim_batch("w", 1))
+        claimed.extend(await queue.claim_batch("w", 1))
         return job
 
     await enqueue(1)
     with monkeypatch.context() as patch:
         patch.setattr(JobSource, "get_job", read_then_claim)
         assert "may still run" in await page.post("cancel?queue=q&id=1")
-    await held[0].ack()
+    await claimed[0].ack()
 
     for number in range(3):
         await enqueue(number)

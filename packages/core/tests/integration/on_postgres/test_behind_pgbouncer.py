@@ -65,7 +65,7 @@ async def test_a_hundred_tasks(pooled, query, caplog):
         await fleet.pause("t1")
         async with running(worker):
             await until(fleet.workers)
-            held = await tasks[1].enqueue(0)
+            waiting = await tasks[1].enqueue(0)
             refs = [await task.using(lock="a").enqueue(0) for task in (tasks[99], limited) * 2]
             assert await asyncio.gather(*(ref.result() for ref in refs)) == [0] * 4
 
@@ -75,9 +75,9 @@ async def test_a_hundred_tasks(pooled, query, caplog):
             with pytest.raises(TaskCancelled):
                 await long.result()
 
-            assert (await held.status()).state == "pending"
+            assert (await waiting.status()).state == "pending"
             await alkstore("resume", "t1")
-            assert await held.result() == 0
+            assert await waiting.result() == 0
             await here.stream("events").publish(None)
             await until(lambda: ticks and events)
 

@@ -196,7 +196,7 @@ async def test_a_process_is_replaced_without_a_missing_shard(link):
         await until(lambda: started)
         await work.enqueue()
         await until(activity.is_finished)
-        assert activity.held() == 1
+        assert activity.started() == 1
     finally:
         link.before.clear()
         stop.stop()

@@ -44,7 +44,10 @@ class Bursts(Programs):
             return [{"do": "burst", "parts": first + parts}]
         # Queues take turns, so the other tasks' jobs would all run before prefetching begins.
         first.append({"task": "quick", "count": 10})
-        return [{"do": "burst", "parts": first}, {"do": "burst", "parts": parts, "held": True}]
+        return [
+            {"do": "burst", "parts": first},
+            {"do": "burst", "parts": parts, "prefetched": True},
+        ]
 
     def urgent_jobs(self):
         """Return an event that enqueues jobs which sort before the backlog."""

@@ -1,4 +1,4 @@
-"""A job that is held without a slot takes nothing that other jobs need.
+"""A job that is prefetched without a slot takes nothing that other jobs need.
 
 `check_limits` compares the limits with real start times. `check_promptness` finds the jobs that
 still wait for the lock or the limit of a job that has gone back.

@@ -132,9 +132,11 @@ def _live_waits(workflow, run):
         for due, ended in _waits(workflow, run, name):
             # In a race, an overdue wait gives its rivals the time that they would have had. With
             # asyncio, it waits for a replay to repeat the timers that came before.
-            may_be_held = workflow.is_opaque or any(f["style"] == "race" for f, _, _ in forks)
+            may_be_delayed = workflow.is_opaque or any(f["style"] == "race" for f, _, _ in forks)
             late = history.unlocked_seconds(max(due, entered), min(ended, run.ended))
-            if late > 2 * history.margin and not (may_be_held and run is not workflow.job.runs[0]):
+            if late > 2 * history.margin and not (
+                may_be_delayed and run is not workflow.job.runs[0]
+            ):
                 yield f"stayed at {name} for {late:.2f} s too long"
 
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from .model import RATES
 
 LIMITS = {"lock", "unique_key", "rate_limit", "global_concurrency", "group_rate_limit"}
-"""The options that can hold a job back for a time that the checks do not compute."""
+"""The options that can delay a job for a time that the checks do not compute."""
 
 
 class _Stay(NamedTuple):

@@ -5,7 +5,7 @@
 
 import itertools
 
-from .check_prefetch import HOLD_S
+from .check_prefetch import MAX_WAIT_S
 
 
 def check_outages(history):
@@ -40,8 +40,8 @@ def _stops_starting(history, failed):
     """A worker starts no job while it has as many unsaved outcomes as slots."""
     certain = [claim for claim in failed if all(each.answer for each in claim.failures)]
     for claim in (each for each in history.all_claims if each.run):
-        # It may still start the jobs that it holds or is claiming.
-        since = claim.started - HOLD_S - history.margin
+        # It may still start the jobs that it has prefetched or is claiming.
+        since = claim.started - MAX_WAIT_S - history.margin
         unsaved = sum(
             each.failures[0].ended < since and claim.started < each.failures[-1].ended
             for each in certain

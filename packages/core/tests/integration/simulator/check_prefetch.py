@@ -5,7 +5,7 @@ import math
 
 from .check_limits import LIMITS
 
-HOLD_S = 0.1
+MAX_WAIT_S = 0.1
 QUICK_S = 0.05
 
 _CHECKED = {*LIMITS, "group"}
@@ -154,8 +154,12 @@ def _are_rivals(claim, other):
 
 
 def _bound(history, job):
-    """Return how long a job may be held. One that has a slot may wait there for its admission."""
-    return 2 * HOLD_S + _margin(history, 4) if _CHECKED & history.options(job).keys() else HOLD_S
+    """Return how long a job may stay prefetched. One with a slot may wait there for admission."""
+    return (
+        2 * MAX_WAIT_S + _margin(history, 4)
+        if _CHECKED & history.options(job).keys()
+        else MAX_WAIT_S
+    )
 
 
 def _margin(history, round_trips):
@@ -190,9 +194,14 @@ def _returns(history, job, claim, later):
     if not history.is_calm(claim.began, due, claim.worker):
         return
     # A release waits for the write lock like any other write.
-    late = history.unlocked_seconds(due - _margin(history, 4), claim.held_until)
-    if claim.held_until == math.inf or (claim.held_until > due and late > _margin(history, 4)):
-        yield "prefetch bound", f"{job} was held for {claim.held_until - claim.began:.3f} s"
+    late = history.unlocked_seconds(due - _margin(history, 4), claim.unstarted_until)
+    if claim.unstarted_until == math.inf or (
+        claim.unstarted_until > due and late > _margin(history, 4)
+    ):
+        yield (
+            "prefetch bound",
+            f"{job} stayed prefetched for {claim.unstarted_until - claim.began:.3f} s",
+        )
     elif later and claim.started == math.inf and not (job.hurried or job.redrives):
         before, after = ((each.row.attempts, *_place(each)[:2]) for each in (claim, later))
         if before[0] != after[0] or (before != after and not {"lock", "group"} & {*job.options}):
@@ -217,10 +226,10 @@ def _order(history, prefetched):
             # Threads that start together may do so in any order.
             until = first.started - 0.001 if is_here else first.began
             is_passed = since < claim.began < first.began or (
-                since + HOLD_S < claim.started < until
+                since + MAX_WAIT_S < claim.started < until
                 and claim.began < first.began
                 and since + _bound(history, other) < claim.started
             )
             is_wrong = is_passed and _are_rivals(first, claim) and _place(first) < _place(claim)
-            if is_wrong and history.is_calm(ready, claim.held_until, claim.worker):
+            if is_wrong and history.is_calm(ready, claim.unstarted_until, claim.worker):
                 yield "prefetch order", f"{other} was prefetched and overtook {job}"

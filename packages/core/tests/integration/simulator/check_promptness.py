@@ -43,13 +43,13 @@ class _Moment:
         self._history, self._at, self._rows = history, at, rows
         self._wall = history.wall_at(at)
         self._claims = {ref: history.claim_at(ref, at) for ref in rows}
-        self._held = [
+        self._valid = [
             self._claims[ref]
             for ref, row in rows.items()
             if row["state"] == "processing" and row["claim_expires_at"] + 1 > self._wall
         ]
         # A short job can come and go between two snapshots, and a thread can outlive its claim.
-        self._busy = {*self._held} | {
+        self._busy = {*self._valid} | {
             claim for claim, ended in ends if claim.began < at < ended + SNAPSHOT_S
         }
         self._workers = [each for each in history.workers if each.began < at < each.ended]
@@ -59,7 +59,7 @@ class _Moment:
         history, at, claim = self._history, self._at, self._claims[ref]
         if any(each.began < at < each.ended for each in history.transactions_on(row)):
             yield RECOVERY_S
-        if claim in self._held:
+        if claim in self._valid:
             if not history.is_calm(claim.began, at, claim.worker):
                 yield POLL_S
             elif claim in self._busy and claim.run and at < claim.run.busy_until + SNAPSHOT_S:
@@ -101,7 +101,7 @@ class _Moment:
     def _has_expired(self, ref):
         row = self._rows[ref]
         is_over = row["state"] == "expired" or (row["expires_at"] or math.inf) <= self._wall
-        return is_over and self._claims[ref] not in self._held
+        return is_over and self._claims[ref] not in self._valid
 
     def _handover(self, ref):
         """Return how long the jobs that wait for this one may take to learn of its end."""
@@ -114,7 +114,7 @@ class _Moment:
         job, row = history.jobs.get(ref), self._rows.get(ref, {})
         is_silent = row.get("expires_at") or (job and history.may_be_cancelled(job, at + 1))
         # If its claim has expired, the engine may dead-letter it without telling anyone.
-        is_lost = row.get("state") == "processing" and self._claims[ref] not in self._held
+        is_lost = row.get("state") == "processing" and self._claims[ref] not in self._valid
         return RECOVERY_S if is_troubled or is_silent or is_lost else 0
 
     def _delay(self, ref, row, claim):
@@ -240,11 +240,11 @@ class _Moment:
         for claim in history.all_claims:
             if claim.began < at and counts(claim.row):
                 # A start that its worker could not confirm counts for longer.
-                is_recent = at - period - RECOVERY_S < min(claim.held_until, claim.began + 30)
+                is_recent = at - period - RECOVERY_S < min(claim.unstarted_until, claim.began + 30)
                 is_unsure = is_recent and not history.is_calm(claim.began, at, claim.worker)
                 # A job that is cancelled after its claim ends in its slot, as if it had started.
                 has_ended = claim.action == "ack" and SENT_HEADER not in claim.row.headers
-                started = claim.held_until if has_ended else claim.started
+                started = claim.unstarted_until if has_ended else claim.started
                 times = started, self._found_in_future(started, counts)
                 count -= is_unsure or any(at - period < each < at for each in times)
         if count <= reserved:

@@ -46,7 +46,7 @@ class Events(Faults, Searches, Serverless):
     async def apply(self, event):
         """Wait until the event is due, and make it happen."""
         await asyncio.sleep(event.get("after", 0))
-        if event.get("held"):
+        if event.get("prefetched"):
             event = await self._aim_at_prefetched(event)
         work = getattr(self, event["do"])(event)
         if event.get("hold") and event.get("tx"):
@@ -55,16 +55,16 @@ class Events(Faults, Searches, Serverless):
             await work
 
     async def _aim_at_prefetched(self, event):
-        """Wait until a worker holds a prefetched job, and direct the event at both.
+        """Wait until a worker has a prefetched job, and direct the event at both.
 
-        If `held` names an option, the job must have it.
+        If `prefetched` names an option, the job must have it.
         """
         for _ in range(700):
             for number, worker in enumerate(self._world.workers):
                 for ref, claim in reversed(worker.claims.items()):
                     job = self._history.jobs.get(ref)
-                    is_held = job and claim.is_ahead and claim.held_until == math.inf
-                    if is_held and event["held"] in {True, *self._history.options(job)}:
+                    is_prefetched = job and claim.is_ahead and claim.unstarted_until == math.inf
+                    if is_prefetched and event["prefetched"] in {True, *self._history.options(job)}:
                         aims = {"pause": {"target": job.task}}
                         return event | aims.get(event["do"], {"worker": number, "job": job.key})
             await asyncio.sleep(0.007)

@@ -71,7 +71,7 @@ class Claim:
         return self.settlement and self.settlement.action
 
     @property
-    def held_until(self):
+    def unstarted_until(self):
         """When the worker started the job or ended the claim."""
         return min(self.started, self.settled)
 

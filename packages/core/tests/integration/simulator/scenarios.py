@@ -155,10 +155,10 @@ class Generator(Bursts):
         events = [getattr(self, f"_{kind}_event")() for kind in faults]
         events += [{"do": "cancel"}, self.urgent_jobs()] * 2
         aims = [True, *(name for name in ("lock", "group") if repr(name) in repr(backlog))]
-        events = [each | {"held": rng.choice(aims)} for each in rng.sample(events, 2)]
+        events = [each | {"prefetched": rng.choice(aims)} for each in rng.sample(events, 2)]
         for name in ("unique_until", "unique_key"):
             if name in repr(backlog) and self.coin():
-                events.insert(0, {"do": "repeat", "held": name})
+                events.insert(0, {"do": "repeat", "prefetched": name})
         return [*backlog, *(each | {"after": rng.choice([0, 0.03])} for each in events)]
 
     def crowd(self):

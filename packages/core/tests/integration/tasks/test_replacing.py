@@ -87,7 +87,7 @@ class TestReplacing(OnEveryEngine):
                         raise KeyError
             assert await rig.versions() == [3 if commits else 1]
 
-    @pytest.mark.parametrize("then", ["held", "lost", "dead", "expired", "cancelled"])
+    @pytest.mark.parametrize("then", ["claimed", "lost", "dead", "expired", "cancelled"])
     async def test_a_job_that_may_not_run_the_call(self, rig, clock, then):
         """The call gets a new job, which later calls replace."""
         first = await rig.task.using(expires=2 * DAY).enqueue(1)

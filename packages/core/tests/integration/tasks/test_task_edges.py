@@ -162,9 +162,9 @@ class TestCancellation(OnEveryEngine):
         """A slow read does not let a new worker run a job that was cancelled and released."""
         ran, scan = [], session.scan_previews
         ref = await app.task(lambda: ran.append(1), name="t").enqueue()
-        held = await store.queue("t").claim_one("other")
+        claimed = await store.queue("t").claim_one("other")
         assert await ref.cancel()
-        await held.release()
+        await claimed.release()
 
         async def slow(prefix, *args):
             if prefix == "cancel/":
@@ -180,9 +180,9 @@ class TestCancellation(OnEveryEngine):
         """The cancellation ends with the job that it was meant for."""
         ref = await app.task(lambda: 7, name="t", keep_result=60).enqueue()
         queue = store.queue("t")
-        held = await queue.claim_one("other")
+        claimed = await queue.claim_one("other")
         assert await ref.cancel()
-        await held.fail("broken")
+        await claimed.fail("broken")
 
         async def is_forgotten():
             return not [flag async for flag in Records(store).scan("cancel/")]

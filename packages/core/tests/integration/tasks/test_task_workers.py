@@ -39,7 +39,7 @@ class TestWorkers(OnEveryEngine):
     async def test_capacity_is_shared(self, app, monkeypatch, limit):
         """One task's slots and payload bytes count against the others."""
         if limit == "bytes":
-            monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.HELD_BYTES", 1)
+            monkeypatch.setattr("alkstore_core.worker._loop.jobs.slots.CLAIMED_BYTES", 1)
         gate, started = asyncio.Event(), []
 
         async def hold():

@@ -246,7 +246,7 @@ class TestWaiting(OnEveryEngine):
         assert max(most) <= 2
 
     @pytest.mark.parametrize("obstacle", ["job limit", "isolation"])
-    async def test_awaited_job_is_not_held_back(self, app, store, obstacle):
+    async def test_awaited_job_is_not_delayed(self, app, store, obstacle):
         """It starts in a process that has reached --max-jobs, and beside an isolated parent."""
         child = app.task(lambda: 1, name="child", keep_result=60)
 

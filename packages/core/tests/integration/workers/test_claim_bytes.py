@@ -44,7 +44,7 @@ async def test_a_claim_stops_at_the_first_limit(store):
 async def test_a_worker_holds_a_bounded_number_of_bytes(store, monkeypatch):
     """It fills its budget over several claims, then continues as jobs finish."""
     monkeypatch.setattr(_slots, "BATCH_BYTES", 200)
-    monkeypatch.setattr(_slots, "HELD_BYTES", 500)
+    monkeypatch.setattr(_slots, "CLAIMED_BYTES", 500)
     await store.queue("q").enqueue_many(["x" * 98] * 20)
     stop, full, running, inherited = StopToken(), asyncio.Event(), [], set()
 

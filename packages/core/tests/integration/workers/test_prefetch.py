@@ -14,7 +14,7 @@ from alkstore_core.fleet import Fleet
 from alkstore_core.spi import Share
 from alkstore_core.support.shards import active_shard
 from alkstore_core.worker import App, Worker, current_job
-from alkstore_core.worker._loop.jobs import held, intake, pool, prefetch, slots
+from alkstore_core.worker._loop.jobs import intake, pool, prefetch, prefetched, slots
 from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 from alkstore_core.worker._tasks.admission import checks
 from alkstore_mem import MemStore
@@ -28,8 +28,8 @@ in_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 
 @pytest.fixture(autouse=True)
 def _long_bounds(monkeypatch):
-    """Hold as many jobs as have ended, for as long as the test runs, on a machine of any speed."""
-    monkeypatch.setattr(held, "HOLD_S", 1000)
+    """Prefetch as many jobs as have ended, for the whole test, on a machine of any speed."""
+    monkeypatch.setattr(prefetched, "MAX_WAIT_S", 1000)
     for name in ("QUICK_S", "BATCH_S"):
         monkeypatch.setattr(prefetch, name, 1000)
 
@@ -119,7 +119,7 @@ async def test_quick_jobs_are_prefetched(store):
     ids=str,
 )
 async def test_no_prefetching(store, options):
-    """With the setting off, or one attempt or a nearly reached limit, no job is held."""
+    """With the setting off, or one attempt or a nearly reached limit, no job is prefetched."""
     async with Shop(store, **options).blocked() as shop:
         await shop.until_claimed(NEXT)
         await asyncio.sleep(0.05)
@@ -137,7 +137,7 @@ async def test_jobs_with_options_are_prefetched(store, option):
 
 @in_memory
 @pytest.mark.parametrize("options", [{"max_attempts": 2}, {"expires": 99}], ids=str)
-async def test_job_that_needs_a_slot_is_never_held(store, options):
+async def test_job_that_needs_a_slot_is_never_prefetched(store, options):
     """If it is claimed while the slots are blocked, it is in one of them."""
     async with Shop(store).blocked(**options) as shop:
         await asyncio.sleep(0.05)
@@ -160,8 +160,8 @@ async def test_one_slot_keeps_the_order(store, options):
 
 
 @in_memory
-async def test_held_job_absorbs_duplicates_until_it_starts(store):
-    """It keeps its key while it is held, and after it has gone back."""
+async def test_prefetched_job_absorbs_duplicates_until_it_starts(store):
+    """It keeps its key while it is prefetched, and after it has gone back."""
     options = {"unique_key": "a", "unique_until": "started"}
     async with Shop(store).blocked(**options) as shop:
         await shop.until_claimed(JOBS)
@@ -206,7 +206,7 @@ async def test_returned_jobs_free_their_locks_and_limits(store, monkeypatch, whe
 @in_memory
 @pytest.mark.parametrize("limit", [(Rate(10, 60), None), (None, 10)], ids=["rate", "concurrency"])
 @pytest.mark.parametrize(("without_slot", "admitted"), [(12, 5), (5, 7), (0, 10)])
-async def test_held_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
+async def test_prefetched_jobs_leave_half_of_a_limit(store, limit, without_slot, admitted):
     """Jobs that have a slot may use all of it."""
     limiter = Limiter(Records(store), Limits("work", "limit/work", *limit))
     assert await limiter.admit([new_id() for _ in range(12)], without_slot) == admitted
@@ -248,7 +248,7 @@ async def test_shutdown_returns_jobs(store):
 @in_memory
 async def test_waiting_jobs_return(store, monkeypatch):
     """Jobs that get no slot in time return with their place and their attempt."""
-    monkeypatch.setattr(held, "HOLD_S", 0.1)
+    monkeypatch.setattr(prefetched, "MAX_WAIT_S", 0.1)
     async with Shop(store).blocked() as shop:
         await shop.until_claimed(NEXT)
         assert await shop.finish() == list(range(JOBS))
@@ -281,8 +281,8 @@ async def test_cancellation_needs_no_slot(store):
 
 @in_memory
 async def test_memory_bound(store, monkeypatch):
-    """Prefetched payloads count towards the bytes that a worker may hold."""
-    monkeypatch.setattr(slots, "HELD_BYTES", 100)
+    """Prefetched payloads count towards the bytes that a worker may claim."""
+    monkeypatch.setattr(slots, "CLAIMED_BYTES", 100)
     async with Shop(store).blocked() as shop:
         await asyncio.sleep(0.05)
         jobs = await store.queue("work").jobs(state=JobState.PROCESSING)
@@ -292,8 +292,8 @@ async def test_memory_bound(store, monkeypatch):
 
 @in_memory
 async def test_shard_prefetches_beside_jobs_that_need_a_slot(store, monkeypatch):
-    """The pool grants it slots to keep for them, even when it holds no job."""
-    add, with_slots = held.HeldJobs.add, []
+    """The pool grants it slots to keep for them, even when it has prefetched no job."""
+    add, with_slots = prefetched.PrefetchedJobs.add, []
 
     def spy(self, runs, misses):
         with_slots.extend(misses)
@@ -302,7 +302,7 @@ async def test_shard_prefetches_beside_jobs_that_need_a_slot(store, monkeypatch)
     async def all_started():
         return len(shop.started) == 400
 
-    monkeypatch.setattr(held.HeldJobs, "add", spy)
+    monkeypatch.setattr(prefetched.PrefetchedJobs, "add", spy)
     async with MemStore() as other:
         shop = Shop(store, shards={"other": other}, concurrency=10)
         shop.gate.set()
@@ -323,14 +323,14 @@ async def test_shards_share_the_slots(store):
         shop = Shop(store, shards={"other": other})
         await shop.app.enqueue_many(shop.task.using(shard="other").bind(n) for n in range(JOBS))
 
-        async def holds_more():
+        async def prefetches_more():
             return len(await shop.claimed()) + (await other.queue("work").stats()).processing > 9
 
         async def all_started():
             return len(shop.started) == 2 * JOBS
 
         async with shop.blocked():
-            await until(holds_more)
+            await until(prefetches_more)
             await asyncio.sleep(0.05)
             assert sum(number >= FIRST for number, _ in shop.started) <= SLOTS
             shop.gate.set()
@@ -361,7 +361,7 @@ async def test_division_among_queues(store, monkeypatch, ranks, expected):
         executor.duration.add(seconds)
         group.ready[Route(store.queue(name), executor, group)] = None
     ten = slots.Slots(10)
-    planner = prefetch.Prefetch(ten, held.HeldJobs(ten, None, None), enabled=True)
+    planner = prefetch.Prefetch(ten, prefetched.PrefetchedJobs(ten, None, None), enabled=True)
     shares = planner.plan(groups, (), 110).shares
     assert {name: count for share in shares for name, count in share.queues.items()} == expected
 
@@ -383,22 +383,25 @@ async def claimed_run(route):
 @in_memory
 @pytest.mark.parametrize(("seconds", "prefetches"), [(0.01, False), (9999, True)])
 async def test_earlier_queue_at_its_limit(store, seconds, prefetches):
-    """With `--in-order`, no later queue's job is held for a slot that it is about to need."""
+    """With `--in-order`, no later queue's job is prefetched for a slot that it is about to need."""
     urgent = quick_route(store, "urgent", QueueGroup(limit=1))
     bulk = quick_route(store, "bulk", QueueGroup(rank=1))
     urgent.executor.duration.seconds = seconds
     ten = slots.Slots(10)
     ten.take(await claimed_run(urgent))
-    planner = prefetch.Prefetch(ten, held.HeldJobs(ten, None, None), enabled=True)
+    planner = prefetch.Prefetch(ten, prefetched.PrefetchedJobs(ten, None, None), enabled=True)
     assert bool(planner.plan([urgent.group, bulk.group], (), 50).shares) == prefetches
 
 
 @in_memory
 @pytest.mark.parametrize("limit", [1, None])
 async def test_limited_queue_is_refilled_at_once(store, monkeypatch, limit):
-    """Its next job does not wait until the held jobs of other queues run low."""
+    """Its next job does not wait until the prefetched jobs of other queues run low."""
     ten = slots.Slots(10)
-    jobs, bulk = held.HeldJobs(ten, None, None), quick_route(store, "bulk", QueueGroup())
+    jobs, bulk = (
+        prefetched.PrefetchedJobs(ten, None, None),
+        quick_route(store, "bulk", QueueGroup()),
+    )
     planner = prefetch.Prefetch(ten, jobs, enabled=True)
     monkeypatch.setattr(planner, "_measure_rate", lambda: 10 / prefetch.BATCH_S)
     jobs.add([await claimed_run(bulk) for _ in range(9)], [])
@@ -415,7 +418,7 @@ async def test_series_does_not_wait_behind_other_queues(store, behind, place):
     ranks = {"urgent": 0, "own": 1, "other": 1}
     routes = {name: quick_route(store, name, QueueGroup(rank=n)) for name, n in ranks.items()}
     first, run = await claimed_run(routes[behind]), await claimed_run(routes["own"])
-    jobs = held.HeldJobs(ten := slots.Slots(10), None, None)
+    jobs = prefetched.PrefetchedJobs(ten := slots.Slots(10), None, None)
     jobs.admission.to_check = list
     jobs.admission.continues_series = lambda each: each is run
     jobs.add([first, run], [])
@@ -490,7 +493,7 @@ async def test_shard_that_gets_room_under_a_limit_claims_at_once(store, monkeypa
 async def test_refill_does_not_wait_for_the_jobs_of_other_shards(store, monkeypatch):
     """An ordinary claim does, so that it is larger."""
     ten, bulk = slots.Slots(10), quick_route(store, "bulk", QueueGroup())
-    own, others = (held.HeldJobs(ten, None, None) for _ in range(2))
+    own, others = (prefetched.PrefetchedJobs(ten, None, None) for _ in range(2))
     planner = prefetch.Prefetch(ten, own, enabled=True)
     planner.shards.append(others)
     monkeypatch.setattr(planner, "_measure_rate", lambda: 10 / prefetch.BATCH_S)

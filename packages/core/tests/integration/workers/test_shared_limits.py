@@ -26,7 +26,7 @@ async def claimed(store, count):
     return [ref_of(each.job) for each in await store.queue("work").claim_batch("worker", count)]
 
 
-async def compete(store, monkeypatch, limit, workers, held=0):
+async def compete(store, monkeypatch, limit, workers, prefetched=0):
     """Let workers admit one job each, all reading before any writes. Count the rounds."""
     refs, save = await claimed(store, workers), Limiter._save
     waiting, left, rounds = [], set(refs), []
@@ -45,7 +45,7 @@ async def compete(store, monkeypatch, limit, workers, held=0):
 
     async def admit(ref):
         limiter = Limiter(Records(store), Limits("work", "limit/work", None, limit))
-        count = await limiter.admit([ref], held, ["work"])
+        count = await limiter.admit([ref], prefetched, ["work"])
         left.remove(ref)
         go_on()
         return ref if count else None
@@ -69,7 +69,7 @@ async def test_competing_workers_keep_the_limit(store, monkeypatch):
 
 async def test_competing_workers_hold_no_job_in_the_last_half(store, monkeypatch):
     """That also applies to a job that another worker has listed."""
-    admitted, listed, _ = await compete(store, monkeypatch, 8, 12, held=1)
+    admitted, listed, _ = await compete(store, monkeypatch, 8, 12, prefetched=1)
     assert 0 < admitted <= 4
     assert listed <= 6
 

@@ -204,7 +204,7 @@ class _ScopedJobs(Drain):
         super().__init__(store, ())
         self._scope, self._shard, self._failures = scope, shard, failures
         self.older: list[JobHandle] = []
-        """An engine cannot claim a job by its id, so the jobs in the way are held until the end."""
+        """An engine cannot claim a job by its id, so jobs in the way stay claimed until the end."""
         self.is_aborted = False
         self._find_routes = routes
         self._has_tasks = True

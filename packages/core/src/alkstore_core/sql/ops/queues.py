@@ -78,7 +78,7 @@ INSERT_JOBS = (
 )
 
 ACK = delete(jobs).where(live_claim)
-_held = (
+_claimed = (
     jobs.c.id.in_(select(Elements("ids").integer)),
     of_queue,
     unindexed(jobs.c.state) == PROCESSING,
@@ -86,8 +86,8 @@ _held = (
 )
 # Acknowledge jobs that have the same attempt number, as in nearly every batch. Matching (id,
 # attempt) pairs instead would read the JSON array twice and take twice as long.
-ACK_MANY = delete(jobs).where(*_held, jobs.c.attempts == bindparam("attempt", type_=BigInteger))
-ACK_IDS = delete(jobs).where(*_held, jobs.c.worker_id == argument("worker_id"))
+ACK_MANY = delete(jobs).where(*_claimed, jobs.c.attempts == bindparam("attempt", type_=BigInteger))
+ACK_IDS = delete(jobs).where(*_claimed, jobs.c.worker_id == argument("worker_id"))
 
 extended: dict[str, ColumnElement[Any]] = {
     "claim_expires_at": later(bindparam("seconds", type_=BigInteger))

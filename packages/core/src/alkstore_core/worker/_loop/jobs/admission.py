@@ -27,10 +27,10 @@ class Admission:
         """Return whether a job seems to be one of many that must run one after another."""
         return False
 
-    async def admit(self, runs: list[Run], held: Collection[Run] = ()) -> list[Run]:
+    async def admit(self, runs: list[Run], prefetched: Collection[Run] = ()) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered.
 
-        The jobs in `held` have no slot yet. Only one call may run at a time.
+        The jobs in `prefetched` have no slot yet. Only one call may run at a time.
         """
         return runs
 
@@ -38,4 +38,4 @@ class Admission:
         """Note that admitted jobs have started, if `Run.task` is set, or else will not start."""
 
     def committed(self, batch: Committed) -> None:
-        """Free the locks and limits held by jobs whose outcomes have been committed."""
+        """Free the locks and limits of jobs whose outcomes have been committed."""

@@ -21,7 +21,7 @@ from alkstore_core.worker._loop.jobs.commits import (
     reports_death,
 )
 from alkstore_core.worker._loop.jobs.deaths import with_report
-from alkstore_core.worker._loop.jobs.releases import still_held
+from alkstore_core.worker._loop.jobs.releases import still_claimed
 from alkstore_core.worker._loop.jobs.settlements import Batch, in_batches, plain_acks, settlement_of
 from alkstore_core.worker._loop.jobs.unsaved import Unsaved
 
@@ -57,8 +57,8 @@ class Completer:
     """Collects outcomes and commits them in batches. A later `flush` retries failed commits.
 
     Failed outcomes wait for a backoff, but new ones do not. A release that may have committed is
-    repeated only if `still_held` allows it. A job whose outcome never commits runs again when its
-    claim expires.
+    repeated only if `still_claimed` allows it. A job whose outcome never commits runs again when
+    its claim expires.
 
     Args:
         records: The worker's store.
@@ -271,10 +271,10 @@ class Completer:
         runs, ids, runtime = list(batch), [run.job.id for run in batch], self._records.runtime
         ours = {r: each for r, each in batch.items() if r in self._in_doubt or not r.handle.settled}
         if doubted := [run for run in runs if run in self._in_doubt]:
-            if (held := await still_held(runtime, doubted)) is None:
+            if (claimed := await still_claimed(runtime, doubted)) is None:
                 self._keep(batch)
                 return
-            _reopen(held)
+            _reopen(claimed)
         sent = {run: each for run, each in batch.items() if not run.handle.settled}
         self._in_doubt.difference_update(sent)
         for run in sent:

@@ -43,7 +43,7 @@ class Dispatcher:
         self._intake, self._prefetch, self._slots = intake, intake.prefetch, slots
         self._completer, self._heartbeat, self._activity = completer, heartbeat, activity
         self._mark, self._wake, self._fail = mark, wake, fail
-        self._held = intake.held
+        self._prefetched = intake.prefetched
         self._will_fill = self._is_claiming = self.stopping = False
         self.attempts = Attempts(mark, slots, completer, activity, self.slot_freed, fail)
         self.budget = JobBudget()
@@ -55,7 +55,7 @@ class Dispatcher:
         """Return whether `claim` has anything to do."""
         if self.wanted_ahead():
             return True
-        if (seat := self.seat) is not None and not self._held:
+        if (seat := self.seat) is not None and not self._prefetched:
             seat.pool.divide(seat)
         return self.wants_slots()
 
@@ -70,7 +70,7 @@ class Dispatcher:
         return not (self.stopping or intake.prefetches(most)) and intake.wants(most)
 
     async def claim(self) -> None:
-        """Make one claim, and start or hold its jobs."""
+        """Make one claim, and start its jobs or keep them as prefetched."""
         try:
             if count := self.wanted_ahead():
                 self._is_claiming = True
@@ -87,7 +87,7 @@ class Dispatcher:
             self._intake.end_claim()
 
     def admitted(self, rejected: int) -> None:
-        """Go on after a batch of held jobs was checked, and `rejected` of them may not start."""
+        """Go on after prefetched jobs were checked, and `rejected` of them may not start."""
         self._prefetch.count(rejected, rejected)
         self.slot_freed()
 
@@ -95,9 +95,9 @@ class Dispatcher:
         """Wake the loop, and have the next prefetched jobs started."""
         if self.seat is not None:
             self.seat.changed()
-            if self._held.in_slots:
-                self._start_held(0)
-        elif self._held and not self._will_fill:
+            if self._prefetched.in_slots:
+                self._start_prefetched(0)
+        elif self._prefetched and not self._will_fill:
             # Wait for the other handlers that end in this iteration of the event loop.
             self._will_fill = True
             asyncio.get_running_loop().call_soon(self.fill)
@@ -111,13 +111,13 @@ class Dispatcher:
             self._wake()
         else:
             keep = 0
-        return self._start_held(self._slots.free - keep)
+        return self._start_prefetched(self._slots.free - keep)
 
-    def _start_held(self, free: int) -> bool:
-        if runs := self._held.take(free):
+    def _start_prefetched(self, free: int) -> bool:
+        if runs := self._prefetched.take(free):
             # The caller has the context variables of a job that has ended, or of another shard.
             self.context.run(self._start, runs)
-            self._held.admission.started(runs)
+            self._prefetched.admission.started(runs)
             self._wake()
         if self.seat is None:
             self._prefetch.filled()
@@ -128,11 +128,11 @@ class Dispatcher:
             seat.begin_claim()
         try:
             runs = await self._intake.claim(self.budget.left, self._mark())
-            admission = self._held.admission
+            admission = self._prefetched.admission
             if checked := admission.to_check(runs):
                 if len(checked) < len(runs):
-                    held_back = set(checked)
-                    self._start([run for run in runs if run not in held_back])
+                    to_admit = set(checked)
+                    self._start([run for run in runs if run not in to_admit])
                 admitted = await admission.admit(checked)
                 self._start(admitted)
                 admission.started(admitted)

@@ -22,9 +22,9 @@ if TYPE_CHECKING:
     from alkstore_core._runtime.lifecycle import Runtime
     from alkstore_core.support.logs import Events
     from alkstore_core.worker._loop.jobs.completer import Completer
-    from alkstore_core.worker._loop.jobs.held import HeldJobs
     from alkstore_core.worker._loop.jobs.isolation import Isolation
     from alkstore_core.worker._loop.jobs.prefetch import Prefetch
+    from alkstore_core.worker._loop.jobs.prefetched import PrefetchedJobs
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Executor, QueueGroup
 
@@ -43,7 +43,7 @@ class Intake:
         completer: Completer,
         isolation: Isolation,
         prefetch: Prefetch,
-        held: HeldJobs,
+        prefetched: PrefetchedJobs,
     ) -> None:
         self._runtime = runtime
         self._worker_id = worker_id
@@ -52,7 +52,7 @@ class Intake:
         self._completer = completer
         self._isolation = isolation
         self.prefetch = prefetch
-        self.held = held
+        self.prefetched = prefetched
         self._backoff = Backoff()
         text = "%s: cannot claim jobs, retrying: %s"
         self._outage = OutageLog(_log, events("claim.refused"), text, completer.label)
@@ -137,18 +137,18 @@ class Intake:
         """Return how many jobs to prefetch now."""
         if not (self._ready and self.prefetches(most)):
             return 0
-        return max(min(self.prefetch.wanted(), most - len(self.held)), 0)
+        return max(min(self.prefetch.wanted(), most - len(self.prefetched)), 0)
 
     async def claim_ahead(self, count: int, mark: float) -> bool:
-        """Claim and hold up to `count` jobs at store time `mark`. Return whether a query ran."""
+        """Prefetch up to `count` jobs at store time `mark`. Return whether a query ran."""
         plan = self.prefetch.plan(self._ready, self.executors, count)
-        self.held.is_outdated = False
+        self.prefetched.is_outdated = False
         self._slots.reserved += plan.slots
         try:
             runs = await self._claim(plan, mark)
         finally:
             self._slots.reserved -= plan.slots
-        self.held.add(runs, self.prefetch.misses(plan, runs))
+        self.prefetched.add(runs, self.prefetch.misses(plan, runs))
         return bool(plan.shares)
 
     def wants(self, most: int) -> bool:
@@ -224,7 +224,7 @@ class Intake:
         return [first]
 
     def _free(self) -> int:
-        if self.unread or self._resting or self.held or self.held.returning:
+        if self.unread or self._resting or self.prefetched or self.prefetched.returning:
             return 0
         # Count each outcome that could not be saved as an occupied slot. Otherwise unsaved outcomes
         # would pile up during a database outage.
@@ -234,7 +234,7 @@ class Intake:
         """Return how many jobs to claim from which queues.
 
         If a running job is waiting for a task's result, that task's jobs are always eligible: even
-        when `most` is 0, or when other jobs are held back so that a job suspected of crashing can
+        when `most` is 0, or when other jobs must wait so that a job suspected of crashing can
         run alone.
         """
         isolation, free = self._isolation, self._free()
@@ -270,7 +270,7 @@ class Intake:
         shares, excluded, slots = plan
         runtime, routes, prefetch = self._runtime, self.routes, self.prefetch
         loop, free = asyncio.get_running_loop(), self._free()
-        began, max_bytes = loop.time(), self._slots.claim_bytes - self.held.bytes
+        began, max_bytes = loop.time(), self._slots.claim_bytes - self.prefetched.bytes
         self._woken.clear()
         self._slots.refills = 0
         try:
@@ -306,7 +306,7 @@ class Intake:
             self.poll(route)
         else:
             self.paused_queues.add(route.queue)
-            self.held.release_all()
+            self.prefetched.release_all()
             self._forget(route)
 
     def _forget(self, route: Route) -> None:

@@ -94,18 +94,18 @@ class Isolation:
     """Coordinates one worker with the others, so that jobs suspected of crashing run alone.
 
     Args:
-        held: Returns the claims that the worker would lose in a crash.
+        claims: Returns the claims that the worker would lose in a crash.
         wake: Makes the worker check again what it may claim.
 
     """
 
-    def __init__(self, held: Callable[[], list[JobHandle]], wake: Callable[[], None]) -> None:
-        self.held = held
+    def __init__(self, claims: Callable[[], list[JobHandle]], wake: Callable[[], None]) -> None:
+        self.claims = claims
         self.wake = wake
         self.not_claiming = asyncio.Event()
         self.not_claiming.set()
         self.is_starting = False
-        """Whether the worker has claimed jobs that `held` does not return yet."""
+        """Whether the worker has claimed jobs that `claims` does not return yet."""
         self.is_absent = False
         """Whether this worker's database is unreachable, so other shards must not wait for it."""
         self._line = _Line()
@@ -146,7 +146,7 @@ class Isolation:
         only after its previous suspected job has finished.
         """
         for route, member in self._line.routes.items():
-            return route if member is self and route.suspect not in self.held() else None
+            return route if member is self and route.suspect not in self.claims() else None
         return None
 
     def has_suspects(self, route: Route) -> bool:
@@ -166,7 +166,7 @@ class Isolation:
 
     def _is_idle(self, claimer: Isolation | None = None) -> bool:
         return not any(
-            member.held()
+            member.claims()
             or member.is_starting
             or not (member.not_claiming.is_set() or member is claimer)
             for member in self._line.members

@@ -22,12 +22,12 @@ from alkstore_core.worker._loop.jobs.completer import Completer
 from alkstore_core.worker._loop.jobs.deaths import report_deaths
 from alkstore_core.worker._loop.jobs.dispatcher import Dispatcher
 from alkstore_core.worker._loop.jobs.heartbeat import Heartbeat
-from alkstore_core.worker._loop.jobs.held import HeldJobs
 from alkstore_core.worker._loop.jobs.intake import Intake
 from alkstore_core.worker._loop.jobs.isolation import Isolation
 from alkstore_core.worker._loop.jobs.linger import CLAIM_S, Linger
 from alkstore_core.worker._loop.jobs.pool import Member
 from alkstore_core.worker._loop.jobs.prefetch import Prefetch
+from alkstore_core.worker._loop.jobs.prefetched import PrefetchedJobs
 from alkstore_core.worker._loop.jobs.slots import Slots
 from alkstore_core.worker._loop.jobs.standby import Standby
 from alkstore_core.worker._loop.jobs.wakes import Wakes
@@ -65,7 +65,7 @@ class Snapshot(NamedTuple):
     paused: Collection[str]
     claimed: int
     """The number of jobs claimed so far."""
-    held: int
+    started: int
     """The number of jobs that have started and whose outcomes are not committed yet."""
     unreachable: bool
     """Whether the loop serves one of several shards, and that shard has stopped answering."""
@@ -106,8 +106,8 @@ class Loop(Runner):
         self._completer = completer = Completer(records, label, events, self._committed, ring)
         self._heartbeat = Heartbeat(records, label, events, self._interrupt)
         self._isolation = Isolation(self._claims, ring)
-        self._held = HeldJobs(slots, completer.release, self._returned)
-        self._prefetch = Prefetch(slots, self._held, enabled=prefetch)
+        self._prefetched = PrefetchedJobs(slots, completer.release, self._returned)
+        self._prefetch = Prefetch(slots, self._prefetched, enabled=prefetch)
         self._intake = intake = Intake(
             records.runtime,
             self._worker_id,
@@ -116,7 +116,7 @@ class Loop(Runner):
             completer,
             self._isolation,
             self._prefetch,
-            self._held,
+            self._prefetched,
         )
         self._activity = Activity(
             self._worker_id,
@@ -190,10 +190,10 @@ class Loop(Runner):
             queues=routes.keys(),
             paused=self._intake.paused_queues,
             claimed=self._intake.claimed,
-            held=len(runs),
+            started=len(runs),
             unreachable=self._seat is not None and self._isolation.is_absent,
             busy=bool(self._in_round or self._intake.unread or self._completer.waiting)
-            or bool(self._held or self._held.returning)
+            or bool(self._prefetched or self._prefetched.returning)
             or not self._checked_deaths,
             stuck=stuck,
             refunded=self._refunded,
@@ -222,7 +222,7 @@ class Loop(Runner):
     def _take_seat(self, seat: Seat) -> None:
         """Share a concurrency limit with other shards' loops: claim only what a `Pool` grants."""
         self._seat = self._slots.seat = self._dispatcher.seat = seat
-        self._prefetch.shards = [each.member.intake.held for each in seat.pool.seats]
+        self._prefetch.shards = [each.member.intake.prefetched for each in seat.pool.seats]
         self._prefetch.most_slots = math.ceil(self._prefetch.most_slots / len(seat.pool.seats))
 
     async def report_deaths(self) -> int:
@@ -282,13 +282,13 @@ class Loop(Runner):
         ]
         self._listeners.append(self._start_helper(self._standby.run(), may_return=True))
         self._start_helper(self._heartbeat.run())
-        self._start_helper(self._held.admit(self._dispatcher.admitted))
+        self._start_helper(self._prefetched.admit(self._dispatcher.admitted))
         if not reads_named_fields(self._records.runtime.engine):
             self._prefetch.most_slots = 0
         self._start_helper(self._watch_deaths(), may_return=True)
         if (seat := self._seat) is not None:
             self._start_helper(seat.watch())
-        self._records.runtime.on_cancel.add(self._held.deleted)
+        self._records.runtime.on_cancel.add(self._prefetched.deleted)
         try:
             with self._isolation.joined():
                 while not self._is_over():
@@ -303,17 +303,19 @@ class Loop(Runner):
                         await self._alarm.wait()
             await self._refund()
         finally:
-            self._records.runtime.on_cancel.remove(self._held.deleted)
+            self._records.runtime.on_cancel.remove(self._prefetched.deleted)
             self._leave_behind()
 
     def _is_over(self) -> bool:
         if not self._stopping:
             return False
         idle = self._slots.running == len(self._attempts.left_running)
-        return self._leaving or (idle and not (self._completer.waiting or self._held.is_admitting))
+        return self._leaving or (
+            idle and not (self._completer.waiting or self._prefetched.is_admitting)
+        )
 
     def _claims(self) -> list[JobHandle]:
-        runs = (*self._heartbeat.runs, *self._held.runs())
+        runs = (*self._heartbeat.runs, *self._prefetched.runs())
         return [run.handle for run in runs if run not in self._slots.hung]
 
     async def _round(self) -> None:
@@ -321,9 +323,9 @@ class Loop(Runner):
         if not self._completer.due:
             await self._dispatcher.claim()
             return
-        if self._held:
+        if self._prefetched:
             await self._linger.until(
-                lambda: not self._held or self._dispatcher.wanted_ahead(), CLAIM_S
+                lambda: not self._prefetched or self._dispatcher.wanted_ahead(), CLAIM_S
             )
         elif self._has_threads and not self._prefetch.is_on:
             await self._linger.wait()
@@ -366,9 +368,9 @@ class Loop(Runner):
 
     def _committed(self, batch: Committed) -> None:
         self._heartbeat.runs.difference_update(batch.runs)
-        if self._held.returning:
-            self._held.returning.difference_update(batch.runs)
-        self._held.admission.committed(batch)
+        if self._prefetched.returning:
+            self._prefetched.returning.difference_update(batch.runs)
+        self._prefetched.admission.committed(batch)
 
     def _cut_all(self) -> None:
         for run in tuple(self._heartbeat.runs):
@@ -402,12 +404,12 @@ class Loop(Runner):
 
     def _halt(self) -> None:
         self._activity.stopping = self._dispatcher.stopping = True
-        self._held.release_all()
+        self._prefetched.release_all()
         for listener in self._listeners:
             listener.cancel()
 
     def _break(self, error: BaseException) -> None:
         if isinstance(error, Closed):
-            self._held.release_all()
+            self._prefetched.release_all()
             self._completer.drop()
         super()._break(error)

@@ -192,7 +192,7 @@ class Seat:
         while True:
             await asyncio.sleep(STALLED_S / 2)
             others = (seat for seat in self.pool.seats if seat is not self)
-            is_in_the_way = isolation.held() or isolation.is_active
+            is_in_the_way = isolation.claims() or isolation.is_active
             if not is_in_the_way or not any(s.member.intake.has_backlog() for s in others):
                 continue
             timer = loop.call_later(STALLED_S, isolation.step_aside)
@@ -286,8 +286,10 @@ class Pool:
             seat.slots.holder.grant(seat.slots.size)
         if self._tasks or self._queues:
             able = [seat.member for seat in seats if seat.member.slots.free > seat.member.refused()]
-            # A loop that has paused prefetching claims nothing until its held jobs have started.
-            able = [each for each in able if each.intake.prefetch.is_on or not each.intake.held]
+            # A loop that has paused prefetching claims nothing until its prefetched jobs start.
+            able = [
+                each for each in able if each.intake.prefetch.is_on or not each.intake.prefetched
+            ]
             routes = [route for member in able for route in member.intake.wanted_routes()]
             tasks = {r.executor for r in routes if r.executor.allowed and not r.executor.resting}
             for parts in self._tasks:
@@ -311,11 +313,11 @@ def _wanting_slots(seats: Sequence[Seat]) -> list[Seat]:
     claiming = [seat for seat in seats if seat.member.wants_jobs()]
 
     def prefetches(member: Member) -> bool:
-        held, prefetch = member.intake.held, member.intake.prefetch
+        prefetched, prefetch = member.intake.prefetched, member.intake.prefetch
         will_claim = prefetch.is_on and member.intake.has_backlog()
         # Keep slots for jobs that are on their way. A slow job could take one for a long time.
-        expects = claiming and (held.returning or will_claim)
-        return bool(held or expects or (will_claim and prefetch.slots_to_keep))
+        expects = claiming and (prefetched.returning or will_claim)
+        return bool(prefetched or expects or (will_claim and prefetch.slots_to_keep))
 
     return [seat for seat in seats if seat in claiming or prefetches(seat.member)]
 

@@ -13,17 +13,17 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from alkstore_core.queues import CHUNK
 from alkstore_core.spi._claims import may_prefetch, needs_slot
 from alkstore_core.worker._loop.jobs.fairness import divide
-from alkstore_core.worker._loop.jobs.held import HOLD_S
+from alkstore_core.worker._loop.jobs.prefetched import MAX_WAIT_S
 
 if TYPE_CHECKING:
     from collections.abc import Collection, Iterable
 
     from alkstore_core.spi import Share
-    from alkstore_core.worker._loop.jobs.held import HeldJobs
+    from alkstore_core.worker._loop.jobs.prefetched import PrefetchedJobs
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Executor, QueueGroup, Route, Run
 
-QUICK_S: Final = HOLD_S / 2
+QUICK_S: Final = MAX_WAIT_S / 2
 """The most seconds of work to prefetch. Jobs that take longer on average are not prefetched."""
 
 BATCH_S: Final = 0.025
@@ -50,13 +50,14 @@ class Plan(NamedTuple):
 class Prefetch:
     """Decides when to claim ahead, and how many jobs.
 
-    A *miss* is a job that cannot be held: it needs a free slot, or was not admitted. A claim stops
-    in each queue at the first job that gets no slot, and the worker keeps slots free for the next.
+    A *miss* is a job that cannot be prefetched: it needs a free slot, or was not admitted. A claim
+    stops in each queue at the first job that gets no slot, and the worker keeps slots free for the
+    next.
     """
 
-    def __init__(self, slots: Slots, held: HeldJobs, *, enabled: bool) -> None:
+    def __init__(self, slots: Slots, prefetched: PrefetchedJobs, *, enabled: bool) -> None:
         self._slots = slots
-        self._held = held
+        self._prefetched = prefetched
         self._size = slots.limit
         self._enabled = enabled
         self._misses = 1.0
@@ -68,10 +69,10 @@ class Prefetch:
         self._dry_until = 0.0
         self._last_misses: list[Run] = []
         self.most_slots = slots.limit // 2
-        """The most free slots to keep for a claim. The others go on starting held jobs."""
+        """The most free slots to keep for a claim. The others go on starting prefetched jobs."""
         self._keep = 0
-        self.shards = [held]
-        """The held jobs of all loops that share the slots."""
+        self.shards = [prefetched]
+        """The prefetched jobs of all loops that share the slots."""
 
     @property
     def is_on(self) -> bool:
@@ -93,17 +94,21 @@ class Prefetch:
     def free(self) -> int:
         """How many slots a claim could fill now."""
         # A job counts against the concurrency of its task and queue only once it has started.
-        return self._slots.free if self._held.in_slots.keys().isdisjoint(self._last_misses) else 0
+        return (
+            self._slots.free
+            if self._prefetched.in_slots.keys().isdisjoint(self._last_misses)
+            else 0
+        )
 
     @property
     def lacks_slots(self) -> bool:
         """Whether the next claim should wait until more slots are free."""
         keep = min(self.slots_to_keep, max(self._keep, 1))
-        return keep > 0 and self.free < (keep if self._held else 1)
+        return keep > 0 and self.free < (keep if self._prefetched else 1)
 
     def wanted(self) -> int:
-        """Return how many jobs to claim now, which is none while enough are held."""
-        held, rate = self._held, self._measure_rate()
+        """Return how many jobs to claim now, which is none while enough are prefetched."""
+        prefetched, rate = self._prefetched, self._measure_rate()
         # The second half must last for two round trips, as a claim may have to wait for a commit.
         seconds = min(max(4 * self._claim_seconds, BATCH_S * len(self.shards)), QUICK_S)
         # The engine reads or locks the jobs after the one at which it stops, so ask for few more.
@@ -112,15 +117,15 @@ class Prefetch:
         if not depth:
             self._is_saturated = False
         # While other shards' jobs fill the slots, wait until a larger claim is possible.
-        lead = 2 * self._claim_seconds if held.had_checks else 0
+        lead = 2 * self._claim_seconds if prefetched.had_checks else 0
         enough = max(depth * (0.75 if self.slots_to_keep else 0.5), rate * lead)
-        has_enough = held and sum(map(len, self.shards)) > min(enough, depth)
+        has_enough = prefetched and sum(map(len, self.shards)) > min(enough, depth)
         if self._slots.refills and self.most_slots:
             # Claim now: a limited task cannot make up for the time that it waits.
-            has_enough = len(held) > depth
-        if not depth or has_enough or held.bytes >= self._slots.claim_bytes / 2:
+            has_enough = len(prefetched) > depth
+        if not depth or has_enough or prefetched.bytes >= self._slots.claim_bytes / 2:
             return 0
-        left = max(len(held) - int(rate * self._claim_seconds), 0)
+        left = max(len(prefetched) - int(rate * self._claim_seconds), 0)
         return depth - left + max(self._size // len(self.shards) - self._slots.used, 0)
 
     def plan(
@@ -132,7 +137,7 @@ class Prefetch:
         """
         size, excluded = self._size, set[str]()
         slow = sum([each.running for each in executors if each.duration.seconds > QUICK_S])
-        # Leave slots for the held jobs, or a later job could keep them waiting for a long time.
+        # Leave slots for prefetched jobs, or a later job could keep them waiting for a long time.
         self._spare_slots = (size - slow) // 2
         slots = max(min(self.free, self.most_slots, self._spare_slots), 0)
 
@@ -207,15 +212,15 @@ class Prefetch:
         return [share for share in plan.shares if share not in waiting]
 
     def filled(self) -> None:
-        """Note that held jobs were offered the free slots.
+        """Note that prefetched jobs were offered the free slots.
 
         While most slots wait for the database, the rate is not measured. It would fall, and the
         next claims would be even smaller.
         """
-        is_dry = not self._held or len(self._held.in_slots) > self._size // 2
+        is_dry = not self._prefetched or len(self._prefetched.in_slots) > self._size // 2
         if is_dry != bool(self._dry_until):
             self._measure_rate()
-            self._dry_until = self._counted_at + HOLD_S if is_dry else 0.0
+            self._dry_until = self._counted_at + MAX_WAIT_S if is_dry else 0.0
 
     def count(self, jobs: int, misses: int) -> None:
         """Update the share of misses."""

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 _claim = operator.attrgetter("state", "attempts", "worker_id", "claimed_at", "run_at")
 
 
-async def still_held(runtime: Runtime, runs: Sequence[Run]) -> list[Run] | None:
+async def still_claimed(runtime: Runtime, runs: Sequence[Run]) -> list[Run] | None:
     """Return the jobs that are still under their claims, or `None` if it is too early to tell.
 
     The first try may yet commit after this read. Once the second of the claim has passed, any claim
@@ -27,12 +27,12 @@ async def still_held(runtime: Runtime, runs: Sequence[Run]) -> list[Run] | None:
     """
     if await runtime.engine.now() <= max(run.job.claimed_at or 0 for run in runs):
         return None
-    held = []
+    claimed = []
     for run in runs:
         job = await runtime.session().get_job(run.route.queue, run.job.id)
         if job is not None and _claim(job) == _claim(run.job):
-            held.append(run)
+            claimed.append(run)
     # The row looks the same if this worker has claimed the job again within that second.
     if runtime.claiming:
         await asyncio.wait(runtime.claiming)
-    return [run for run in held if runtime.releasing.get(run.job.id) is run.handle.claim]
+    return [run for run in claimed if runtime.releasing.get(run.job.id) is run.handle.claim]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final, Protocol
 if TYPE_CHECKING:
     from alkstore_core.worker._loop.state import Run
 
-HELD_BYTES: Final = 256 * 2**20
+CLAIMED_BYTES: Final = 256 * 2**20
 """A worker stops claiming while the payloads of its running jobs total this many bytes."""
 
 BATCH_BYTES: Final = 16 * 2**20
@@ -56,7 +56,7 @@ class Slots:
     @property
     def free(self) -> int:
         """How many more handlers may start."""
-        return 0 if self._bytes >= HELD_BYTES else self.limit - self.used
+        return 0 if self._bytes >= CLAIMED_BYTES else self.limit - self.used
 
     @property
     def used(self) -> int:
@@ -75,7 +75,7 @@ class Slots:
     @property
     def claim_bytes(self) -> int:
         """The most payload bytes that the next claim query should fetch."""
-        return min(BATCH_BYTES, HELD_BYTES - self._bytes)
+        return min(BATCH_BYTES, CLAIMED_BYTES - self._bytes)
 
     @property
     def exhausted(self) -> bool:

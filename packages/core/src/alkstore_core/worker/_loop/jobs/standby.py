@@ -1,6 +1,6 @@
 """Let one of many idle workers respond to new-job notifications, while the others stand by.
 
-The worker on duty claims at once and then reports to the others. They hold each notification (a
+The worker on duty claims at once and then reports to the others. They defer each notification (a
 *wake*) for a short time, and drop it when they hear that the queues are empty. Without such a
 report, whatever the reason, they claim as if they were alone. See
 `docs/architecture/decisions/021-idle-workers-take-turns.md`.
@@ -78,9 +78,9 @@ class Standby:
         self._group = ""
         self._queues: list[str] = []
         self._hello_due = asyncio.Event()
-        self._held: set[str] = set()
+        self._deferred: set[str] = set()
         """The queues with a new-job notification that no worker is yet known to have handled."""
-        self._held_at = self._reported_at = 0.0
+        self._deferred_at = self._reported_at = 0.0
         self._timer: asyncio.TimerHandle | None = None
         self._rounds: int | None = None
         """How many rounds of claiming have passed since this worker's status message became due.
@@ -123,7 +123,7 @@ class Standby:
         worker claims from it.
         """
         if not self._rotation.rank:
-            self._held.discard(route.queue)
+            self._deferred.discard(route.queue)
             self._intake.poll(route)
             self._owe()
 
@@ -153,10 +153,10 @@ class Standby:
     def on_notification(self, queue: str) -> None:
         """Remember a notification until this worker or another has claimed from the queue."""
         if queue in self._intake.routes:
-            is_first = not self._held
-            self._held.add(queue)
+            is_first = not self._deferred
+            self._deferred.add(queue)
             if is_first and self._rotation.rank:
-                self._held_at = asyncio.get_running_loop().time()
+                self._deferred_at = asyncio.get_running_loop().time()
                 self._set_timer()
 
     def on_message(self, message: str) -> None:
@@ -172,8 +172,8 @@ class Standby:
         if heard.kind is Kind.HELLO:
             if not is_own and heard.sender not in rotation.others:
                 self._hello_due.set()
-        elif not (was_standing_by and self._held):
-            self._held_at = now
+        elif not (was_standing_by and self._deferred):
+            self._deferred_at = now
         rotation.hear(heard, now)
         if heard.kind in {Kind.STAY, Kind.PASS}:
             self._reported_at, self._in_flight = now, False
@@ -196,7 +196,7 @@ class Standby:
 
     def _on_report(self, backlog: int, *, is_own: bool) -> None:
         if backlog:
-            self._held.update(queue for n, queue in enumerate(self._queues) if backlog >> n & 1)
+            self._deferred.update(queue for n, queue in enumerate(self._queues) if backlog >> n & 1)
         elif is_own:
             # Our own "queues are empty" report makes the other workers drop their job
             # notifications, including those that arrived after we sent it. This worker must
@@ -204,7 +204,7 @@ class Standby:
             self._release()
             return
         else:
-            self._held.clear()
+            self._deferred.clear()
         if self._rotation.rank:
             self._cancel_report()
 
@@ -256,8 +256,8 @@ class Standby:
         self._ring()
 
     def _release(self) -> None:
-        while self._held:
-            self._intake.poll(self._intake.routes[self._held.pop()])
+        while self._deferred:
+            self._intake.poll(self._intake.routes[self._deferred.pop()])
             self._owe()
 
     def _stand_up(self) -> None:
@@ -273,7 +273,9 @@ class Standby:
             self._timer.cancel()
         loop, rotation = asyncio.get_running_loop(), self._rotation
         if rotation.rank:
-            since = min(self._held_at if self._held else math.inf, self._reported_at + SILENCE_S)
+            since = min(
+                self._deferred_at if self._deferred else math.inf, self._reported_at + SILENCE_S
+            )
             self._timer = loop.call_at(since + rotation.delay, self._stand_up)
         elif rotation.rank == 0:
             self._timer = loop.call_at(self._reported_at + HEARTBEAT_S, self._owe)

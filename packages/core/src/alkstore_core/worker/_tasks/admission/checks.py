@@ -140,7 +140,7 @@ class TaskAdmission(Admission):
         """Return whether a job has the group or lock of one that has just ended."""
         return _series_of(run) in self._series
 
-    async def admit(self, runs: list[Run], held: Collection[Run] = ()) -> list[Run]:
+    async def admit(self, runs: list[Run], prefetched: Collection[Run] = ()) -> list[Run]:
         """Return the jobs that may start, and queue the others to be released or dead-lettered."""
 
         def having(header: str) -> list[Run]:
@@ -153,7 +153,7 @@ class TaskAdmission(Admission):
             (in_order, having(layout.GROUP_HEADER)),
             (self._confirm_keys, having(keys.KEY_HEADER)),
             (self._lock, having(keys.LOCK_HEADER)),
-            (partial(self._limit, held=held), limited),
+            (partial(self._limit, prefetched=prefetched), limited),
             (
                 self._group_rates.over_limit,
                 having(layout.RATE_HEADER) if self._limits_groups else [],
@@ -301,14 +301,14 @@ class TaskAdmission(Admission):
             r: parked(r.handle, lock) for lock, some in wanted.items() for r in some if not r.lock
         }
 
-    async def _limit(self, runs: list[Run], held: Collection[Run]) -> Rejected:
+    async def _limit(self, runs: list[Run], prefetched: Collection[Run]) -> Rejected:
         limited: dict[Limiter, list[Run]] = {}
-        for run in sorted(runs, key=held.__contains__):
+        for run in sorted(runs, key=prefetched.__contains__):
             limited.setdefault(self.limiters[run.route.executor], []).append(run)
         counts = await run_all(
             limiter.admit(
                 [run.ref for run in some],
-                sum(run in held for run in some),
+                sum(run in prefetched for run in some),
                 {run.route.queue for run in some},
             )
             for limiter, some in limited.items()

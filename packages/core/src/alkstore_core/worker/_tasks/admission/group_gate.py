@@ -10,7 +10,7 @@ from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import rate_of
 from alkstore_core._state.flows.releasing import is_released, released_in
 from alkstore_core._state.limits import Limiter
-from alkstore_core._state.waits import held_back
+from alkstore_core._state.waits import wait_settlement
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -93,4 +93,4 @@ class GroupRates:
 
 
 def _parked(run: Run, group: str, *records: RecordWrite) -> Settlement:
-    return held_back(run.handle, "group", *records, layout.watch(group))
+    return wait_settlement(run.handle, "group", *records, layout.watch(group))

@@ -1,4 +1,4 @@
-"""Admit prefetched jobs, and hold them until they start or go back to their queues."""
+"""Admit prefetched jobs, and keep them until they start or go back to their queues."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ if TYPE_CHECKING:
     from alkstore_core.worker._loop.jobs.slots import Slots
     from alkstore_core.worker._loop.state import Run
 
-HOLD_S: Final = 0.1
+MAX_WAIT_S: Final = 0.1
 """The most seconds that a prefetched job waits for a slot, and then in it for its admission."""
 
 
-class HeldJobs:
+class PrefetchedJobs:
     """The jobs that were claimed ahead and have not started.
 
     They wait in line for slots while `admit` checks them. A job that is not admitted when its turn
@@ -70,11 +70,11 @@ class HeldJobs:
         return [*self._waiting(), *self.returning]
 
     def add(self, runs: list[Run], with_slots: list[Run]) -> None:
-        """Hold a claim's jobs. Those in `with_slots` were claimed for slots that are free."""
+        """Add a claim's jobs. Those in `with_slots` were claimed for slots that are free."""
         if self.is_outdated:
             self._return(runs)
             return
-        line, deadline = self._line, _now() + HOLD_S
+        line, deadline = self._line, _now() + MAX_WAIT_S
         self.bytes += sum([run.size for run in runs])
         for run in with_slots:
             self._reserve(run)
@@ -161,7 +161,7 @@ class HeldJobs:
                 return
 
     def _reserve(self, run: Run) -> None:
-        self.in_slots[run] = _now() + HOLD_S
+        self.in_slots[run] = _now() + MAX_WAIT_S
         self._slots.reserved += 1
 
     def _remove(self, runs: set[Run]) -> None:
