@@ -1,6 +1,7 @@
 """The internals that the test helpers of `alkstore_mem` are built on."""
 
 from alkstore_core._attempts.decision import RetryPolicy
+from alkstore_core._attempts.exceptions import Rehearsal
 from alkstore_core._codec.structuring import unstructure
 from alkstore_core._runtime.lifecycle import Runtime
 from alkstore_core._runtime.transaction import OpenTx
@@ -32,6 +33,7 @@ __all__ = [
     "JoinedStore",
     "OpenTx",
     "Records",
+    "Rehearsal",
     "RetryPolicy",
     "Route",
     "Run",

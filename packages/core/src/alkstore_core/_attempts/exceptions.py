@@ -168,6 +168,20 @@ class Postponed(Snooze):
     """Delays a job that this worker cannot run, and stores `__cause__` as its last error."""
 
 
+class Rehearsal(Parked):
+    """Ends a workflow's run in a test, so that the next one replays it."""
+
+
+class Held(Postponed):
+    """Keeps a workflow pending until a deploy or an operator runs it again; see `__cause__`."""
+
+
+class WorkflowHeld(AlkstoreError):
+    """A workflow has broken one of its rules, and its job is held. `drain` raises this in tests."""
+
+    __module__ = "alkstore_core.worker"
+
+
 class Unhandled(Fail):
     """Fails a job whose function did not catch a checkpoint's error, which is the `__cause__`."""
 

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from alkstore_core.spi import RecordWrite, StoredRecord
     from alkstore_core.values import Job
 
-Reason = Literal["lock", "unique_key", "group", "signal", "children", "sleep", "retry"]
+Reason = Literal["lock", "unique_key", "group", "signal", "children", "sleep", "retry", "held"]
 
 PLACEHOLDERS: Final = {"lock": 86_400, "unique_key": 86_400, "group": 20 * layout.FOREVER_S}
 """The delay in seconds for each reason that keeps a job from starting. Release 0.3 expects these.
@@ -91,6 +91,8 @@ def identity(claimed: Job, *, stored: bool = False) -> dict[str, Any]:
 
 def workflow_reason(wait: dict[str, Any]) -> Reason:
     """Return the reason for a `step/REF/wait` record. Of several branches, an event comes first."""
+    if "held" in wait:
+        return "held"
     if wait["signals"] or wait["children"]:
         return "signal" if wait["signals"] else "children"
     return "sleep" if any(kind == "sleep" for kind, _ in wait["for"]) else "retry"

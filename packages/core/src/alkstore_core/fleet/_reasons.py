@@ -239,6 +239,10 @@ class _Facts:
             text += f" and {self._name(other)} holds" if other else ""
         elif kind == "group":
             text, until = self._group(job, other)
+        elif kind == "held":
+            hold = self._value(layout.wait(ref_of(job))).get("held", {})
+            text = "a deploy or Run now" if hold.get("ends_with_deploy") else "Run now"
+            text, can_run_now = f"{text}, because it is held: {hold.get('reason')}", True
         else:
             flow = self._value(layout.wait(ref_of(job)))
             text, until = self._checkpoints(job, wait, flow)

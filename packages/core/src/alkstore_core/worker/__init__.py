@@ -15,6 +15,7 @@ from alkstore_core._attempts.exceptions import (
     Snooze,
     TaskCancelled,
     TaskFailed,
+    WorkflowHeld,
 )
 from alkstore_core._attempts.handler_types import CallNext, Handler, Middleware
 from alkstore_core._attempts.outcomes import Ending, Outcome, ending
@@ -88,6 +89,7 @@ __all__ = [
     "TaskSchedule",
     "TaskStatus",
     "Worker",
+    "WorkflowHeld",
     "current_job",
     "ending",
     "run",

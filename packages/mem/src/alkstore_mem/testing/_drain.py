@@ -43,6 +43,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> Any: ...
 @overload
 def drain(
@@ -52,6 +53,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -61,6 +63,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> list[Handled]: ...
 @overload
 def drain(
@@ -71,6 +74,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -81,6 +85,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> Coroutine[Any, Any, list[Handled]]: ...
 @overload
 def drain(
@@ -91,6 +96,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> list[Handled]: ...
 @overload
 def drain(
@@ -101,6 +107,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> list[Handled]: ...
 def drain(
     store: Store
@@ -117,6 +124,7 @@ def drain(
     advance: bool | int | timedelta = False,
     collect_errors: bool = False,
     limit: int = 1000,
+    replay: bool | None = None,
 ) -> Coroutine[Any, Any, list[Handled]] | list[Handled]:
     """Run jobs one at a time until none is ready, and return the attempts.
 
@@ -137,8 +145,11 @@ def drain(
             moves it by that much. Each job on the way runs at its own time.
         collect_errors: Return exceptions in `Handled.error` instead of raising the first one.
         limit: The most attempts to run.
+        replay: Replay workflows as they go, and compare the arguments of their steps. The extra
+            runs are not returned. Default: only those that `App.workflow` has defined.
 
     Raises:
+        WorkflowHeld: A workflow has broken one of its rules.
         AssertionError: Jobs are still ready after `limit` attempts.
         DatabaseError: The caller holds the write lock of a SQLite or memory database.
         TypeError: The arguments fit none of the forms, or a handler's signature is unsupported.
@@ -148,7 +159,7 @@ def drain(
     check_number("limit", limit)
     span = advance if isinstance(advance, bool) else whole_seconds(advance or 0)
     check_number("advance", 0 if isinstance(span, bool) else span)
-    options = Options(span, collect_errors, limit)
+    options = Options(span, collect_errors, limit, None if replay is None else bool(replay))
     if is_task(store):
         store = TaskCalls(store).carrier
     if is_task(queue):

@@ -211,6 +211,7 @@ class AppDrain:
         app, threads, waits = self._app, Threads("alkstore-drain"), Waits()
         self._clocks[self._source] = store._runtime.engine.clock
         host = Host(store, threads, waits=waits.count)
+        host.replays = self._options.replay
         original = store.original if isinstance(store, JoinedStore) else store
         async with contextlib.AsyncExitStack() as stack:
             stack.enter_context(tracking(asyncio.get_running_loop()))

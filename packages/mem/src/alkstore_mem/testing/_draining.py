@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from attrs import Factory, define, frozen
 
 from alkstore_core import DatabaseError, Job, ManualClock, Store
-from alkstore_core.testing_support import error_of
+from alkstore_core.testing_support import Rehearsal, error_of
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -52,6 +52,7 @@ class Options(NamedTuple):
     advance: bool | int
     collect_errors: bool
     limit: int
+    replay: bool | None = False
 
     def clock(self, store: Store) -> ManualClock | None:
         """Return the store's `ManualClock` if `advance` is set, otherwise `None`."""
@@ -95,7 +96,7 @@ class Draining:
         return self.handled, self.error
 
     async def _run(self) -> BaseException | None:
-        advance, collect_errors, limit = self.options
+        advance, collect_errors, limit, _ = self.options
         clock = self.options.clock(self.store)
         if self._until is None and clock is not None and advance is not True:
             self._until = clock.now() + advance
@@ -118,6 +119,8 @@ class Draining:
                 # The job's own error has probably aborted the test's transaction.
                 error.add_note(f"job {job.id} of {label} was not settled: {failure}")
                 return error
+            if isinstance(error, Rehearsal):
+                continue
             error = error_of(error)
             handled.append(Handled(job=job, outcome=outcome, result=result, error=error))
             if error is not None and not collect_errors:

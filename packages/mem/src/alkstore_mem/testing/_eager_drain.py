@@ -24,7 +24,7 @@ from alkstore_core.testing_support import (
     parent_of,
     ref_of,
 )
-from alkstore_core.worker import Outcome, TaskFailed
+from alkstore_core.worker import Outcome, TaskFailed, WorkflowHeld
 from alkstore_mem.testing._drain_app import AppDrain
 from alkstore_mem.testing._draining import Handled, Options
 from alkstore_mem.testing._isolation import without_thread_locals, worker_context
@@ -230,11 +230,13 @@ class _ScopedJobs(Drain):
         self.is_aborted = True
         outcome = await super().complete(run, error)
         self.is_aborted = False
-        if error is None or parent_of(run.job):  # A child's error goes to its workflow.
+        is_held = error is not None and isinstance(error.__cause__, WorkflowHeld)
+        # A child's error goes to its workflow, but its hold does not.
+        if error is None or (parent_of(run.job) and not is_held):
             return outcome
         ref = run.ref or f"{self._shard}:{run.job.id}"
         errors = (owner_of(ref) or self._failures).errors
-        if outcome is Outcome.DEAD or (outcome is Outcome.LOST and error_of(error)):
+        if is_held or outcome is Outcome.DEAD or (outcome is Outcome.LOST and error_of(error)):
             errors[ref] = error_of(error) or error
         elif isinstance(error.__cause__, CodecError):  # A worker would wait for a newer version.
             errors[ref] = error.__cause__

@@ -12,6 +12,7 @@ from alkstore_core.errors import InvalidArgument
 from alkstore_core.support.shards import DEFAULT, MAIN
 from alkstore_core.tasks._api.calls import Call
 from alkstore_core.tasks._enqueuing.producer import NewJob, write_many
+from alkstore_core.tasks._running.context import check_enqueue
 from alkstore_core.tasks._stores import destination, stores
 
 if TYPE_CHECKING:
@@ -51,6 +52,7 @@ class Batch(Generic[R]):
         """Write the jobs, and return their refs in order."""
         if not self._calls:
             return []
+        check_enqueue()
         source = _only({await destination.choose(self._source, self._tx, s) for s in self._shards})
         target = await destination.find(source, self._tx)
         jobs = await source.with_hooks(lambda: self._jobs(target))
@@ -63,6 +65,7 @@ class Batch(Generic[R]):
         """Call `enqueue` from synchronous code."""
         if not self._calls:
             return []
+        check_enqueue()
         source = _only({destination.choose_sync(self._source, self._tx, s) for s in self._shards})
         jobs = self._jobs(target := destination.find_sync(source, self._tx))
         with self._mode.writing_sync(source, target, refs := [job.ref for job in jobs]):

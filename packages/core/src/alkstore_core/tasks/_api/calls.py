@@ -12,6 +12,7 @@ from alkstore_core.tasks._api.unawaited import log_if_dropped
 from alkstore_core.tasks._definition.definition import check_flag, timetable_of
 from alkstore_core.tasks._enqueuing.producer import NewJob
 from alkstore_core.tasks._refs.refs import TaskRef
+from alkstore_core.tasks._running.context import check_enqueue
 from alkstore_core.tasks._running.job_context import Child
 from alkstore_core.tasks._schedules.schedules import NewSchedule, TaskSchedule
 from alkstore_core.tasks._stores import destination, stores
@@ -67,6 +68,7 @@ class Call(Child[R_co]):
 
     def _enqueue_sync(self, then: Callable[[TaskRef[R_co]], T]) -> T:
         """Enqueue the call, and pass its ref to `then` before eager mode runs the job."""
+        check_enqueue()
         source = destination.choose_sync(self._source, tx := self._options.get("tx"), self._shard)
         target = destination.find_sync(source, tx)
         job = self._job(stores.clock_of(target))
@@ -78,6 +80,7 @@ class Call(Child[R_co]):
             return then(self._ref(job, refs[-1], source))
 
     async def _enqueue(self) -> TaskRef[R_co]:
+        check_enqueue()
         source = await destination.choose(self._source, tx := self._options.get("tx"), self._shard)
         target = await destination.find(source, tx)
         job = await source.with_hooks(lambda: self._job(stores.clock_of(target)))

@@ -18,6 +18,7 @@ from alkstore_core._codec.structuring import structure_value
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, encode_stored, to_json
 from alkstore_core.support.logs import event
+from alkstore_core.tasks._definition.stable_sets import has_sets, with_stable_sets
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -63,6 +64,7 @@ class ValueCodec:
         self._type: Any = _UNRESOLVED
         self._undefined: str | None = None
         self._problem: str | None = None
+        self._sets: tuple[Any, bool] = Any, False
 
     @property
     def type(self) -> Any:
@@ -72,6 +74,13 @@ class ValueCodec:
         if self._type is _UNRESOLVED or self._undefined in self._namespace:
             self._type = self._resolve()
         return self._type
+
+    @property
+    def has_sets(self) -> bool:
+        """Whether a value may contain a set, whose order in JSON is then arbitrary."""
+        if self._sets[0] is not (kind := self.type):
+            self._sets = kind, has_sets(kind)
+        return self._sets[1]
 
     def encode(self, value: object) -> str:
         """Return a value as JSON text.
@@ -106,9 +115,10 @@ class ValueCodec:
         """
         kind = self.type
         try:
-            return data if kind is Any else structure_value(data, kind)
+            value = data if kind is Any else structure_value(data, kind)
         except CodecError as error:
             raise CodecError(explain(data, kind, name, error, stored=True)) from None
+        return with_stable_sets(value) if self.has_sets else value
 
     def inside(self, container: Callable[[Any], Any]) -> ValueCodec:
         """Return the codec for a container of these values, such as the tuple of `*args`."""

@@ -133,6 +133,8 @@ class Definition:
     ) -> None:
         callables.check_callable(function)
         self.function: Callable[..., Any] = function
+        self.is_workflow: bool = False
+        """Whether `App.workflow` has defined it."""
         self.hooks: Hooks = hooks or Hooks()
         self.is_async: bool = callables.is_async(function)
         self.name: str = check_name("queue", options.get("name") or default_name(function))

@@ -61,6 +61,10 @@ class Signature:
             if p.default is p.empty and p.kind not in {p.VAR_POSITIONAL, p.VAR_KEYWORD}
         }
 
+    def has_sets(self) -> bool:
+        """Return whether equal arguments may give different payloads, because they have sets."""
+        return any(codec.has_sets for codec in self._codecs.values())
+
     def check_periodic(self) -> None:
         """Raise `TypeError` if the function needs arguments."""
         try:

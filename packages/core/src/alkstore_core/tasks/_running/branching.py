@@ -24,9 +24,18 @@ Items: TypeAlias = Iterable[A] | AsyncIterable[A]
 class Branching(Checkpoints):
     """The methods that run functions side by side. Each function is a sequential workflow.
 
-    The names of its checkpoints are local to it. A function without checkpoints is saved like a
-    step, and runs in a thread if it is not async.
+    The names of its checkpoints are local to it. Every run of the job calls it again, so it keeps
+    its work in steps.
     """
+
+    def skip(self) -> None:
+        """Declare that the calling branch has had no effect, and may return without a checkpoint.
+
+        Otherwise an `App.workflow` is held there, because every replay would repeat what the branch
+        may have done. Outside a branch, this does nothing.
+        """
+        if self._context is not None:
+            self._context.skip()
 
     @overload
     async def map(
@@ -84,7 +93,7 @@ class Branching(Checkpoints):
         Args:
             name: The name of the checkpoint.
             function: Called with one item.
-            items: The first run saves them, and later runs use the saved ones.
+            items: A list of values that can be saved. Every run must pass the same ones.
             concurrency: The most unfinished branches, including those that wait. `None` removes
                 the limit.
             return_exceptions: Return each failed branch's exception in place of its result.

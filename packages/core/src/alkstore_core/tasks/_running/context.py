@@ -54,6 +54,12 @@ def waiting_for(task: str) -> Generator[None]:
         context.count_wait(task, -1)
 
 
+def check_enqueue() -> None:
+    """Hold the calling job if it is a workflow outside its steps, which every replay repeats."""
+    if (context := running_job.get(None)) is not None and context.workflow is not None:
+        context.workflow.check_enqueue()
+
+
 def own_headers(job: Job) -> dict[str, str]:
     """Return a job's headers without those that alkstore has added."""
     return {k: v for k, v in (job.headers or {}).items() if not k.startswith("alkstore-")}
@@ -134,6 +140,8 @@ class CurrentJob(Branching):
         never waits for the database, so it is safe in a tight loop or an open transaction.
         """
         self.progress_sync(fraction, message)
+        if self._context is not None and self._context.workflow is not None:
+            self._context.workflow.allow_yield()
         await asyncio.sleep(0)
 
     def progress_sync(self, fraction: float, message: str | None = None) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from alkstore_core._attempts.exceptions import Fail, Parked, Retry, Snooze, Unhandled
+from alkstore_core._attempts.exceptions import Fail, Held, Parked, Retry, Snooze, Unhandled
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._runtime.claim import claim_many
 from alkstore_core._state import keys
@@ -41,7 +41,7 @@ def error_of(error: BaseException | None) -> BaseException | None:
 
     `Retry`, `Fail` and `Snooze` are control flow, so they also give `None`.
     """
-    if isinstance(error, (Parked, Unhandled)):
+    if isinstance(error, (Held, Parked, Unhandled)):
         return error_of(error.__cause__)
     return None if isinstance(error, (Retry, Fail, Snooze)) else error
 

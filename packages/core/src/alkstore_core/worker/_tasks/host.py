@@ -55,6 +55,10 @@ class Host:
         self.waits = waits
         self.is_closing: Callable[[], bool] = bool
         """Returns whether the worker is stopping, and has used half of its grace period."""
+        self.replays: bool | None = False
+        """The `replay` option of `drain`. A worker makes no extra replays."""
+        self.warned: set[tuple[str, str]] = set()
+        """The task and the event of each warning that is logged only once."""
         self.cancelled: frozenset[str] = frozenset()
         """The refs of the jobs that were cancelled while they were claimed."""
 

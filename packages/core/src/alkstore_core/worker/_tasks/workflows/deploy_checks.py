@@ -47,7 +47,8 @@ def check_in(listed: StoredRecord | RecordWrite | None, job: Job) -> Wait | None
     if check is None or check["run"] != identity(job)["run"]:
         return None
     wait = Wait(*check["wait"])
-    return wait if (wait.until or 0) > (job.claimed_at or 0) else None
+    # A held job has no wait to go back to, so its run is an ordinary one.
+    return wait if wait.reason != "held" and (wait.until or 0) > (job.claimed_at or 0) else None
 
 
 def rewritten(listed: StoredRecord | RecordWrite, **fields: Any) -> RecordWrite:

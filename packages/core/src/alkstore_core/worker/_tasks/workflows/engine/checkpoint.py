@@ -155,6 +155,7 @@ class Checkpoint:
 
     async def begin(self) -> None:
         """Wait until the checkpoint may have an effect."""
+        self.workflow.check_new(self)
         await self.await_permission()
         self.workflow.has_advanced, self.original = True, None
 

@@ -45,7 +45,7 @@ async def gather(
 ) -> list[Any]:
     """Return the children's results, or suspend the job until all of them have ended."""
     calls = point.calls = point.calls or _checked(point, given)
-    point.workflow.check_children(point, [(call.name, call._payload) for call in calls])
+    point.workflow.check_children(point, calls)
     if not point.has("value"):
         point.resets = ("value",)
         await _collect(point, await _start(point, calls))
@@ -75,6 +75,18 @@ async def gather(
         if not return_exceptions:
             point.raise_failure(results[-1], "value")
     return results
+
+
+def has_other_tasks(point: Checkpoint, calls: Sequence[Call[Any]]) -> bool:
+    """Return whether an earlier run has started other tasks, or another number of children."""
+    started = point.get("children")
+    return started is not None and started["tasks"] != _tasks_of(calls)
+
+
+def _tasks_of(calls: Sequence[Call[Any]]) -> list[list[Any]]:
+    """Return the name and the number of each run of consecutive calls of one task."""
+    names = itertools.groupby(call.name for call in calls)
+    return [[name, len(list(same))] for name, same in names]
 
 
 def _checked(point: Checkpoint, given: Iterable[Child[Any]]) -> list[Call[Any]]:
@@ -110,8 +122,7 @@ async def _start(point: Checkpoint, calls: Sequence[Call[Any]]) -> dict[str, Any
     if started is not None and again is None:
         return started
     await point.begin()
-    names = itertools.groupby(call.name for call in calls)
-    tasks = [[name, len(list(same))] for name, same in names]
+    tasks = _tasks_of(calls)
     fields = started or {"base": layout.new_base(), "count": len(calls), "tasks": tasks}
     base, count = fields["base"], fields["count"]
     # A redriven parent enqueues its missing children again, but only if its function still calls

@@ -9,6 +9,7 @@ from alkstore_core._attempts.exceptions import Parked
 from alkstore_core._attempts.outcomes import Outcome
 from alkstore_core._job_records.history import ERROR
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.holds import without_hold
 from alkstore_core._state.statistics.failures import attempt_record
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
 
@@ -30,6 +31,10 @@ def with_records(
     """Add a workflow's records to `settlement`. `resets` are the failures it has not acted on."""
     records = list((workflow.deferred | workflow.times).values())
     deletions: list[tuple[str, str]] = []
+    waits, before = workflow.waits, workflow.last_wait()
+    is_released = decision.requested and decision.outcome is Outcome.RELEASED
+    if "held" in before and not (waits.hold and is_released):
+        settlement = without_hold(settlement, workflow.run.job)
     if decision.outcome is Outcome.ACKED:
         records = [write for key, write in workflow.deferred.items() if f"/{ERROR}" in key]
         records += workflow.times.values() if workflow.task.keep_result else ()
@@ -42,16 +47,16 @@ def with_records(
         records += _for_redrive(resets)
         records += workflow.undoing(resets, is_dead=True)
         deletions += _versions(workflow, sorted(keys))
-    elif not isinstance(workflow.ending, Parked):
+    elif not (isinstance(workflow.ending, Parked) or waits.hold):
         # The next attempt may get past an error outside steps.
         # A fork that a step has failed will fail again, so it keeps its place in the saved order.
         for point in resets:
             if point.may_recover:
                 deletions += _versions(workflow, (point.key("value"), point.key("turn")))
         records += workflow.undoing(resets, is_dead=False)
-    elif workflow.waits.checkpoints and decision.requested and decision.outcome is Outcome.RELEASED:
-        settlement = workflow.waits.suspend(
-            workflow.context, workflow.task, workflow.run, workflow.saved, settlement
+    elif (waits.checkpoints or waits.hold) and is_released:
+        settlement = waits.suspend(
+            workflow.context, workflow.task, workflow.run, before, settlement
         )
         records += _attempt_start(workflow)
     merged = {write.key: write for write in (*settlement.records, *records)}

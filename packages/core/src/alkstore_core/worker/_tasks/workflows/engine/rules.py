@@ -3,15 +3,17 @@
 Each decorator has a subclass of `Workflow` that answers them, and `selection.py` chooses it.
 """
 
+# ruff: noqa: B027 - some methods do nothing by default.
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from typing import TYPE_CHECKING, Any, Literal, NoReturn, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, NoReturn, TypeAlias, TypeVar
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._api.calls import Call
     from alkstore_core.tasks._running.job_context import JobContext
 
 T = TypeVar("T")
@@ -25,6 +27,13 @@ Timer: TypeAlias = Literal["sleep", "timeout"]
 
 class Rules(ABC):
     """What a task function may do, and what happens if a run contradicts an earlier one."""
+
+    starts_early: ClassVar[bool] = False
+    """Whether the workflow is created before its function starts, not at the first checkpoint."""
+
+    async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
+        """Return what to call in place of the task function, if the workflow `starts_early`."""
+        return call
 
     @classmethod
     @abstractmethod
@@ -40,7 +49,6 @@ class Rules(ABC):
     ) -> T:
         """Return `start(*given, **options)`, which is the loop's `call_at` or `call_later`."""
 
-    @abstractmethod
     def read_history(self) -> None:
         """Index the saved records, which have just been loaded."""
 
@@ -63,12 +71,20 @@ class Rules(ABC):
         """Compare the arguments of a step or transaction with those of earlier runs."""
 
     @abstractmethod
-    def check_children(self, point: Checkpoint, calls: Sequence[tuple[str, bytes]]) -> None:
-        """Like `check_call`, given the task's name and the payload of each child."""
+    def check_children(self, point: Checkpoint, calls: Sequence[Call[Any]]) -> None:
+        """Like `check_call`, for the children of a `gather` or `call`."""
 
     @abstractmethod
     def mismatch(self, point: Checkpoint, problem: str) -> NoReturn:
         """End the run, because it contradicts what an earlier one has saved."""
+
+    @abstractmethod
+    def differs(self, point: Checkpoint, problem: str) -> None:
+        """Like `mismatch`, but return if the application has declared this checkpoint's change."""
+
+    @abstractmethod
+    def report_loser(self, problem: str) -> None:
+        """Report that a branch has called a checkpoint while it unwinds from a lost race."""
 
     @abstractmethod
     async def open_fork(self, point: Checkpoint, given: Any) -> list[Any]:
@@ -87,6 +103,18 @@ class Rules(ABC):
     @abstractmethod
     def check_end(self, error: BaseException | None) -> None:
         """Set or replace `ending`, now that the task function has returned or raised `error`."""
+
+    def check_new(self, point: Checkpoint) -> None:
+        """End the run if a checkpoint must not wait, have an effect or save an outcome here."""
+
+    def check_enqueue(self) -> None:
+        """End the run if the caller must not enqueue a job."""
+
+    def allow_yield(self) -> None:
+        """Note that `job.progress` is about to yield to the event loop."""
+
+    def declare_changes(self, names: Sequence[str]) -> None:
+        """Take the arguments of `job.changed`."""
 
     def undoing(self, resets: Sequence[Checkpoint], *, is_dead: bool) -> list[RecordWrite]:  # noqa: ARG002
         """Return more records to store, because a redrive or a retry will resume `resets`."""

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import json
+import logging
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core._attempts.exceptions import Held, Parked, Suspended, WorkflowHeld
+from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.holds import PREFIX, Hold
+from alkstore_core.support.logs import job_event
 from alkstore_core.worker._tasks.workflows.deploy_checks import check_in
 from alkstore_core.worker._tasks.workflows.engine.rules import Rules
 from alkstore_core.worker._tasks.workflows.engine.suspension import Waits
@@ -21,6 +26,8 @@ if TYPE_CHECKING:
 
 PARTS: Final = (".value", ".tries", ".until", ".children", ".items")
 """The records that only a run which has entered their checkpoint writes."""
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
 
 
 class RunState(Rules):
@@ -60,6 +67,11 @@ class RunState(Rules):
         """Whether the job was resumed only because its code has changed."""
         return check_in(self.saved.get(layout.wait(self.context.ref)), self.run.job) is not None
 
+    def last_wait(self) -> dict[str, Any]:
+        """Return the record of the job's last suspension or hold, which is empty if it had none."""
+        stored = self.saved.get(layout.wait(self.context.ref))
+        return json.loads(stored.value) if stored else {}
+
     def has_reached(self, parts: tuple[str, ...]) -> bool:
         """Return whether this run has entered each checkpoint that has one of these records."""
         reached = set(self.entered.values())
@@ -76,6 +88,21 @@ class RunState(Rules):
     def is_interrupted(self) -> bool:
         """Return whether the worker is stopping the function, so that its steps must stop too."""
         return bool(self.run.cause or self.context.cancel_requested)
+
+    def warn_once(self, event: str, text: str) -> None:
+        """Log a warning about the task's code, unless this worker already has for another run."""
+        if (self.task.name, event) not in self.host.warned:
+            self.host.warned.add((self.task.name, event))
+            label, job = self.run.route.executor.label, self.run.job
+            _log.warning("%s: job %d: %s", label, job.id, text, extra=job_event(event, job))
+
+    def hold(self, reason: str, *, ends_with_deploy: bool = True) -> None:
+        """End the attempt without using it, and keep the job pending; see `flows/holds.py`."""
+        held, reason = Held(layout.FOREVER_S), storable_error(reason)
+        held.__cause__ = WorkflowHeld(PREFIX + reason)
+        self.end(held)
+        if self.ending is held:
+            self.waits.hold = Hold(reason, ends_with_deploy)
 
     def stop(self, ending: Exception) -> NoReturn:
         """End the attempt with `ending`, an exception that the task function cannot catch."""

@@ -38,6 +38,7 @@ from alkstore_core.worker._tasks.workflows.engine.step_calls import (
     in_thread,
     time_limit,
 )
+from alkstore_core.worker._tasks.workflows.engine.unawaited import dropped_coroutines
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping, Sequence
@@ -193,7 +194,7 @@ async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Cal
                 return
         except (InvalidArgument, TypeError) as error:
             _unusable(point, error)
-        value = call.function(tx, *call.args, **call.kwargs)
+        value = _call_on_loop(point, call, tx)
         if inspect.isawaitable(value):
             # The commit is not timed, because cancelling it would leave its outcome unknown.
             async with time_limit(call.timeout):
@@ -202,6 +203,22 @@ async def _transact(point: Checkpoint, factory: object, manager: Any, call: _Cal
             point.fail(_NO_TIMEOUT)
         write = _encoded(point, call.function, value)
         await stores.in_tx(handle, functools.partial(_complete, point, marker, write))
+
+
+def _call_on_loop(point: Checkpoint, call: _Call, tx: object) -> Any:
+    """Call the function of an async transaction. A plain one can only change objects."""
+    if inspect.iscoroutinefunction(call.function):
+        return call.function(tx, *call.args, **call.kwargs)
+    with dropped_coroutines() as dropped:
+        value = call.function(tx, *call.args, **call.kwargs)
+    if dropped:
+        if inspect.iscoroutine(value):
+            value.close()
+        point.fail(
+            f"its transaction is async, but its function is not ({dropped[0]}), so its changes "
+            "would be lost; define it with `async def`, and await each statement"
+        )
+    return value
 
 
 def _transact_sync(point: Checkpoint, factory: object, manager: Any, call: _Call) -> None:

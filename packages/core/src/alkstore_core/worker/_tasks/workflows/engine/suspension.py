@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import logging
 import math
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._job_records.history import short_error
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.holds import Hold, with_hold
 from alkstore_core._state.flows.notices import with_failed_branches
 from alkstore_core._state.waits import identity, workflow_reason
 from alkstore_core._store.records import Records, record
@@ -20,7 +20,7 @@ from alkstore_core.worker._tasks.workflows.versions import version_of
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from alkstore_core.spi import RecordWrite, Settlement, StoredRecord
+    from alkstore_core.spi import Settlement
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._loop.state import Run
@@ -38,6 +38,8 @@ class Waits:
         self.checkpoints: list[list[str]] = []
         self.failures: dict[str, str] = {}
         """The error of each branch whose `map` or `parallel` still waits for other branches."""
+        self.hold: Hold | None = None
+        """Why the job is held, instead of waiting at these checkpoints."""
         self._signals: list[str] = []
         self._children: dict[str, int] = {}
         self._due = math.inf
@@ -60,14 +62,19 @@ class Waits:
         context: JobContext,
         task: Definition,
         run: Run,
-        saved: Mapping[str, StoredRecord | RecordWrite],
+        before: Mapping[str, Any],
         settlement: Settlement,
     ) -> Settlement:
-        """Return `settlement` with the job's delay and a record of what it is waiting for."""
-        left = self._due - context.store.mark()
-        delay = min(max(math.ceil(round(left, 6)), 0), layout.FOREVER_S)
+        """Return `settlement` with the job's delay and a record of what it is waiting for.
+
+        `before` is the same record from the job's previous suspension.
+        """
+        if (hold := self.hold) is not None:
+            self.checkpoints, self._signals, self._children, self._due = [], [], {}, math.inf
+        left = min(self._due - context.store.mark(), layout.FOREVER_S)
+        delay = max(math.ceil(round(left, 6)), 0)
         claimed_at, version = context.job.claimed_at or 0, version_of(task.function)
-        wait = {
+        wait: dict[str, Any] = {
             **identity(context.job, stored=Records(context.store).runtime.engine.stores_waits),
             "since": claimed_at,
             "until": claimed_at + delay,
@@ -76,8 +83,12 @@ class Waits:
             "children": self._children,
             "version": version,
         }
-        before = saved.get(layout.wait(context.ref))
-        known = json.loads(before.value).get("failures", {}) if before else {}
+        if hold is not None:
+            # A deploy resumes only the jobs whose wait has the version under which they are listed.
+            wait |= {"held": hold._asdict(), "version": version if hold.ends_with_deploy else None}
+            settlement = with_hold(settlement, context.job)
+            _report_hold(run, hold, before)
+        known = before.get("failures", {})
         if self.failures or known:
             wait["failures"] = failures = self._report_failures(run, known)
             settlement = with_failed_branches(settlement, context.ref, failures)
@@ -100,3 +111,11 @@ class Waits:
                     extra=job_event("branch.failed", run.job, branch=name, error=error),
                 )
         return stored
+
+
+def _report_hold(run: Run, hold: Hold, before: Mapping[str, Any]) -> None:
+    """Log a hold, unless the job has only been tried again with the same result."""
+    if before.get("held") != hold._asdict():
+        extra = job_event("workflow.held", run.job, reason=hold.reason)
+        label = run.route.executor.label
+        _log.error("%s: job %d is held: %s", label, run.job.id, hold.reason, extra=extra)

@@ -14,6 +14,7 @@ from alkstore_core.errors import CodecError
 from alkstore_core.payload import encode_stored
 from alkstore_core.tasks._definition.annotations import codec_of, return_codec
 from alkstore_core.tasks._definition.catalog import CATALOGS
+from alkstore_core.tasks._definition.stable_sets import BUILT_IN, stable_if_set
 from alkstore_core.tasks._refs.refs import TaskRef
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ def encode_error(error: Exception, task: Definition) -> tuple[str, dict[str, Any
     kind = type(error)
     # The file name of an `OSError` is not among its `args`.
     args = OSError.__reduce__(error)[1] if isinstance(error, OSError) else error.args
-    text, fields = encode_typed([_name_of(kind), args, vars(error)])
+    text, fields = encode_typed([class_name(kind), args, vars(error)])
     copy = decode_error({"value": json.loads(text), **fields}, task)
     if type(copy) is not kind or storable_error(copy) != storable_error(error):
         raise CodecError(f"a {kind.__name__} cannot be rebuilt from its attributes")
@@ -92,7 +93,7 @@ def decode_error(saved: dict[str, Any], task: Definition) -> Exception:
 
 
 def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
-    kind = type(value)
+    kind = BUILT_IN.get(type(value), type(value))
     if kind in _PLAIN:
         return value, None
     if kind is TaskRef:
@@ -105,10 +106,11 @@ def _describe(value: Any, refs: list[object]) -> tuple[Any, Any]:
         items = [_describe(item, refs) for item in value]
         return [data for data, _ in items], [kind.__name__, *(types for _, types in items)]
     data = codec_of(kind).to_json(value)
-    return data, _name_of(kind) if generic_origin(kind) is kind else ["generic", _spelling(kind)]
+    return data, class_name(kind) if generic_origin(kind) is kind else ["generic", _spelling(kind)]
 
 
-def _name_of(kind: type) -> str:
+def class_name(kind: type) -> str:
+    """Return the name under which a class is saved."""
     return f"{kind.__module__}:{kind.__qualname__}"
 
 
@@ -125,7 +127,7 @@ def _spelling(annotation: Any) -> Any:
         raise CodecError(
             f"cannot save the type {annotation}; give the function a return annotation"
         )
-    return [_name_of(origin), *map(_spelling, arguments)]
+    return [class_name(origin), *map(_spelling, arguments)]
 
 
 def _spelled(spelling: Any) -> Any:
@@ -150,7 +152,8 @@ def _build(data: Any, types: Any, task: Definition) -> Any:
         case ["generic", spelling]:
             return codec_of(_spelled(spelling)).decode(data)
         case [kind, *items]:
-            return _COLLECTIONS[kind](_build(*pair, task) for pair in zip(data, items, strict=True))
+            built = (_build(*pair, task) for pair in zip(data, items, strict=True))
+            return stable_if_set(_COLLECTIONS[kind](built))
     return codec_of(_class_named(types)).decode(data)
 
 
@@ -160,7 +163,7 @@ def _class_named(name: str) -> type:
         classes: list[type] = [object]
         for each in classes:
             classes += type.__subclasses__(each)
-            found = each if _name_of(each) == name else found
+            found = each if class_name(each) == name else found
     else:
         try:
             found = pkgutil.resolve_name(name)

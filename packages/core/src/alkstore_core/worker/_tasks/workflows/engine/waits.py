@@ -36,6 +36,7 @@ async def sleep(point: Checkpoint, duration: When) -> None:
     """Suspend the job until a deadline, which is saved when the job first reaches this call."""
     point.due = (point.get("until") or {}).get("until", 0)
     if not point.had_turn() and (left := await _seconds_left(point, duration)):
+        point.workflow.check_new(point)
         point.park(left)
 
 
@@ -63,6 +64,7 @@ async def wait_for(point: Checkpoint, kind: Any, limit: When | None, signal: Any
         sent, part = {}, "value"
     _note_time(point, sent, until)
     if not point.has(part):
+        point.workflow.check_new(point)
         text = encode_stored(sent["value"]).decode() if "value" in sent else None
         await point.add(point.write("value", text, unset=sent.get("unset")))
     saved = point.outcome(part)
@@ -91,6 +93,7 @@ def _note_time(point: Checkpoint, sent: dict[str, Any], until: float) -> None:
 
 async def _await_signal(point: Checkpoint, limit: When | None, *, closes: bool) -> None:
     """Wait for a signal that has not come. Return if the deadline has passed."""
+    point.workflow.check_new(point)
     key = layout.step(point.ref, point.signal, "until")
     if (stored := point.workflow.saved.get(key)) and not (closes and limit is not None):
         # Senders must not be refused for a deadline that a deploy or a cancellation has removed.

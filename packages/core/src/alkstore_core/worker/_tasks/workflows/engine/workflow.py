@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._attempts.decision import Cause
@@ -88,7 +87,7 @@ class Workflow(RunState):
         self.remember(records)
         self.is_loaded = True
         if self.is_deploy_check:
-            self.checked_waits = json.loads(self.saved[layout.wait(self.context.ref)].value)["for"]
+            self.checked_waits = self.last_wait()["for"]
         self.read_history()
 
     async def close(self, *, abort: bool) -> None:  # noqa: ARG002
@@ -156,6 +155,11 @@ class Workflow(RunState):
     def _check(self, kind: str, name: object, strand: Strand | None, *, blocks: bool) -> None:
         context = self.context
         if strand is not None and (strand.is_stopped or self.ending is not None):
+            if self.ending is None and strand.lost_races():
+                self.report_loser(
+                    f"{kind} {name!r} cannot run in a branch that has lost its race; clean up "
+                    "after the race instead"
+                )
             strand.stop()
         if self.ending is not None or (
             # An `around` function may call checkpoints after the task function has ended.

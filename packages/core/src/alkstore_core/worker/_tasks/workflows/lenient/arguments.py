@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
 _IMMUTABLE: Final = (int, float, str, bytes, tuple, frozenset)
 _LENGTH: Final = 12
+_CLOCK_TICK_S: Final = 0.05
+"""Allows for coarse clocks, such as those of Windows, which advance every 15.6 ms."""
 _MANUAL_RUN_S: Final = 60
 """The real seconds that a run is taken to have lasted, if the store has a manual clock."""
 
@@ -79,7 +81,7 @@ def _current_times(point: LenientCheckpoint, call: Callable[..., Any]) -> list[i
     for position, value in enumerate(_bound(call)[1]):
         with contextlib.suppress(ValueError, OverflowError, OSError):  # As for `datetime.min`.
             at = value.timestamp() if isinstance(value, datetime) else value
-            if isinstance(at, float) and began <= at <= now:
+            if isinstance(at, float) and began - _CLOCK_TICK_S <= at <= now + _CLOCK_TICK_S:
                 found.append(position)
     return found
 

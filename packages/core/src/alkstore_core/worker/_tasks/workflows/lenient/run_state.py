@@ -80,6 +80,10 @@ class LenientState(Workflow):
         for token in self.void:
             self.history.pop(token, None)
 
+    def warn(self, event: str, problem: str) -> None:
+        """Report that the job's result may be wrong, where no exact repair exists."""
+        self.warn_once(event, f"{problem}; @app.workflow checks this, and holds the job instead")
+
     def check_pace(self, *, has_departed: bool = False) -> bool:
         """End the run if a saved step's speed may have changed its path. Return whether so."""
         if (

@@ -5,14 +5,16 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar
 
-from alkstore_core._attempts.exceptions import Parked, Suspended
+from alkstore_core._attempts.exceptions import Parked, Postponed, Suspended
 from alkstore_core._store.records import record
+from alkstore_core.errors import NotSupported
+from alkstore_core.worker._tasks.workflows.engine.children import has_other_tasks
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.entry import reject
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import FORKS
-from alkstore_core.worker._tasks.workflows.lenient import noting
+from alkstore_core.worker._tasks.workflows.lenient import asyncio_internals, noting
 from alkstore_core.worker._tasks.workflows.lenient.arguments import check_arguments
 from alkstore_core.worker._tasks.workflows.lenient.asyncio_run import AsyncioRun
 from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
@@ -26,6 +28,7 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping, Sequence
 
     from alkstore_core.spi import RecordWrite
+    from alkstore_core.tasks._api.calls import Call
     from alkstore_core.tasks._definition.definition import Definition
     from alkstore_core.tasks._running.job_context import JobContext
     from alkstore_core.worker._loop.state import Run
@@ -36,6 +39,9 @@ if TYPE_CHECKING:
     from alkstore_core.worker._tasks.workflows.lenient.forks.strands import LenientStrand
 
 T = TypeVar("T")
+
+UNSUPPORTED_S: Final = 300
+"""Seconds for which to delay a job that this version of Python cannot run."""
 
 
 class LenientWorkflow(LenientState):
@@ -128,11 +134,20 @@ class LenientWorkflow(LenientState):
     def check_call(self, point: LenientCheckpoint, call: Callable[..., Any]) -> None:
         check_arguments(point, call)
 
-    def check_children(self, point: LenientCheckpoint, calls: Sequence[tuple[str, bytes]]) -> None:
-        check_arguments(point, functools.partial(list, calls))
+    def check_children(self, point: LenientCheckpoint, calls: Sequence[Call[Any]]) -> None:
+        payloads = [(call.name, call._payload) for call in calls]  # noqa: SLF001
+        check_arguments(point, functools.partial(list, payloads))
+        if has_other_tasks(point, calls):
+            self.warn("workflow.other_items", f"{point} returns the results of other, saved calls")
 
     def mismatch(self, point: Checkpoint, problem: str) -> NoReturn:
         point.fail(problem)
+
+    def differs(self, point: Checkpoint, problem: str) -> None:
+        point.fail(problem)
+
+    def report_loser(self, problem: str) -> None:
+        self.warn("branch.clean_up", problem)
 
     async def open_fork(self, point: LenientCheckpoint, given: Any) -> list[Any]:
         return await forks.open_fork(point, given)
@@ -202,13 +217,30 @@ class LenientWorkflow(LenientState):
             or (task is context.root and context.branches is None)
         ):
             return None
+        if context.root not in {None, task}:
+            self.warn(
+                "branch.asyncio",
+                "it has checkpoints in asyncio tasks, whose path can depend on timing that is not "
+                "saved; use job.map, job.parallel or job.race",
+            )
         if self._asyncio is None:
+            self._check_asyncio()
             context.branches = context.branches or Branches(context.root)
             self._asyncio = AsyncioRun(self, context.branches, self.failures)
             # Failures from before the first branch belong to the function's own task.
             self._root.parent = self._root = context.branches.root
         self._asyncio.track_loop()
         return self._asyncio
+
+    def _check_asyncio(self) -> None:
+        """Leave the job to another worker if this Python's asyncio cannot be inspected."""
+        if missing := asyncio_internals.missing():
+            postponed = Postponed(UNSUPPORTED_S)
+            postponed.__cause__ = NotSupported(
+                f"this Python's asyncio lacks {', '.join(missing)}, so it cannot run checkpoints "
+                "beside asyncio tasks; use an older Python, or @app.workflow with job.map"
+            )
+            self.stop(postponed)
 
     def _is_mixed(self, kind: str, strand: Strand | None, *, blocks: bool) -> bool:
         """Return whether a fork would overlap a thread or an asyncio task that has checkpoints."""

@@ -119,6 +119,7 @@ async def _leave(strand: Strand, point: Checkpoint) -> None:
         if point.kind in CALLS:
             strand.resume_at(strand.now())
         elif point.kind not in FORKS:
+            strand.workflow.check_new(point)
             strand.moment = Moment(max(strand.moment.time, point.due), point.due, point.wall)
             await strand.block(State.LEAVING)
             strand.workflow.has_advanced = True

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import itertools
+import json
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 from alkstore_core._state.flows.layout import MAX_CHECKPOINTS, check_size
 from alkstore_core.errors import CodecError, InvalidArgument
+from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.versions import version_of
 
@@ -71,6 +73,20 @@ async def start(point: Checkpoint) -> dict[str, Any]:
             await strand.save_turn(token, point.write("items"), strand.moment)
         await strand.take_turn(token)
     return saved
+
+
+def are_saved(point: Checkpoint, items: list[Any]) -> bool:
+    """Return whether the saved items equal these, if they are read as their present classes."""
+    saved = point.get("items") or {}
+    try:
+        text, fields = values.encode_typed(items)
+        if json.loads(text) == saved["value"]:
+            return True
+        # A deploy may have added a field with a default, and a set may have another order.
+        copy = values.decode_typed(saved | {"types": fields["types"]}, point.workflow.task)
+    except (CodecError, InvalidArgument, LookupError, TypeError, ValueError):
+        return False
+    return text_of(copy) == text_of(items)
 
 
 def decode(point: Checkpoint, saved: dict[str, Any]) -> list[Any]:

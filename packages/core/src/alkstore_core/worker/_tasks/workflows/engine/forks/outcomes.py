@@ -28,17 +28,25 @@ async def save_outcome(fork: Fork, strands: Sequence[Strand], winner: str | None
     fork.winner = winner
 
 
+def has_acted(fork: Fork) -> bool:
+    """Return whether an earlier run went on to a checkpoint after this fork."""
+    above = fork.owner.path.items() if fork.owner else ()
+    names = ["", *(each.strands[side].name for each, side in above)]
+    return any(map(fork.board.replay.is_behind, names))
+
+
 async def check_success(fork: Fork, key: str) -> None:
     """End the run if a strand has got past the error with which it ended in an earlier run."""
     if not (fork.saved and key in fork.saved["raised"]):
         return
-    point, replay = fork.point, fork.board.replay
-    above = fork.owner.path.items() if fork.owner else ()
-    if any(map(replay.is_behind, ["", *(each.strands[side].name for each, side in above)])):
-        point.mismatch(
+    point = fork.point
+    if has_acted(fork):
+        point.workflow.differs(
+            point,
             f"the workflow has acted on an error of branch {key!r}, which this run does not raise; "
-            "put what can fail in a step"
+            "put what can fail in a step",
         )
+        return
     saved = (point.workflow.saved.get(each) for each in (point.key("value"), point.key("turn")))
     obsolete = [(each.key, each.version) for each in saved if each is not None]
 

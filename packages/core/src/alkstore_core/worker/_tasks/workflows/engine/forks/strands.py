@@ -137,6 +137,8 @@ class Strand:
     error: Exception | None = None
     is_stopped = False
     """Whether it is unwinding without an outcome, because it has lost or the run has ended."""
+    may_skip = False
+    """Whether its function has called `job.skip`."""
     is_new_call = False
     """Whether it is about to make a call that no earlier run has begun."""
     _woken: asyncio.Future[None]

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 import zlib
 from typing import TYPE_CHECKING, Any
 
+from alkstore_core.errors import CodecError
+from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.forks import items
 from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
 from alkstore_core.worker._tasks.workflows.lenient.arguments import fingerprint
@@ -26,13 +29,24 @@ async def open_fork(point: LenientCheckpoint, given: Any) -> list[Any]:
     described = [fingerprint(each) for each in given] if is_parallel else given
     if point.strand is None and context.branches is not None:
         point.reject_overlap(context.branches.current())
+    is_list, is_same = point.kind == "map" and isinstance(given, list | tuple), True
     if items.is_new(point):
         await point.begin()
         await items.save(point, items.encode(point, await items.listed(point, described)))
-    saved = items.decode(point, await items.start(point))
+    elif is_list:
+        is_same = items.are_saved(point, list(given))
+    saved = await items.start(point)
+    if not is_same:
+        point.workflow.warn("workflow.other_items", f"{point} runs on other, saved items")
+    elif is_list:
+        try:
+            return list(values.decode_typed(saved, point.workflow.task))
+        except CodecError:  # A deploy has renamed their class.
+            return copy.deepcopy(list(given))
+    decoded = items.decode(point, saved)
     if is_parallel:
-        _check_functions(point, given, described, saved)
-    return saved
+        _check_functions(point, given, described, decoded)
+    return decoded
 
 
 async def run_fork(

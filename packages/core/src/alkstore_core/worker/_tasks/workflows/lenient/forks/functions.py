@@ -10,7 +10,7 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Retry, Snooze
-from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure
+from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, has_acted
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
 from alkstore_core.worker._tasks.workflows.lenient.forks import whole_branches
@@ -54,12 +54,28 @@ class StrandFunction:
             if not strand.is_stopped:
                 check_failure(strand, error)
             strand.error = error
+        else:
+            has_recovered = not is_skipped and strand.point is fork.point
+            if saved and "class" in saved and has_recovered and has_acted(fork):
+                # The workflow has acted on the error, so this success must not replace it.
+                await whole_branches.keep_error(strand, saved)
+                is_skipped = True
         if saved and is_skipped:
-            whole.restore(strand, saved)
-            self._lose_order()
+            self._skip(saved)
         is_whole = saved or whole.is_whole(strand, has_worked=self._has_worked)
         if is_whole and strand.point is fork.point and not strand.is_stopped:
             await whole_branches.finish(strand, started_at, has_worked=self._has_worked)
+
+    def _skip(self, saved: dict[str, Any]) -> None:
+        strand = self._strand
+        if not saved["worked"]:
+            strand.workflow.warn(
+                "branch.skipped",
+                f"branch {strand.name!r} reached no checkpoint, so this run skips it and lacks "
+                "its changes to shared variables; if it has no effect, call job.skip() in it",
+            )
+        strand.fork.whole.restore(strand, saved)
+        self._lose_order()
 
     async def _call(self) -> Any:
         strand = self._strand

@@ -6,6 +6,7 @@ import math
 import time
 from typing import TYPE_CHECKING, Final, cast
 
+from alkstore_core._attempts.exceptions import Parked
 from alkstore_core.worker._tasks.workflows.engine.forks.scheduler import Scheduler
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.lenient.forks.moves import undo_forks
@@ -40,8 +41,12 @@ class LenientScheduler(Scheduler):
 
     def _stop_strands(self) -> None:
         super()._stop_strands()
-        if self._workflow.ending is not None:
+        if (ending := self._workflow.ending) is not None:
+            # In a race, a strand may await something that never comes, and count on losing.
+            # A worker that is stopping gives it the rest of the grace period.
+            racers = [] if isinstance(ending, Parked) else self._awaiting()
             stopped = list(filter(_is_replayable, self._awaiting()))
+            stopped += [each for each in racers if each.races() or each.lost_races()]
         elif won := {race for race in self._board.races if race.has_winner_ended()}:
             idle = (each for each in self._awaiting() if not each.has_checkpoints())
             stopped = [each for each in idle if won.intersection(each.lost_races())]

@@ -19,6 +19,8 @@ from alkstore_core.worker._tasks.workflows.engine import values
 from alkstore_core.worker._tasks.workflows.engine.forks.checkpoints import pass_through
 
 if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
     from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
 
@@ -72,7 +74,7 @@ class WholeBranches:
 
     def is_whole(self, strand: Strand, *, has_worked: bool) -> bool:
         """Return whether to treat a strand that has entered no checkpoint as a step."""
-        is_skip = self.has_checkpoints and not has_worked
+        is_skip = strand.may_skip or (self.has_checkpoints and not has_worked)
         return not is_skip and strand.name not in strand.board.replay.branches
 
     def can_restore(self, strand: Strand, saved: dict[str, Any]) -> bool:
@@ -81,9 +83,10 @@ class WholeBranches:
             return self.is_whole(strand, has_worked=saved["worked"])
         is_replayable = self.has_checkpoints or strand.has_checkpoints()
         if saved["worked"] and "error" not in saved and not is_replayable:
-            strand.fork.point.mismatch(
+            strand.workflow.differs(
+                strand.fork.point,
                 f"branch {strand.key!r} has no checkpoint and its value could not be saved, so "
-                f"this run would repeat its work; return another value: {saved['unsaved']}"
+                f"this run would repeat its work; return another value: {saved['unsaved']}",
             )
         return False
 
@@ -98,6 +101,39 @@ class WholeBranches:
         except CodecError as error:
             problem = f"cannot decode the saved outcome of branch {strand.key!r}: {error}"
             strand.fork.point.mismatch(problem)
+
+    async def replay(self, strand: Strand, call: Callable[[], Awaitable[None]]) -> bool:
+        """End a strand of an `App.workflow` as it has ended under `App.task`, if that is saved."""
+        if (saved := self.saved_outcome(strand)) is None:
+            return False
+        if "error" in saved and "value" not in saved:
+            await keep_error(strand, saved)
+        is_skipped = self.can_restore(strand, saved)
+        try:
+            if not is_skipped:
+                await call()
+        except AlreadyEnded:
+            is_skipped = True
+        if is_skipped:
+            self.restore(strand, saved)
+        if strand.point is strand.fork.point and not strand.is_stopped:
+            await finish(strand, saved["from"], has_worked=saved["worked"])
+        return True
+
+
+async def keep_error(strand: Strand, saved: dict[str, Any]) -> None:
+    """Save an unsavable error as its class and message, so that the branch never runs again."""
+    point, workflow = strand.fork.point, strand.workflow
+    if "class" not in saved:  # Release 0.5 has saved only the text.
+        problem = f"the error of branch {strand.key!r} can only be replayed as TaskFailed"
+        workflow.differs(point, problem)
+    name = saved.get("class", "alkstore_core.worker:TaskFailed")
+    text, fields = values.encode_typed([name, (saved["error"].partition(": ")[2],), {}])
+    saved |= {"value": json.loads(text), "worked": True, "types": fields["types"]}
+    stored = workflow.saved[layout.step(point.ref, f"{strand.name}/", "value")]
+    # Keep the version, because the branch's turn refers to it.
+    write = point.write("value")._replace(key=stored.key, version=stored.version)
+    await point.put([write._replace(value=json.dumps(saved))])
 
 
 async def finish(strand: Strand, started_at: float, *, has_worked: bool) -> None:
@@ -126,4 +162,6 @@ def _encoded(strand: Strand) -> tuple[str | None, dict[str, Any]]:
             text, fields = values.encode_error(error, task)
         return layout.check_size(text), head | fields
     except (CodecError, InvalidArgument) as problem:
+        if error is not None:
+            head["class"] = values.class_name(type(error))
         return None, head | {"unsaved": short_error(str(problem))}

@@ -1,0 +1,123 @@
+"""Give a decoded set the same order in every process, so that a workflow can loop over it.
+
+The order of a set follows the hashes of its items, and each process hashes text differently.
+"""
+
+from __future__ import annotations
+
+import typing
+from collections.abc import Set as AbstractSet
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any, Final, get_args
+from uuid import UUID
+
+from alkstore_core._codec.fields import class_of, fields_of, is_model, unwrap
+from alkstore_core.tasks._definition.comparing import text_of
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+
+class StableSet(set[Any]):
+    """A set with a fixed order. Its copies and the results of its operators are plain sets."""
+
+    def __init__(self, items: Iterable[Any] = ()) -> None:
+        super().__init__(items)
+        self._reversed = sorted(super().__iter__(), key=text_of, reverse=True)
+
+    def __iter__(self) -> Iterator[Any]:
+        count = 0
+        for item in filter(self.__contains__, reversed(self._reversed)):
+            count += 1
+            yield item
+        if count < len(self):
+            yield from sorted(self.difference(self._reversed), key=text_of)
+
+    def __repr__(self) -> str:
+        return repr(set(self))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return set, (list(self),)
+
+    def pop(self) -> Any:
+        while self:
+            self._reversed = self._reversed or list(self)[::-1]
+            if (item := self._reversed.pop()) in self:
+                self.remove(item)
+                return item
+        return super().pop()
+
+
+class StableFrozenset(frozenset[Any]):
+    """Like `StableSet`."""
+
+    def __init__(self, _: Iterable[Any] = ()) -> None:
+        self._order = sorted(super().__iter__(), key=text_of)
+
+    def __iter__(self) -> Iterator[Any]:
+        return iter(self._order)
+
+    def __repr__(self) -> str:
+        return repr(frozenset(self._order))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return frozenset, (self._order,)
+
+
+BUILT_IN: Final[dict[type, type]] = {StableSet: set, StableFrozenset: frozenset}
+_STABLE: Final = {built_in: stable for stable, built_in in BUILT_IN.items()}
+
+
+def stable_if_set(value: Any) -> Any:
+    """Return a stable copy of a set whose order depends on the process, or else `value`."""
+    stable = _STABLE.get(type(value))
+    # A waiting job may depend on the order that a set of numbers has always had.
+    return value if stable is None or all(map(_has_fixed_hash, value)) else stable(value)
+
+
+def with_stable_sets(value: Any) -> Any:
+    """Replace the sets in a value that has just been decoded."""
+    kind: Any = type(value)
+    if kind in _STABLE:
+        return stable_if_set(value)
+    if kind in {list, tuple}:
+        return kind(map(with_stable_sets, value))
+    if isinstance(value, tuple) and hasattr(value, "_make"):
+        return value._make(map(with_stable_sets, value))
+    if isinstance(value, dict):
+        for key, item in value.items():
+            value[key] = with_stable_sets(item)
+    for field in fields_of(kind) or ():
+        old = getattr(value, field.name, None)
+        if (new := with_stable_sets(old)) is not old:
+            object.__setattr__(value, field.name, new)
+    return value
+
+
+def has_sets(annotation: Any) -> bool:
+    """Return whether a value of this type may contain a set."""
+    pending, seen = [annotation], {}
+    while pending:
+        if id(each := unwrap(pending.pop())) in seen:
+            continue
+        seen[id(each)], kind = each, class_of(each)
+        if issubclass(kind, AbstractSet):
+            return True
+        pending += get_args(each)
+        if is_model(kind):
+            pending += [field.annotation for field in kind.model_fields.values()]
+        elif fields_of(kind) or issubclass(kind, tuple | dict):  # A `NamedTuple` or `TypedDict`.
+            try:
+                pending += typing.get_type_hints(kind).values()
+            except Exception:  # noqa: BLE001 - an annotation can be any expression.
+                return True
+    return False
+
+
+def _has_fixed_hash(item: object) -> bool:
+    if isinstance(item, tuple | frozenset):
+        return all(map(_has_fixed_hash, item))
+    kind: type = type(item)
+    if fields := fields_of(kind):
+        return all(_has_fixed_hash(getattr(item, each.name)) for each in fields if each.compared)
+    return kind in {bool, int, float, Decimal, UUID}

@@ -1,0 +1,11 @@
+"""The rules of `App.workflow`. A job that breaks one is held.
+
+| Rule | Module |
+|---|---|
+| Await only checkpoints | `guard.py` |
+| A branch is async, and reaches a checkpoint or calls `job.skip` | `branches.py` |
+| A replay reaches the saved checkpoints, unless `job.changed` names them | `past.py` |
+| It gives them the same work | `arguments.py`, `items.py` |
+
+`replays.py` and `workflow.py` connect these to the engine.
+"""

@@ -1,0 +1,93 @@
+"""Compare the arguments of steps and children with those that earlier runs have saved.
+
+A worker lets a deploy change the arguments of a finished step, because its name says what it is.
+That is not so in `parallel` and `gather`, whose results are found by position. Nor is it so in a
+loop that numbers its steps, which shows when one gets the arguments that another had.
+"""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any, Final
+
+from alkstore_core._state.keys import digest
+from alkstore_core.tasks._definition.comparing import text_of
+from alkstore_core.worker._tasks.workflows.engine.children import has_other_tasks
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+    from alkstore_core.tasks._api.calls import Call
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.strict.past import Past
+
+_LENGTH: Final = 16
+_DIFFER: Final = "its arguments differ from those of an earlier run"
+
+
+class Arguments:
+    """The calls of one run. In a test, `is_rehearsed`, any other arguments hold the job."""
+
+    def __init__(self, past: Past, *, is_rehearsed: bool) -> None:
+        self._past = past
+        self._is_rehearsed = is_rehearsed
+        self._replaced: dict[str, str] = {}
+        """The name of each saved checkpoint that has got another call, by its saved call."""
+        self._running: dict[str, Callable[..., Any]] = {}
+        """In a test, the call of each step that has no value yet."""
+
+    def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
+        """Note the call of a step or transaction, and compare it with the saved one."""
+        if "call" not in point.fields:
+            self._compare(point, _digest(call))
+            if self._is_rehearsed and not point.has("value"):
+                self._running[point.name] = call
+
+    def check_children(self, point: Checkpoint, calls: Sequence[Call[Any]]) -> None:
+        """Like `check_call`, for child jobs."""
+        if "call" in point.fields:
+            return
+        if has_other_tasks(point, calls):
+            self._past.differs(point, "its calls differ from those that an earlier run has started")
+        self._compare(point, digest("\n".join(map(_child_text, calls)))[:_LENGTH])
+
+    def check_unchanged(self, point: Checkpoint) -> None:
+        """In a test, hold the job if a step that has just run has changed its arguments."""
+        call = self._running.pop(point.name, None)
+        if call is not None and _digest(call) != point.fields["call"]:
+            point.mismatch(
+                "its arguments have changed during the call, which a replay would not repeat; "
+                "return the new value instead"
+            )
+
+    def _compare(self, point: Checkpoint, given: str) -> None:
+        point.fields["call"] = given
+        saved = (point.get("value") or point.get("children") or {}).get("call")
+        if saved == given:
+            return
+        if (other := self._replaced.get(given)) is not None:
+            self._past.differs(point, f"it has the arguments that {other!r} had in an earlier run")
+        if saved is None:
+            return
+        self._replaced[saved] = point.name
+        forks = point.strand.path if point.strand else ()
+        is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
+        if is_positional or self._is_rehearsed or self._past.is_declared(point.name):
+            self._past.differs(point, _DIFFER)
+        else:
+            text = f"{point}: {_DIFFER}, so its saved value may belong to other work"
+            point.workflow.warn_once("step.other_arguments", text)
+
+
+def _digest(call: Callable[..., Any]) -> str:
+    """Identify a function by its name and the arguments that are bound to it."""
+    bound = functools.partial(call)
+    name = getattr(bound.func, "__name__", type(bound.func).__name__)
+    values = [*map(text_of, bound.args), text_of(bound.keywords)]
+    return digest(f"{name} {values}")[:_LENGTH]
+
+
+def _child_text(call: Call[Any]) -> str:
+    signature, payload = call._task.signature, call._payload  # noqa: SLF001 - internal to core.
+    text = text_of(signature.decode(payload)) if signature.has_sets() else payload.decode()
+    return f"{call.name} {text}"

@@ -1,0 +1,59 @@
+"""Call the function of a branch, which every run does again."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from typing import TYPE_CHECKING, Any, Final, NoReturn
+
+from alkstore_core._attempts.exceptions import Retry, Snooze, Suspended
+from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure
+from alkstore_core.worker._tasks.workflows.strict.guard import MAY_REPEAT
+from alkstore_core.worker._tasks.workflows.strict.locations import origin
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.strict.guard import Guard
+
+_NEEDS_STEPS: Final = (
+    "every replay runs a branch again, so keep its work in steps, as in "
+    'job.map(name, lambda item: job.step("do", function, item), items)'
+)
+
+
+async def call_branch(guard: Guard, strand: Strand, function: Callable[[], Any]) -> None:
+    """Give a strand the value or the error of its function."""
+    if not _may_be_async(function):
+        problem = f"branch {strand.name!r} is not async; {_NEEDS_STEPS}"
+        strand.workflow.hold(origin(function) + problem)
+        raise Suspended
+    await strand.confirm_call()
+    try:
+        value = guard.call(function)
+        strand.value = await value if inspect.isawaitable(value) else value
+    except (Retry, Snooze):
+        raise
+    except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
+        if not strand.is_stopped:
+            check_failure(strand, error)
+        strand.error = error
+
+
+def refuse_without_checkpoint(strand: Strand, function: Callable[[], Any]) -> NoReturn:
+    """Hold the job of a branch that may have had its effect through a blocking call."""
+    problem = (
+        f"branch {strand.name!r} returned without a checkpoint; if it had nothing to do, call "
+        f"job.skip() there; otherwise, {_NEEDS_STEPS}{MAY_REPEAT}"
+    )
+    strand.workflow.hold(origin(function) + problem, ends_with_deploy=False)
+    raise Suspended
+
+
+def _may_be_async(function: Callable[[], Any]) -> bool:
+    """Return false for a plain function. Only a call shows what a lambda returns."""
+    outer = functools.partial(function).func
+    forms = outer, inspect.unwrap(outer), type(outer).__call__
+    is_lambda = getattr(outer, "__name__", "") == "<lambda>"
+    return is_lambda or any(map(inspect.iscoroutinefunction, forms))

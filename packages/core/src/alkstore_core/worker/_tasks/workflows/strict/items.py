@@ -1,0 +1,43 @@
+"""Check that every run gives `map`, `parallel` and `race` the same work."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from alkstore_core.worker._tasks.workflows.engine.forks import items
+
+if TYPE_CHECKING:
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+
+
+async def open_fork(point: Checkpoint, given: Any) -> list[Any]:
+    """Save what a new fork is given, or else compare it. Return the items of a `map`."""
+    # The functions of `parallel` are only counted. `App.task` reads two digests for each.
+    listed = await items.listed(
+        point, [["", ""]] * len(given) if point.kind == "parallel" else given
+    )
+    # Look at the items before any wait for a turn, in which another branch may change them.
+    if items.is_new(point):
+        encoded, problem = items.encode(point, listed), None
+        await point.begin()
+        await items.save(point, encoded)
+    else:
+        problem = _difference(point, listed) if point.has("items") else None
+    if problem is not None:
+        point.workflow.differs(point, problem)
+    saved = await items.start(point)
+    # The saved results belong to the saved items, so a declared change keeps those.
+    return items.decode(point, saved) if problem and point.kind == "map" else listed
+
+
+def _difference(point: Checkpoint, listed: list[Any]) -> str | None:
+    saved = point.get("items") or {}
+    if saved["kind"] != point.kind:
+        return None  # `items.start` rejects that.
+    if point.kind == "parallel" and saved["count"] != len(listed):
+        return f"it had {saved['count']} functions in an earlier run, and now has {len(listed)}"
+    if point.kind == "race" and set(saved["value"]) != set(listed):
+        return "its branches differ from those of an earlier run"
+    if point.kind == "map" and not items.are_saved(point, listed):
+        return "its items differ from those of an earlier run, to which its results belong"
+    return None

@@ -1,0 +1,46 @@
+"""Find the application's line for the reason of a hold. Only messages depend on this."""
+
+from __future__ import annotations
+
+import functools
+import sysconfig
+from types import CodeType
+from typing import TYPE_CHECKING, Any, Final
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+    from types import FrameType
+
+_LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")})
+
+
+def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
+    """Return the application's first and last line in a call of `function`, as `FILE:LINE: `.
+
+    `frames` start with the innermost one.
+    """
+    package = str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
+    lines: list[str] = []
+    for frame in frames:
+        module, file = str(frame.f_globals.get("__name__")), frame.f_code.co_filename
+        if module == "asyncio.events":
+            break  # The next frames are those that have started the event loop.
+        is_own = module.partition(".")[0] == package or not file.startswith(_LIBRARIES)
+        if is_own and not module.startswith("alkstore_"):
+            lines.append(f"{file}:{frame.f_lineno}: ")
+    return "".join(dict.fromkeys(lines[-1:] + lines[:1])) or origin(function)
+
+
+def origin(function: Callable[..., Any]) -> str:
+    """Return where a function is defined as `FILE:LINE: `, or "" if that is unknown."""
+    code = getattr(functools.partial(function).func, "__code__", None)
+    return f"{code.co_filename}:{code.co_firstlineno}: " if isinstance(code, CodeType) else ""
+
+
+def waiting_frames(coroutine: Any) -> list[FrameType]:
+    """Return the frames of a suspended coroutine and of those that it awaits, innermost first."""
+    frames = []
+    while (frame := getattr(coroutine, "cr_frame", None)) is not None:
+        frames.append(frame)
+        coroutine = coroutine.cr_await
+    return frames[::-1]

@@ -1,0 +1,139 @@
+"""Compare the path of a run with the checkpoints that earlier runs have saved.
+
+No comparison depends on the version of the code. Any deploy changes that version, so an unrelated
+one would switch the comparison off. The application declares its changes with `job.changed`.
+"""
+
+from __future__ import annotations
+
+import json
+import logging
+import re
+import weakref
+from typing import TYPE_CHECKING, Final
+
+from alkstore_core._state.flows.holds import changes_key
+from alkstore_core._store.records import record
+from alkstore_core.support.logs import job_event
+from alkstore_core.worker._tasks.workflows.engine.run_state import PARTS
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+    from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
+
+NAMED: Final = 10
+"""The most checkpoints that the reason of a hold names."""
+NOTED: Final = 100
+"""The most excused mismatches that are stored for a job."""
+
+_REACHED: Final = (*PARTS, ".waited", ".turn", ".begun")
+
+_log = logging.getLogger("alkstore_core.worker.tasks")
+
+
+def declaration(names: Sequence[str]) -> str:
+    """Return the call of `job.changed` for these checkpoints."""
+    more = ", ..." if len(names) > NAMED else ""
+    return f"job.changed({', '.join(map(repr, names[:NAMED]))}{more})"
+
+
+class Past:
+    """The saved checkpoints of a job. The function's own branch has the name ""."""
+
+    def __init__(self, workflow: RunState) -> None:
+        self._workflow: RunState = weakref.proxy(workflow)
+        self._declared: list[re.Pattern[str]] = []
+        self.kinds: dict[str, str] = {}
+        """The kind of each saved checkpoint."""
+        self._unreached: dict[str, dict[str, None]] = {}
+        """For each branch, the saved checkpoints that this run has not entered, in their order."""
+        saved = workflow.saved.items()
+        heads = [json.loads(each.value) for key, each in saved if key.endswith(_REACHED)]
+        for head in sorted(heads, key=lambda each: each.get("n", 0)):
+            if head["kind"] != "branch":  # `App.task` saves a branch that has no checkpoint.
+                self.kinds[head["name"]] = head["kind"]
+                self._unreached.setdefault(head.get("branch", ""), {})[head["name"]] = None
+        stored = workflow.saved.get(changes_key(workflow.context.ref))
+        self._excused: dict[str, str] = json.loads(stored.value) if stored else {}
+
+    def declare(self, names: Sequence[str]) -> None:
+        """Let these checkpoints differ from the saved ones. Only `*` is special in a name."""
+        patterns = (".*".join(map(re.escape, name.split("*"))) for name in names)
+        self._declared += [re.compile(each, re.DOTALL) for each in patterns]
+
+    def is_declared(self, name: str) -> bool:
+        """Return whether `job.changed` has named a checkpoint."""
+        return any(pattern.fullmatch(name) for pattern in self._declared)
+
+    def ahead(self, branch: str) -> list[str]:
+        """Return the saved checkpoints that a branch has yet to reach, except declared ones."""
+        return [name for name in self._unreached.get(branch, ()) if not self.is_declared(name)]
+
+    def enter(self, point: Checkpoint) -> None:
+        """Note that a branch has reached a checkpoint."""
+        self._unreached.get(_branch_of(point), {}).pop(point.name, None)
+        if (kind := self.kinds.get(point.name, point.kind)) != point.kind:
+            self.differs(point, f"it was a {kind} in an earlier run")
+
+    def differs(self, point: Checkpoint, problem: str) -> None:
+        """Hold the job, unless the change of this checkpoint is declared."""
+        if not self.is_declared(point.name):
+            point.mismatch(
+                f"{problem}; if a deploy has changed this on purpose, call "
+                f"{declaration([point.name])} at the top of the workflow, and otherwise read what "
+                "it depends on in a step"
+            )
+        self._excuse(point.name, problem)
+
+    def check_new(self, point: Checkpoint) -> None:
+        """Keep a new checkpoint from working or waiting before the saved ones are replayed."""
+        if point.name in self.kinds:
+            return
+        branch = _branch_of(point)
+        ahead = self.ahead(branch)
+        if ahead and not self.is_declared(point.name):
+            point.mismatch(
+                f"an earlier run went to {ahead[0]!r} instead; if a deploy has renamed or moved "
+                f"that, undo it, or it runs again; if it has inserted {point.name!r}, call "
+                f"{declaration([point.name])} at the top of the workflow; if it has removed "
+                f"{ahead[0]!r}, call {declaration(ahead[:1])}; otherwise read what the path "
+                "depends on in a step"
+            )
+        if ahead:
+            self._excuse(point.name, f"it is new, and came before the saved {ahead[0]!r}")
+            return
+        for name in self._unreached.get(branch, ()):
+            self._excuse(name, f"it is saved, but the job went on to {point.name!r} without it")
+
+    def check_return(self, branch: str) -> None:
+        """Hold the job if the function or a branch has returned before its saved checkpoints."""
+        caller = f"branch {branch!r}" if branch else "the workflow"
+        if ahead := self.ahead(branch):
+            self._workflow.hold(
+                f"{caller} returned before the saved {ahead[0]!r}; if a deploy or a rollback has "
+                f"removed that, call {declaration(ahead)} at the top of the workflow, and "
+                "otherwise read what the path depends on in a step"
+            )
+            return
+        for name in self._unreached.get(branch, ()):
+            self._excuse(name, f"it is saved, but {caller} returned without it")
+
+    def _excuse(self, name: str, problem: str) -> None:
+        """Store a declared mismatch for the timeline, since a wrong declaration can skip work."""
+        if name in self._excused or len(self._excused) >= NOTED:
+            return
+        workflow, job = self._workflow, self._workflow.run.job
+        self._excused[name], ref = problem, workflow.context.ref
+        write = record(changes_key(ref), self._excused, workflow.task.status_ttl, ref)
+        workflow.deferred[write.key] = workflow.times[write.key] = write
+        _log.info(
+            "%s: job %d: job.changed has excused %r: %s",
+            *(workflow.run.route.executor.label, job.id, name, problem),
+            extra=job_event("workflow.changed", job, step=name),
+        )
+
+
+def _branch_of(point: Checkpoint) -> str:
+    return "" if point.strand is None else str(point.strand.name)

@@ -1,0 +1,147 @@
+"""Run the function of an `App.workflow`."""
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from alkstore_core._attempts.exceptions import Suspended
+from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
+from alkstore_core.worker._tasks.workflows.engine.forks.joining import join
+from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork
+from alkstore_core.worker._tasks.workflows.strict.branches import (
+    call_branch,
+    refuse_without_checkpoint,
+)
+from alkstore_core.worker._tasks.workflows.strict.guard import AWAITS, Guard
+from alkstore_core.worker._tasks.workflows.strict.items import open_fork
+from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable, Mapping, Sequence
+
+    from alkstore_core.tasks._api.calls import Call
+    from alkstore_core.tasks._definition.definition import Definition
+    from alkstore_core.tasks._running.job_context import JobContext
+    from alkstore_core.worker._loop.state import Run
+    from alkstore_core.worker._tasks.host import Host
+    from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
+    from alkstore_core.worker._tasks.workflows.engine.rules import Timer
+    from alkstore_core.worker._tasks.workflows.lenient.forks.whole_branches import WholeBranches
+
+T = TypeVar("T")
+
+_TIMERS: Final = {
+    "sleep": f"{AWAITS}, or use job.sleep",
+    "timeout": (
+        "this starts an asyncio timeout; move it into job.step, or use job.race or "
+        "job.using(timeout=...)"
+    ),
+}
+
+
+class StrictWorkflow(CheckedWorkflow):
+    """One execution of an `App.workflow`."""
+
+    def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
+        super().__init__(context, task, run, host)
+        self._guard = Guard(self)
+        self._whole: dict[str, WholeBranches] = {}
+        """By name, the forks with branches that were saved like steps under `App.task`."""
+
+    async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
+        return functools.partial(self._guard.call, await super().start(call))
+
+    @classmethod
+    def create_task(
+        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
+    ) -> T:
+        if guard := cls._watching(attempt):
+            coro.close()
+            guard.refuse("this starts an asyncio task; use job.step, job.map or job.race")
+        return create(coro, **options)
+
+    @classmethod
+    def start_timer(
+        cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
+    ) -> T:
+        if guard := cls._watching(attempt):
+            guard.refuse(_TIMERS[kind])
+        return start(*given, **options)
+
+    def check_enqueue(self) -> None:
+        if self._guard.is_watching():
+            self._guard.refuse("every replay would enqueue this again; use job.call or job.step")
+
+    def allow_yield(self) -> None:
+        self._guard.allow_yield()
+
+    def report_loser(self, problem: str) -> None:
+        self._guard.refuse(problem)
+
+    def check_caller(self, kind: str, name: str, strand: Strand | None, *, blocks: bool) -> None:
+        if self._guard.is_stranger():
+            self._guard.refuse(
+                f"{kind} {name!r} is in another thread or asyncio task; call it directly, or use "
+                "job.map or job.gather"
+            )
+        if strand is not None and blocks:
+            self._guard.refuse(f"{kind} {name!r} would block the other branches; await job.{kind}")
+
+    def new_checkpoint(
+        self, kind: str, name: str, strand: Strand | None, *, blocks: bool
+    ) -> Checkpoint:
+        return Checkpoint(self, strand, kind, name, blocks=blocks)
+
+    async def run_checkpoint(self, point: Checkpoint, work: Callable[[], Awaitable[T]]) -> T:
+        if point.strand is not None and (whole := self._whole.get(point.strand.fork.point.name)):
+            whole.check_entry(point.strand)
+            await whole.note_checkpoint(point)
+        return await self.run_checked(point, work)
+
+    def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
+        self.arguments.check_call(point, call)
+
+    def check_children(self, point: Checkpoint, calls: Sequence[Call[Any]]) -> None:
+        self.arguments.check_children(point, calls)
+
+    async def open_fork(self, point: Checkpoint, given: Any) -> list[Any]:
+        if isinstance(given, set | frozenset) or hasattr(given, "__aiter__"):
+            self._guard.refuse(
+                f"{point} needs the same list in every run; sort a set, and read a query in a step"
+            )
+        return await open_fork(point, given)
+
+    async def run_fork(
+        self, point: Checkpoint, functions: Mapping[str, Callable[[], Any]], limit: int | None
+    ) -> list[Strand]:
+        fork = Fork(point, functions, limit)
+        if any(f"{point.name}/{key}" in fork.board.replay.whole for key in functions):
+            from alkstore_core.worker._tasks.workflows.lenient.forks.whole_branches import (  # noqa: PLC0415
+                WholeBranches,
+            )
+
+            self._whole[point.name] = WholeBranches(fork)
+        return await join(fork)
+
+    async def run_branch(self, strand: Strand, function: Callable[[], Any]) -> None:
+        call = functools.partial(call_branch, self._guard, strand, function)
+        whole = self._whole.get(strand.fork.point.name)
+        try:
+            if whole is not None and await whole.replay(strand, call):
+                return
+            await call()
+        except Suspended:
+            has_passed = strand.fork.saved or self.past.ahead(strand.name)
+            self.has_left_branch |= bool(has_passed) and not strand.lost_races()
+            raise
+        if strand.error is None and not strand.is_stopped:
+            self.past.check_return(strand.name)
+            if strand.point is strand.fork.point and not strand.may_skip:
+                refuse_without_checkpoint(strand, function)
+
+    @staticmethod
+    def _watching(attempt: JobContext) -> Guard | None:
+        """Return the attempt's guard, if the caller is the workflow's own code."""
+        guard: Guard | None = attempt.workflow and attempt.workflow._guard  # noqa: SLF001
+        return guard if guard and guard.is_watching() else None
