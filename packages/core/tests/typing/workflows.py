@@ -15,6 +15,26 @@ async def render(page: int) -> str:
     return str(page)
 
 
+@app.workflow
+async def book_trip(trip: int) -> str:
+    """A workflow without options."""
+    return str(trip)
+
+
+@app.workflow(keep_result="1h")
+def refund(cents: int) -> float:
+    """A plain workflow with options."""
+    return cents / 100
+
+
+async def workflows_are_tasks() -> None:
+    """The decorator keeps the function's parameters and result, as `App.task` does."""
+    assert_type(await (await book_trip.enqueue(1)).result(), str)
+    assert_type(refund.enqueue_sync(1).result_sync(), float)
+    assert_type(refund(1), float)
+    await book_trip.enqueue("1")  # type: ignore[arg-type]
+
+
 async def charge(cents: int) -> bytes:
     """An async step."""
     return bytes(cents)

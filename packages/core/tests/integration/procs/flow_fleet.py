@@ -18,6 +18,7 @@ LEASE = int(os.environ["FLOW_LEASE"])
 log = os.open(os.environ["FLOW_LOG"], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
 app = App()
 task = functools.partial(app.task, max_attempts=999, backoff=0, visibility_timeout=LEASE)
+workflow = functools.partial(app.workflow, **task.keywords)
 
 
 def _note(*words):
@@ -56,7 +57,7 @@ async def _render(page: int) -> int:
     return page
 
 
-@task(name="order")
+@workflow(name="order")
 async def _order(number: int) -> None:
     job = current_job()
     charge = await job.step("charge", _charge, number)
@@ -68,7 +69,7 @@ async def _order(number: int) -> None:
     await job.transaction("close", job.store.transaction, _book, number, entry)
 
 
-@task(name="plain_order")
+@workflow(name="plain_order")
 def _plain_order(number: int) -> None:
     job = current_job()
     charge = job.step_sync("charge", _charge, number)

@@ -31,8 +31,9 @@ READS = {"read", "read_records", "<lambda>"}
 class FaultyWorld(World):
     """A world that lists the possible faults in `passed`, and injects `fault` if it gets there."""
 
-    def __init__(self, program, store, clock, fault=None):
-        super().__init__(program, store, clock)
+    def __init__(self, program, store, clock, decorator="task", fault=None):
+        super().__init__(program, store, clock, decorator)
+        self.replay = False
         self.fault, self.passed = fault, []
         self._visits = Counter()
         self._unsaved = {}

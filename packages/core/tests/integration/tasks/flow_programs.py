@@ -26,6 +26,8 @@ class Program(NamedTuple):
     """Whether it needs a retry or a redrive, which eager mode does not offer."""
     needs_workers: bool = False
     """Whether days without a worker rightly change what it does."""
+    follows_rules: bool = True
+    """Whether it can be an `App.workflow`."""
 
 
 def program(result, effects, **options):
@@ -52,7 +54,7 @@ async def import_files(job, world):
     return await job.map("import", import_one, ["a", "bb", "ccc"], concurrency=2)
 
 
-@program(["bill:1", "bill:2", "bill:3"], "bill:1 bill:2 bill:3")
+@program(["bill:1", "bill:2", "bill:3"], "bill:1 bill:2 bill:3", follows_rules=False)
 async def shrinking_query(job, world):
     """Bill the rows of a query that leaves out those already billed."""
 
@@ -363,7 +365,11 @@ async def shared_budget(job, world):
 # Branches without checkpoints
 
 
-@program(["mail:a", "LookupError('b')", "sms:a", "sms:b"], "mail:a mail:b sms:a sms:b")
+@program(
+    ["mail:a", "LookupError('b')", "sms:a", "sms:b"],
+    "mail:a mail:b sms:a sms:b",
+    follows_rules=False,
+)
 async def mail_without_steps(job, world):
     """Call async and plain functions once for each user, even if they raise."""
 
@@ -389,13 +395,15 @@ async def skipped_items(job, world):
             await job.step("fix", world.do, "fix", n)
         else:
             skipped.append(n)
+            if world.is_strict:
+                job.skip()
 
     await job.map("fix", fix, range(4), concurrency=1)
     await job.step("report", world.do, "skipped", *skipped)
     return skipped
 
 
-@program(["mirror", "fetch"], "fetch use:fetch")
+@program(["mirror", "fetch"], "fetch use:fetch", follows_rules=False)
 async def hedged_request(job, world):
     """Cancel a request that never answers."""
     who, value = await job.race("fetch", origin=world.hang, mirror=partial(world.do, "fetch"))

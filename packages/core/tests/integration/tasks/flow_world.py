@@ -8,7 +8,7 @@ from collections import Counter
 
 from flow_rig import redrive
 
-from alkstore_core.worker import App, DeadJob, Fail, current_job
+from alkstore_core.worker import App, DeadJob, Fail, WorkflowHeld, current_job
 from alkstore_mem.testing import drain
 
 HOUR = 3600
@@ -19,13 +19,16 @@ _numbers = itertools.count()
 class World:
     """One job of a program, and the services that it calls. Several can use one store in turn."""
 
-    def __init__(self, program, store, clock):
+    def __init__(self, program, store, clock, decorator="task"):
         self.program, self.clock, self.app = program, clock, App(store)
         self.effects = Counter()
         self.may_repeat = Counter()
         self.signals = [(clock.now() + hour * HOUR, *rest) for hour, *rest in program.signals]
         self.lock = threading.RLock()
-        number = next(_numbers)
+        self.is_strict = decorator == "workflow"
+        self.replay = None
+        """The option of `drain`."""
+        define, number = getattr(self.app, decorator), next(_numbers)
 
         @self.app.task(name=f"alert-{number}")
         async def alert(dead: DeadJob) -> None:
@@ -35,11 +38,11 @@ class World:
 
         on_dead = alert if "alert" in program.effects else None
 
-        @self.app.task(name=f"flow-{number}", keep_result="365d", on_dead=on_dead)
+        @define(name=f"flow-{number}", keep_result="365d", on_dead=on_dead)
         async def flow():
             return json.dumps(await program.function(current_job(), self))
 
-        @self.app.task(name=f"child-{number}")
+        @define(name=f"child-{number}")
         async def child(effect: str, hours: int = 0) -> str:
             if hours:
                 await current_job().sleep(f"before-{effect}", hours * HOUR)
@@ -91,20 +94,23 @@ class World:
         """Run the program to its end, and check what it did."""
         self.ref = ref = await self.flow.enqueue()
         while self.signals:
-            await drain(self.app, advance=self.until_signal(), collect_errors=True)
+            _check_holds(await self._drain(self.until_signal()))
             if self.signals:
                 await ref.signal(*self.signals.pop(0)[1:])
-        await drain(self.app, advance=True, collect_errors=True)
+        _check_holds(await self._drain(advance=True))
         self._check(await ref.result(timeout=0))
 
     def run_sync(self):
         """Like `run`, for a synchronous test."""
         ref = self.flow.enqueue_sync()
         while self.signals:
-            drain(self.app, advance=self.until_signal(), collect_errors=True)
+            _check_holds(self._drain(self.until_signal()))
             ref.signal_sync(*self.signals.pop(0)[1:])
-        drain(self.app, advance=True, collect_errors=True)
+        _check_holds(self._drain(advance=True))
         self._check(ref.result_sync(timeout=0))
+
+    def _drain(self, advance):
+        return drain(self.app, advance=advance, collect_errors=True, replay=self.replay)
 
     def _check(self, result):
         expected = self.program.effects
@@ -112,3 +118,7 @@ class World:
         assert not (missing := expected - self.effects), f"missing effects: {missing}"
         repeats = Counter({effect: self.may_repeat[effect] for effect in expected})
         assert not (extra := self.effects - expected - repeats), f"extra effects: {extra}"
+
+
+def _check_holds(handled):
+    assert not [each.error for each in handled if isinstance(each.error, WorkflowHeld)]

@@ -28,9 +28,20 @@ on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 on_databases = pytest.mark.parametrize("url", ["sqlite", slow("postgres")], indirect=True)
 
 
-async def check_faults(name, store, clock, count):
+def under_both(names):
+    """Run a test with each program under `App.task`, and under `App.workflow` if it can be one."""
+    cases = [
+        (name, kind)
+        for name in names
+        for kind in ("task", "workflow")
+        if kind == "task" or PROGRAMS[name].follows_rules
+    ]
+    return pytest.mark.parametrize(("name", "decorator"), cases)
+
+
+async def check_faults(name, decorator, store, clock, count):
     """Run a program undisturbed, and then once with each of `count` faults."""
-    await (world := FaultyWorld(PROGRAMS[name], store, clock)).run()
+    await (world := FaultyWorld(PROGRAMS[name], store, clock, decorator)).run()
     faults = sorted(world.passed)
     assert {"crash", "shutdown", "suspend"} <= {kind for kind, *_ in faults}
     random.Random(name).shuffle(faults)
@@ -38,33 +49,33 @@ async def check_faults(name, store, clock, count):
     faults.sort(key=lambda fault: fault != ("outage", "after the outcome", 1))
     for fault in faults if RUNS_ALL else faults[:count]:
         try:
-            await FaultyWorld(PROGRAMS[name], store, clock, fault).run()
+            await FaultyWorld(PROGRAMS[name], store, clock, decorator, fault).run()
         except Exception as error:
             error.add_note(f"with the fault {fault}")
             raise
 
 
 @on_memory
-@pytest.mark.parametrize("name", PROGRAMS)
-async def test_undisturbed(name, store, clock):
+@under_both(PROGRAMS)
+async def test_undisturbed(name, decorator, store, clock):
     """A program has its expected result and effects under `drain`."""
-    await World(PROGRAMS[name], store, clock).run()
+    await World(PROGRAMS[name], store, clock, decorator).run()
 
 
 @pytest.mark.slow
 @on_memory
-@pytest.mark.parametrize("name", PROGRAMS)
-async def test_faults_on_memory(name, store, clock):
+@under_both(PROGRAMS)
+async def test_faults_on_memory(name, decorator, store, clock):
     """A fault changes nothing, except that an interrupted step may repeat."""
-    await check_faults(name, store, clock, 12)
+    await check_faults(name, decorator, store, clock, 12)
 
 
 @pytest.mark.slow
 @on_databases
-@pytest.mark.parametrize("name", SAMPLE)
-async def test_faults_on_databases(name, store, clock):
+@under_both(SAMPLE)
+async def test_faults_on_databases(name, decorator, store, clock):
     """That also holds where the writes of branches overlap."""
-    await check_faults(name, store, clock, 3)
+    await check_faults(name, decorator, store, clock, 3)
 
 
 @on_memory
@@ -75,33 +86,33 @@ async def test_a_shutdown_keeps_a_saved_error(store, clock):
     shutdowns = [fault for fault in world.passed if fault[0] == "shutdown"]
     assert shutdowns
     for fault in shutdowns:
-        await FaultyWorld(program, store, clock, fault).run()
+        await FaultyWorld(program, store, clock, fault=fault).run()
 
 
 @on_memory
-@pytest.mark.parametrize("name", SAMPLE)
-def test_blocking_drain(name, url, clock):
+@under_both(SAMPLE)
+def test_blocking_drain(name, decorator, url, clock):
     """A synchronous test gets the same result and effects."""
     with SyncStore(open_store(url, clock=clock)) as store:
-        World(PROGRAMS[name], store, clock).run_sync()
+        World(PROGRAMS[name], store, clock, decorator).run_sync()
 
 
 @on_memory
-@pytest.mark.parametrize("name", [name for name in SAMPLE if not PROGRAMS[name].retries])
-async def test_eager(name, store, clock):
+@under_both(name for name in SAMPLE if not PROGRAMS[name].retries)
+async def test_eager(name, decorator, store, clock):
     """Eager mode gives the same result and effects."""
-    world = World(PROGRAMS[name], store, clock)
+    world = World(PROGRAMS[name], store, clock, decorator)
     async with eager(world.app):
         await world.run()
 
 
 @on_databases
-@pytest.mark.parametrize("name", SAMPLE)
-async def test_joined_async_connection(name, url, store, clock):
+@under_both(SAMPLE)
+async def test_joined_async_connection(name, decorator, url, store, clock):
     """All branches can share the async connection of a test's transaction."""
     driver = "+aiosqlite:" if url.startswith("sqlite") else "+asyncpg:"
     engine = create_async_engine(url.replace(":", driver, 1))
-    world = World(PROGRAMS[name], store, clock)
+    world = World(PROGRAMS[name], store, clock, decorator)
     try:
         async with engine.connect() as connection:
             with world.app.use_store(store.join(connection)):
@@ -111,8 +122,8 @@ async def test_joined_async_connection(name, url, store, clock):
 
 
 @on_databases
-@pytest.mark.parametrize("name", SAMPLE)
-def test_joined_blocking_connection(name, url, clock, request):
+@under_both(SAMPLE)
+def test_joined_blocking_connection(name, decorator, url, clock, request):
     """All branches can share the blocking connection of a test's transaction."""
     if url.startswith("sqlite"):
         engine = prepare_engine(create_engine(url))
@@ -120,6 +131,6 @@ def test_joined_blocking_connection(name, url, clock, request):
         engine = create_engine(url.replace(":", "+psycopg:", 1))
     request.addfinalizer(engine.dispose)
     with SyncStore(open_store(url, clock=clock)) as store, engine.connect() as connection:
-        world = World(PROGRAMS[name], store, clock)
+        world = World(PROGRAMS[name], store, clock, decorator)
         with world.app.use_store(store.join(connection)):
             world.run_sync()

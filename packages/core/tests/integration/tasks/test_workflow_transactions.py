@@ -67,6 +67,40 @@ def _booked(engine):
         return connection.scalar(text("SELECT count(*) FROM ledger"))
 
 
+@pytest.mark.parametrize("kind", ["engine", "session", "store", "objects", "returned"])
+async def test_plain_function_in_an_async_transaction(store, engine, async_engine, kind):
+    """The checkpoint is saved only with its write. A dropped statement fails the job."""
+    app, session = App(store), async_sessionmaker(async_engine).begin
+
+    def drops(tx):
+        (tx.connection if kind == "store" else tx).execute(BOOK)
+
+    factory, function = {
+        "engine": (async_engine.begin, drops),
+        "session": (session, drops),
+        "store": (store.transaction, drops),
+        "objects": (session, lambda tx: tx.add(Entry(amount=1))),
+        "returned": (async_engine.begin, lambda tx: _book_later(tx)),  # noqa: PLW0108
+    }[kind]
+
+    @app.task(keep_result="1h")
+    async def pay() -> None:
+        await current_job().transaction("book", factory, function)
+
+    ref = await pay.enqueue()
+    await settle(app)
+    status = await ref.status()
+    if function is drops:
+        assert (status.state, _booked(engine)) == ("failed", 0)
+        assert "async def" in status.last_error
+    else:
+        assert (status.state, _booked(engine)) == ("succeeded", 1)
+
+
+async def _book_later(connection):
+    await connection.execute(BOOK)
+
+
 @pytest.mark.parametrize(
     "kind", ["engine", slow("session"), slow("async engine"), "async session", slow("store")]
 )

@@ -36,7 +36,7 @@ def violate() -> None:
     Note.objects.create(text=None)
 
 
-@app.task
+@app.workflow
 def book() -> None:
     """Use a checkpoint and a durable block, which an open `atomic` block normally forbids."""
     with transaction.atomic(durable=True):

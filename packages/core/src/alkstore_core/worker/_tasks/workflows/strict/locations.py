@@ -12,12 +12,14 @@ if TYPE_CHECKING:
     from types import FrameType
 
 _LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")})
+_CALLERS: Final = 3
+"""How many of the outermost lines are named, beside the innermost one."""
 
 
 def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
-    """Return the application's first and last line in a call of `function`, as `FILE:LINE: `.
+    """Return the application's lines in a call of `function`, each as `FILE:LINE: `.
 
-    `frames` start with the innermost one.
+    `frames` start with the innermost one, and the result ends with it.
     """
     package = str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
     lines: list[str] = []
@@ -28,7 +30,8 @@ def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
         is_own = module.partition(".")[0] == package or not file.startswith(_LIBRARIES)
         if is_own and not module.startswith("alkstore_"):
             lines.append(f"{file}:{frame.f_lineno}: ")
-    return "".join(dict.fromkeys(lines[-1:] + lines[:1])) or origin(function)
+    outer = lines[:0:-1][:_CALLERS]
+    return "".join(dict.fromkeys(outer + lines[:1])) or origin(function)
 
 
 def origin(function: Callable[..., Any]) -> str:
