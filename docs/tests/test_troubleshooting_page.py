@@ -29,7 +29,7 @@ def invoice(order: int) -> None:
     if order in ERRORS:
         raise Fail(ERRORS[order])
 
-@app.task(name="shop.checkout")
+@app.workflow(name="shop.checkout")
 async def checkout() -> None:
     await current_job().step("charge", lambda: "paid")
     await current_job().wait_for("approval", bool)

@@ -71,10 +71,10 @@ async def start_census(
     return await app.enqueue_many(calls, tx=tx)
 
 
-# 2. A workflow fans out. While it waits, it holds no worker.
+# 2. A workflow fans out. While it waits, it occupies no worker.
 
 
-@app.task(keep_result=86_400, max_attempts=10, backoff=1)
+@app.workflow(keep_result=86_400, max_attempts=10, backoff=1)
 async def count_package(census: str, directory: Path) -> Counts:
     """Count a package's files in parallel jobs, then publish its totals."""
     job = current_job()
