@@ -24,6 +24,7 @@ RULES = re.search(r"```yaml\n(groups:.*?)```", PAGE, re.DOTALL)[1]
 JOB = {"shard": "eu", "queue": "charge"}
 QUEUE = {**JOB, "kind": "queue"}
 BLOCKED = {**JOB, "behind": "group"}
+HELD = {"shard": "eu", "queue": "order"}
 PERIODIC = {"shard": "eu", "task": "nightly", "kind": "periodic"}
 SCHEDULED = {"shard": "eu", "task": "charge", "kind": "task_schedule"}
 SCHEDULE = {"shard": "eu", "schedule": "hourly"}
@@ -41,6 +42,7 @@ CASES = [
     ("JobsWaiting", JOB, "alkstore_queue_oldest_ready_age_seconds", QUEUE, "0+60x30", "20x30"),
     ("JobsBlocked", BLOCKED, "alkstore_queue_oldest_blocked_age_seconds", BLOCKED,
      "0+60x30", "0+60x25 stale"),
+    ("JobsHeld", HELD, "alkstore_queue_held_jobs", HELD, "_x30 1", "3x25 stale"),
     ("JobDied", JOB, "alkstore_queue_recent_deaths", QUEUE, "_x30 1", "1x14 0x15"),
     ("JobDied", JOB, HANDLED, DEAD, "0x25 1x4", "0x5 1x24"),
     ("ClaimLost", JOB, HANDLED, LOST, "0x25 1x4", "0x5 1x24"),
@@ -96,6 +98,11 @@ async def scrape():
         async def charge() -> None:
             await stop.wait()
 
+        @app.workflow(name="order")
+        async def order() -> None:
+            await asyncio.sleep(1)  # This is no checkpoint, so the job is held.
+
+        await order.enqueue()
         await charge.bind().schedule("yearly", cron="0 3 1 1 *")
         await charge.enqueue()
         await (await store.queue("charge").claim_one("another worker")).fail()
@@ -106,7 +113,8 @@ async def scrape():
         async with asyncio.timeout(60):
             while True:
                 text = await metrics_text(store, registry=registry, shard="eu")
-                if all(word in text for word in ('"nightly"', 'behind="group"', "outcome=")):
+                words = ('"nightly"', 'behind="group"', "outcome=", "held_jobs{")
+                if all(word in text for word in words):
                     break
                 await asyncio.sleep(0.01)
         stop.stop()

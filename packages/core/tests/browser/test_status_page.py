@@ -526,6 +526,31 @@ def test_sort_and_filter_tasks(served, visit):
     assert "Backlog" == text(browser, "[aria-sort=ascending]")
 
 
+def test_run_held_jobs_now(served, visit):
+    """The overview leads to a task's held jobs, which one action makes ready."""
+    app = App(served.store)
+
+    @app.workflow(name="order")
+    async def order() -> None:
+        await current_job().map(NASTY, lambda _: asyncio.sleep(1), [1])
+
+    async def hold() -> None:
+        await app.enqueue_many([order.bind(), order.bind()])
+        await drain(app, collect_errors=True, replay=False)
+
+    served.do(hold())
+    browser = visit()
+    assert "2 held jobs" in text(browser, "#attention")
+    press(browser, "#attention a[href*='state=held']")
+    assert "held" == text(browser, "select[name=state] option:checked")
+    assert "pending (held)" in text(browser, "#jobs")
+    press(browser, "#bulk a[href*=run_now]")
+    press(browser, "#confirm button")
+    assert "2 jobs" in text(browser, ".done")
+    assert "No jobs match" in text(browser, "#jobs")
+    assert browser.execute_script("return window.hacked") is None
+
+
 def test_sections_come_and_go(served, visit):
     """An open overview shows a section only while it has rows."""
     browser = visit()

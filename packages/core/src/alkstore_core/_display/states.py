@@ -45,6 +45,7 @@ _LABELS: Final = SYNONYMS | {
     "ready": "pending",
     "delayed": "pending",
     "lapsed": "pending (claim expired)",
+    "held": "pending (held)",
     "expired": "dead (expired)",
 }
 

@@ -7,6 +7,7 @@ Besides its checkpoints, a job has these records below `step/REF/`. Release 0.3 
 | `attempt-ID-N` | with the error of a failed attempt |
 | `attempt-ID-N-start` | when a workflow first waits during an attempt |
 | `attempt-step-N` | with the error of a step's failed attempt |
+| `changes` | when `job.changed` excuses a mismatch; see `flows/holds.py` |
 
 In these and in a checkpoint's records, `from` and `to` are times on the engine's clock.
 """
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 
 ATTEMPT: Final = "attempt-"
 ERROR: Final = "error/"
+CHANGES: Final = "changes"
 CRASHED: Final = "worker process died: "
 """The prefix of the error that a supervisor stores on the jobs of a crashed process."""
 ERROR_LENGTH: Final = 500
@@ -41,7 +43,7 @@ _DECODER: Final = json.JSONDecoder()
 _KEPT: Final = frozenset(
     {
         *("name", "kind", "n", "from", "to", "worker", "state", "error", "attempt", "at"),
-        *("count", "until", "base", "tasks", "failed", "branch", "raised"),
+        *("count", "until", "base", "tasks", "failed", "branch", "raised", "excused"),
     }
 )
 _PAGE: Final = 500
@@ -80,10 +82,16 @@ def parse_history(records: Iterable[StoredRecord | RecordWrite]) -> History:
     """Parse the start of those of a job's records that describe a checkpoint or an attempt."""
     parts = ((each.key.split("/", 2)[2], each.value) for each in records)
     return {
-        part: fields_of(value[: _READ_NESTED if _LONG_NAME.match(value) else READ])
+        part: _parsed(part, value)
         for part, value in parts
-        if "." in part or part.startswith((ATTEMPT, ERROR))
+        if "." in part or part.startswith((ATTEMPT, ERROR, CHANGES))
     }
+
+
+def _parsed(part: str, value: str) -> dict[str, Any]:
+    if part == CHANGES:
+        return {"excused": {name: short_error(text) for name, text in json.loads(value).items()}}
+    return fields_of(value[: _READ_NESTED if _LONG_NAME.match(value) else READ])
 
 
 async def read_history(session: Session, ref: str) -> History:
@@ -94,7 +102,11 @@ async def read_history(session: Session, ref: str) -> History:
         while page := await session.scan_previews(prefix, after, _PAGE, READ):
             cut = [each.key for each, size in page if size and _LONG_NAME.match(each.value)]
             longer = await session.get_previews(cut, _READ_NESTED) if cut else ()
-            history |= parse_history(each.record for each in (*page, *longer))
+            found = {each.key: each for each, _ in (*page, *longer)}
+            # This record cannot be parsed in part. The workflow limits its number of entries.
+            if found.pop(key := f"step/{ref}/{CHANGES}", None):
+                history |= parse_history(await session.get_records((key,)))
+            history |= parse_history(found.values())
             if len(page) < _PAGE:
                 break
             after = page[-1].record.key

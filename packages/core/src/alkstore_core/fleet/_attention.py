@@ -10,10 +10,12 @@ from attrs import frozen
 
 from alkstore_core._display.formatting import age, some
 from alkstore_core._state import keys
+from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.holds import COUNTED, list_held
 from alkstore_core._state.flows.notices import FAILED_BRANCHES
 from alkstore_core._state.task_names import TaskNames
 from alkstore_core._state.waits import locate_waits, read_waits
-from alkstore_core._store.records import PAGE, OptionalRecords, Records
+from alkstore_core._store.records import PAGE, OptionalRecords, Records, ref_of
 from alkstore_core.fleet._blocked import longest_blocked
 from alkstore_core.fleet._causes import Cause, Causes
 from alkstore_core.fleet._fleet import Fleet, OptionalFleet
@@ -35,6 +37,11 @@ LATE_S: Final = 90
 _CHECK_BLOCKER: Final = (
     "check the job in its way; if it hangs, cancel it, and restart its worker if it still runs"
 )
+_BLOCKED_BY_HOLD: Final = {
+    layout.GROUP_HEADER: "its group",
+    keys.KEY_HEADER: "its unique key",
+    layout.PARENT_HEADER: "its parent",
+}
 _START_SCHEDULER: Final = "start a worker that runs schedules"
 
 
@@ -98,7 +105,30 @@ async def check_queues(store: Store, seen: Overview, max_age: int) -> list[Atten
             found.append(
                 Attention("queue", job.queue, "queue.blocked", "warning", text, advice, blocker=ref)
             )
-    return found + await _check_branches(OptionalRecords(store))
+    records, delayed = OptionalRecords(store), [name for name, q in parts if q.stats.delayed]
+    return await _check_holds(records, delayed) + found + await _check_branches(records)
+
+
+async def _check_holds(records: Records, queues: list[str]) -> list[Attention]:
+    """Report how many jobs of each queue are held, and why the oldest of them is."""
+    held, found = await list_held(records, queues), []
+    reasons = await explain(records.store, [jobs[0] for jobs in held.values()])
+    for (queue, jobs), reason in zip(held.items(), reasons, strict=True):
+        if reason is None or reason.kind != "held":
+            continue  # It has been resumed meanwhile.
+        job, count = jobs[0], some(len(jobs), "held job")
+        text = f"queue {queue!r} has {'at least ' * (len(jobs) == COUNTED)}{count}; job {job.id} "
+        if blocked := [
+            what for key, what in _BLOCKED_BY_HOLD.items() if key in (job.headers or ())
+        ]:
+            text += f"can block {' and '.join(blocked)}, and "
+        text += f"is waiting for {reason.text:.1000}"
+        advice = "after correcting the cause, use Run now on the jobs that are still held"
+        fix = (f"search --queue {shlex.quote(queue)} --state held --run-now",)
+        found.append(
+            Attention("queue", queue, "queue.held", "warning", text, advice, fix, job=ref_of(job))
+        )
+    return found
 
 
 async def _check_branches(records: Records) -> list[Attention]:

@@ -12,6 +12,7 @@ from alkstore_core._job_records.finished import as_job
 from alkstore_core._job_records.history import ATTEMPT, ERROR
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
+from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.notices import read_dead_ends
 from alkstore_core._state.frameworks import call_in, framework_of
 from alkstore_core._state.messages import actual_job, fails_a_chord, redrive_message, rerun_message
@@ -214,7 +215,9 @@ class Plan:
         if job is None and target.parent:  # It may have been cancelled with its parent.
             status, _ = await read_status(records, target.ref, with_result=False)
             return status.state == "cancelled"
-        standing = job.standing(await store.now()) if job else ""
+        standing: str = job.standing(now := await store.now()) if job else ""
+        if job and "held" in self._states and await held_among(records, (job,), now):
+            standing = "held"
         if not job or {standing, TASK_STATES.get(standing, "pending")}.isdisjoint(self._states):
             return None
         source = queue if job.queue == target.queue else store.queue(job.queue)

@@ -31,10 +31,12 @@ Moment: TypeAlias = float | datetime | timedelta
 
 STATES: Final = ("pending", "running", "succeeded", "failed", "cancelled")
 """The values of `JobSummary.state`."""
-_PARTS: Final = {"ready": "pending", "delayed": "pending", "lapsed": "pending", "expired": "failed"}
-"""The values of `Job.standing` that are only part of a state, each with that state."""
+_PARTS: Final = dict.fromkeys(("ready", "delayed", "lapsed", "held"), "pending") | {
+    "expired": "failed"
+}
+"""`held` and the values of `Job.standing` that are only part of a state, each with that state."""
 _SPELLINGS: Final = {
-    **{word: part for part in _PARTS for word in (part, COUNTS[part], state_label(part))},
+    **{word: part for part in _PARTS for word in (part, COUNTS.get(part, part), state_label(part))},
     **{word: "failed" if word == "dead" else word for word in WORDS},
 }
 _LAST_TIME: Final = 2.0**53
@@ -169,7 +171,8 @@ class JobFilter:
     state: tuple[str, ...] = field(default=None, converter=_states)
     """One or more of `pending`, `running`, `succeeded`, `dead` (or `failed`) and `cancelled`.
 
-    `ready`, `delayed` and `claim expired` are parts of `pending`, and `expired` is part of `dead`.
+    `ready`, `delayed`, `held` and `claim expired` are parts of `pending`, and `expired` is part of
+    `dead`. A held job is also `delayed`.
     """
     arguments: dict[str, Any] = field(default=None, converter=_arguments, hash=False)
     """Values by parameter name, or by a path such as `to.city`. They are compared as JSON."""

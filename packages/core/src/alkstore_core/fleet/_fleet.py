@@ -113,7 +113,7 @@ class Fleet(FleetSearch, FleetAccess):
         return bool(await cancel_job(self._records, await self._locate(queue, job_id), job_id))
 
     async def run_now(self, queue: str | JobSource, job_id: int) -> bool:
-        """Make a delayed job or a pending retry ready. Return false for any other job.
+        """Make a delayed or held job or a pending retry ready. Return false for any other job.
 
         This does not end a wait for a group, a sleep, a signal or children: such a job goes back to
         waiting.

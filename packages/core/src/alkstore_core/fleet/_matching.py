@@ -10,6 +10,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._codec import accelerated
+from alkstore_core._state.flows.holds import PREFIX
 from alkstore_core.fleet._filter import ShortName, readings
 
 if TYPE_CHECKING:
@@ -40,11 +41,17 @@ class Matcher:
         self.since, self.until = wanted.period(now)
         self._arguments = {name: readings(value) for name, value in wanted.arguments.items()}
 
-    def __call__(self, job: JobSummary, standing: str = "", *, has_run: bool = False) -> bool:
-        """Return whether the job matches. `has_run` says that an attempt ended after `since`."""
+    def __call__(
+        self, job: JobSummary, standing: str = "", *, has_run: bool = False, is_held: bool = False
+    ) -> bool:
+        """Return whether the job matches.
+
+        `has_run` says that an attempt ended after `since`, and `is_held` that the job is held and
+        the filter asks for that state.
+        """
         wanted = self._wanted
         return (
-            (not wanted.state or job.state in wanted.state or standing in wanted.state)
+            (is_held or not wanted.state or job.state in wanted.state or standing in wanted.state)
             and (wanted.task is None or _is_of_task(job, wanted.task))
             and wanted.queue in {None, job.queue, job.engine_queue}
             and job.enqueued_at < self.until
@@ -57,6 +64,7 @@ class Matcher:
     def needles(self) -> list[str]:
         """Return the `Scan.needles` that every matching job has, longest first."""
         found = words_of(self._wanted.text)
+        found += words_of(PREFIX) if self._wanted.state == ("held",) else []
         headers = ((name, [value]) for name, value in self._wanted.headers.items())
         for path, values in (*self._arguments.items(), *headers):
             start = _common_prefix([_start_of(value).lower() for value in values])

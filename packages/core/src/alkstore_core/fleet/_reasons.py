@@ -14,6 +14,7 @@ from alkstore_core._state import keys
 from alkstore_core._state.exclusion import LOCKS, lock_of
 from alkstore_core._state.flows import layout
 from alkstore_core._state.flows.group_options import concurrency_of, rate_of
+from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.flows.releasing import locate, released_in
 from alkstore_core._state.frameworks import call_in, envelope
 from alkstore_core._state.limits import next_start
@@ -78,7 +79,7 @@ class WaitReason:
     blocker: str | None = None
     """The ref of the job in the way, such as the holder of the lock or an unfinished child."""
     can_run_now: bool = False
-    """Whether `Fleet.run_now` ends the wait: a delay, or the backoff of the job or of a step."""
+    """Whether `Fleet.run_now` ends the wait: a delay, a hold, or a job's or step's backoff."""
 
     def __str__(self) -> str:
         return self.text
@@ -94,6 +95,11 @@ def due_time(job: Job, reason: WaitReason | None, now: int) -> int | None:
     if reason and job.standing(now) == "delayed":
         return job.run_at if reason.kind in {"delay", "retry", "sleep"} else None
     return job.run_at if has_due_time(job, now) else None
+
+
+def shown_state(state: str, reason: WaitReason | None) -> str:
+    """Return `held` for a held job, and otherwise its state or standing."""
+    return "held" if reason and reason.kind == "held" else state
 
 
 async def explain(store: Store, jobs: Sequence[Job]) -> list[WaitReason | None]:
@@ -117,6 +123,8 @@ class _Facts:
         self.in_way: dict[str, list[str]] = {}
         """For each job, the refs of the jobs that may be in its way."""
         self.others: dict[str, Job] = {}
+        self.held: set[str] = set()
+        """The refs of the `others` that are held."""
 
     async def read(self, records: Records, jobs: Sequence[Job]) -> None:
         async def load(wanted: Iterable[str]) -> None:
@@ -154,6 +162,7 @@ class _Facts:
                 refs = [self.records[k].owner or "" for k in self._keys(job) if k in self.records]
             self.in_way[ref] = [other for other in refs if other != ref]
         self.others = await locate(records, (r for refs in self.in_way.values() for r in refs))
+        self.held = await held_among(records, self.others.values(), self.now)
         claimed = (job for job in (*jobs, *self.others.values()) if job.worker_id)
         await load(keys.CANCELS + ref_of(job) for job in claimed)
 
@@ -242,7 +251,7 @@ class _Facts:
         elif kind == "held":
             hold = self._value(layout.wait(ref_of(job))).get("held", {})
             text = "a deploy or Run now" if hold.get("ends_with_deploy") else "Run now"
-            text, can_run_now = f"{text}, because it is held: {hold.get('reason')}", True
+            text, can_run_now = f"{text}, because it is held ({hold.get('reason')})", True
         else:
             flow = self._value(layout.wait(ref_of(job)))
             text, until = self._checkpoints(job, wait, flow)
@@ -317,6 +326,7 @@ class _Facts:
         state: str = job.standing(self.now)
         is_lost = state == "processing" and self._lost(job)
         label = COUNTS[state] if state in {"lapsed", "expired"} else state_label(state)
+        label = "held" if ref_of(job) in self.held else label
         if state == "processing" and self._cancelling(job):
             label = f"cancelled, but runs until it returns or worker {job.worker_id!r} is restarted"
         state = "its worker is not reporting" if is_lost else label

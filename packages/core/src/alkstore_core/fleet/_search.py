@@ -19,6 +19,7 @@ from urllib.parse import unquote
 from attrs import evolve
 
 from alkstore_core._state import keys
+from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import TASK_ID_HEADER, envelope, framework_of
 from alkstore_core._state.messages import Activity, find_message, read_parameters
 from alkstore_core._state.statistics.failures import attempt_key
@@ -228,8 +229,14 @@ class Search:
         else:
             return []
         standing = job.standing(self._now) if job else ""
-        matches = self._matches(summary, standing, has_run=bool(job and await self._retried([job])))
+        has_run, is_held = bool(job and await self._retried([job])), job and await self._held([job])
+        matches = self._matches(summary, standing, has_run=has_run, is_held=bool(is_held))
         return [Found(Cursor(0, _END), summary, row)] if matches else []
+
+    async def _held(self, jobs: Sequence[Job]) -> set[str]:
+        """Return the refs of the jobs that are held, if the filter asks for those."""
+        is_wanted = "held" in self._wanted.state
+        return await held_among(self._records, jobs if is_wanted else (), self._now)
 
     async def _retried(self, jobs: Sequence[Job]) -> set[int]:
         """Return the ids of the older waiting jobs whose last attempt ended at `since` or later.
@@ -260,11 +267,13 @@ class Search:
         jobs = [by_id[n] for n in sorted(by_id, reverse=True) if not floor or n >= floor.id]
         self._rows += len(jobs)
         found, position, retried = [], at.position, await self._retried(jobs)
+        held = await self._held(jobs)
         for job in jobs:
             summary = summarize(job, *self._home(job.queue), self._now)
             if summary.task_id and (self._wanted.arguments or self._wanted.text):
                 framework_of(job.payload)  # Raises if the arguments cannot be read.
-            if self._matches(summary, job.standing(self._now), has_run=job.id in retried):
+            standing, is_held = job.standing(self._now), summary.ref in held
+            if self._matches(summary, standing, has_run=job.id in retried, is_held=is_held):
                 # Times can disagree with ids, as after a clock change. Positions must never rise.
                 position = min(position, Position(job.created_at, job.id))
                 found.append(Found(Cursor(job.id, position), summary, job))

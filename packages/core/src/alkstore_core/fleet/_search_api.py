@@ -133,7 +133,7 @@ class FleetSearch(FleetAccess):
     async def run_now_matching(
         self, where: JobFilter | None = None, /, *, all: bool = False, **filters: Unpack[Filters]
     ) -> BulkResult:
-        """Make each matching job ready that waits for a delay or a retry, as `run_now` does."""
+        """Call `run_now` for each matching job that is held, or waits for a delay or a retry."""
         return await self._act("run_now", _combined(where, filters), every=all)
 
     async def redrive_matching(

@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Any, Final
 from attrs import evolve
 
 from alkstore_core._job_records.finished import as_job
-from alkstore_core._job_records.history import ATTEMPT, CRASHED, ERROR, short_error
+from alkstore_core._job_records.history import ATTEMPT, CHANGES, CRASHED, ERROR, short_error
 from alkstore_core._state import keys
+from alkstore_core._state.flows.holds import held_among
 from alkstore_core._state.frameworks import call_in
 from alkstore_core._state.statistics.failures import KEPT_ERRORS
 from alkstore_core.fleet._values import TimelineEvent
@@ -50,9 +51,16 @@ async def read_timeline(records: Records, ref: str) -> list[TimelineEvent]:
     # Unless a finished job is kept, the records of its attempts may expire before its outcome.
     lost = {"state": "crashed", "error": _LOST} if run.located or run.kept else {"state": "unknown"}
     events = list(_attempts([*_retried(run.kept), *saved, *_latest(run, outcome, saved)], lost))
+    if run.located and await held_among(records, (run.located.job,), run.now):
+        events = [evolve(e, state="held") if e.state == "waiting" else e for e in events]
     if flow := await describe(records, ref, run, 0, CHILDREN, has_states=False):
         is_cancelled = (run.kept.state if run.kept else outcome.get("state")) == "cancelled"
         events += _checkpoints(run, flow, is_cancelled=is_cancelled)
+    for name, text in run.history.get(CHANGES, {}).get("excused", {}).items():
+        # A checkpoint that the code no longer reaches may have no event of its own.
+        own = [n for n, event in enumerate(events, 1) if event.name == name]
+        change = _entry("change", name, "excused", {"error": text})
+        events.insert(max(own, default=len(events)), change)
     # An event without a time stays behind the one that it follows.
     timed, time = [], -math.inf
     for event in events:

@@ -119,13 +119,14 @@ class TimelineEvent:
     characters; an attempt that a middleware ended with `retry` has none.
     """
 
-    kind: Literal["attempt", "step", "wait", "child", "map", "parallel", "race", "branch"]
+    kind: Literal["attempt", "step", "wait", "child", "map", "parallel", "race", "branch", "change"]
+    """A `change` is a mismatch that `job.changed` has `excused`. Its `error` describes it."""
     name: str
     """`attempt N`, the name of the checkpoint, or the child's task."""
     state: str
     """As in `WorkflowStep` and `ChildJob`, or `cancelled` for a wait that a cancellation ended.
 
-    An attempt is `running`, `waiting`, `succeeded`, `cancelled`, `failed` or `crashed`, or
+    An attempt is `running`, `waiting`, `held`, `succeeded`, `cancelled`, `failed` or `crashed`, or
     `unknown` if its record has expired.
     """
     started_at: float | None = None

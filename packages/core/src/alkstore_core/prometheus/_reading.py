@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from prometheus_client.core import GaugeMetricFamily
 
 from alkstore_core._state import keys
+from alkstore_core._state.flows.holds import COUNTED, list_held
 from alkstore_core._state.raised import RECENT, RECENT_S, list_raised
 from alkstore_core._store.records import OptionalRecords
 from alkstore_core.fleet._blocked import blocked_ages
@@ -48,7 +49,21 @@ async def read_families(records: Records, limit: int) -> list[Metric]:
     )
     for labels, age in Counter(await blocked_ages(records.store)).most_common(limit):
         blocked.add_metric(labels, age)
-    return [*families_of(seen, limit), runs, blocked, await _recent_deaths(records, seen, limit)]
+    deaths, held = await _recent_deaths(records, seen, limit), await _held(records, seen, limit)
+    return [*families_of(seen, limit), runs, blocked, deaths, held]
+
+
+async def _held(records: Records, seen: Overview, limit: int) -> Metric:
+    held = GaugeMetricFamily(
+        "alkstore_queue_held_jobs",
+        f"Number of held jobs of a workflow, up to {COUNTED}; absent if there are none.",
+        labels=("queue",),
+    )
+    queues = [each.name for each in stored_queues(seen) if each.stats.delayed]
+    found = await list_held(OptionalRecords(records.store), queues)
+    for queue, jobs in [*found.items()][:limit]:
+        held.add_metric((queue,), len(jobs))
+    return held
 
 
 async def _next_runs(records: Records) -> dict[tuple[str, str], int]:

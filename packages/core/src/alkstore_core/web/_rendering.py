@@ -15,7 +15,7 @@ from alkstore_core import __version__
 from alkstore_core._display.formatting import percent, run_time, since
 from alkstore_core._display.states import COUNTS, count_by_label, event_label, state_label
 from alkstore_core._job_records.ids import new_id
-from alkstore_core.fleet._reasons import due_time
+from alkstore_core.fleet._reasons import due_time, shown_state
 from alkstore_core.web import _filters as shown
 from alkstore_core.web._places import Place
 
@@ -149,6 +149,7 @@ def _environment() -> Environment:
         url=shown.url,
         version=__version__,
         due_time=due_time,
+        shown_state=shown_state,
         new_id=new_id,
     )
     return environment

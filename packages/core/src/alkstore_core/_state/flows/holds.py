@@ -5,25 +5,32 @@ The job waits for the reason `held`, without a time limit. Its `last_error` star
 | Key | Value |
 |---|---|
 | `step/REF/wait` | has the field `held`: the `reason`, and whether a deploy retries the job |
-| `held/REF` | the job's stored queue; it lists the job, and may outlast the hold |
+| `held/QUEUE/REF` | none; it lists the job under its queue's digest, and may outlast the hold |
 | `step/REF/changes` | for each checkpoint, the mismatch that `job.changed` has excused |
 """
 
 from __future__ import annotations
 
-import json
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from alkstore_core._job_records.history import CHANGES
+from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
-from alkstore_core._store.records import ref_of
+from alkstore_core._state.waits import locate_waits, read_waits
+from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.spi import RecordWrite
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from alkstore_core._store.records import Records
     from alkstore_core.spi import Settlement
     from alkstore_core.values import Job
 
 HELD: Final = "held/"
 PREFIX: Final = "held: "
+COUNTED: Final = 1000
+"""The most held jobs of one queue that `list_held` returns."""
 
 
 class Hold(NamedTuple):
@@ -36,14 +43,14 @@ class Hold(NamedTuple):
 
 def changes_key(ref: str) -> str:
     """Return the key of the record of the mismatches that `job.changed` has excused."""
-    return f"{layout.steps(ref)}changes"
+    return f"{layout.steps(ref)}{CHANGES}"
 
 
 def with_hold(settlement: Settlement, job: Job) -> Settlement:
     """List a job as held."""
     ref = ref_of(job)
     # With the shortest TTL, the record is pruned soon after its job is gone.
-    listed = RecordWrite(HELD + ref, json.dumps(job.queue), ref, 1, ref)
+    listed = RecordWrite(_prefix(job.queue) + ref, "null", ref, 1, ref)
     return settlement._replace(records=(*settlement.records, listed))
 
 
@@ -53,4 +60,40 @@ def without_hold(settlement: Settlement, job: Job) -> Settlement:
     if settlement.action == "release" and settlement.error is None and error.startswith(PREFIX):
         # An engine can replace a job's last error, but cannot remove it.
         settlement = settlement._replace(error=f"no longer {error}")
-    return settlement._replace(deletions=(*settlement.deletions, (HELD + ref, ref)))
+    return settlement._replace(deletions=(*settlement.deletions, (_prefix(job.queue) + ref, ref)))
+
+
+async def held_among(records: Records, jobs: Iterable[Job], now: int) -> set[str]:
+    """Return the refs of those jobs that are held. Usually this needs no query."""
+    refs = [ref_of(job) for job in jobs if (job.last_error or "").startswith(PREFIX)]
+    return {ref_of(job) for job in await _verified(records, filter(None, refs), now)}
+
+
+async def list_held(records: Records, queues: Iterable[str]) -> dict[str, list[Job]]:
+    """Return up to `COUNTED` held jobs, without payloads, for each stored queue that has any."""
+    prefixes = {queue: _prefix(queue) for queue in queues}
+    firsts = await records.reader().scan_prefixes([*prefixes.values()], 1) if prefixes else []
+    found = {}
+    for (queue, prefix), first in zip(prefixes.items(), firsts, strict=True):
+        jobs: list[Job] = []
+        after = ""
+        while first and len(jobs) < COUNTED:
+            if not (page := await records.reader().scan_records(prefix, after, PAGE)):
+                break
+            held = await _verified(records, [each.owner or "" for each in page], page[0].read_at)
+            jobs += [job for job in held if job.queue == queue]
+            after = page[-1].key
+        if jobs:
+            found[queue] = sorted(jobs, key=lambda job: job.id)[:COUNTED]
+    return found
+
+
+async def _verified(records: Records, refs: Iterable[str], now: int) -> list[Job]:
+    """Return the jobs whose wait is a hold. A job's listing and last error can outlast that."""
+    located = await locate_waits(records, refs)
+    waits = await read_waits(records, located.values(), now)
+    return [located[ref].job for ref, wait in waits.items() if wait.reason == "held"]
+
+
+def _prefix(queue: str) -> str:
+    return f"{HELD}{keys.digest(queue)}/"

@@ -42,7 +42,7 @@ from alkstore_core.cli._snapshots import live
 from alkstore_core.cli._target import ref_id, suggested
 from alkstore_core.fleet import Fleet
 from alkstore_core.fleet._branches import abridged
-from alkstore_core.fleet._reasons import due_time, explain
+from alkstore_core.fleet._reasons import due_time, explain, shown_state
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -341,7 +341,7 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     yield "id", str(job.id)
     if ref := ref_of(job):
         yield "ref", shown(ref_id(ref))
-    yield "state", state_label(job.standing(now))
+    yield "state", state_label(state := shown_state(job.standing(now), reason))
     yield "attempts", f"{job.attempts} of {job.max_attempts}"
     yield "priority", str(job.priority)
     yield "created", moment(job.created_at)
@@ -368,4 +368,5 @@ def _fields(job: Job, reason: WaitReason | None, now: int) -> Iterable[tuple[str
     if (call := call_in(job.payload)) and call.retries:
         job = call.with_retries(job)
         yield "retries", str(call.retries)
-    yield "last error", lines(job.last_error or "-")
+    if state != "held":  # Its last error only repeats the reason.
+        yield "last error", lines(job.last_error or "-")

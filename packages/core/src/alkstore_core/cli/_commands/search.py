@@ -27,6 +27,7 @@ from alkstore_core.cli._target import mention_shards, ref_id
 from alkstore_core.fleet import Fleet, JobFilter, SearchTimeout
 from alkstore_core.fleet._access import stored_ref
 from alkstore_core.fleet._bulk import Action, Plan
+from alkstore_core.fleet._reasons import shown_state
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import TIMEOUT_S, resolved
 from alkstore_core.headers import is_ref
@@ -40,7 +41,7 @@ if TYPE_CHECKING:
 _PAGE: Final = 50
 _ACTIONS: Final[dict[Action, tuple[str, str, str]]] = {
     "cancel": ("Cancel {}?", "cancelled", "pending and running jobs"),
-    "run_now": ("Run {} now?", "made ready", "jobs that wait for a delay or a retry"),
+    "run_now": ("Run {} now?", "made ready", "jobs that wait for a delay or a retry, or are held"),
     "redrive": ("Redrive {}?", "redriven", "dead jobs"),
     "rerun": ("Run {} again?", "enqueued again", "finished and dead jobs of tasks"),
     "delete": ("Permanently delete {}?", "deleted", "kept jobs; see also `alkstore dead purge`"),
@@ -72,7 +73,7 @@ def _ref(text: str) -> str:
     "--state",
     multiple=True,
     metavar="STATE",
-    help="pending, running, succeeded, dead or cancelled. Can be repeated.",
+    help="pending, held, running, succeeded, dead or cancelled. Can be repeated.",
 )
 @click.option(
     "arguments", "--arg", multiple=True, metavar="NAME=VALUE", help="An argument. Can be repeated."
@@ -88,7 +89,7 @@ def _ref(text: str) -> str:
 @click.option("--after", metavar="CURSOR", help="Continue after the previous page.")
 @click.option("--count", is_flag=True, help="Print the number of matches.")
 @click.option("--cancel", is_flag=True, help="Cancel the matches that are pending or running.")
-@click.option("--run-now", is_flag=True, help="End the delay or retry backoff of the matches.")
+@click.option("--run-now", is_flag=True, help="End the delay, backoff or hold of the matches.")
 @click.option("--redrive", is_flag=True, help="Redrive the matches that are dead.")
 @click.option("--rerun", is_flag=True, help="Run the finished and dead matches again, as new jobs.")
 @click.option("--delete", is_flag=True, help="Delete the matches that are kept finished jobs.")
@@ -243,7 +244,7 @@ def _handle(job: JobSummary) -> str:
 def _row(job: JobSummary) -> list[str]:
     return [
         _handle(job),
-        *(job.task or "-", job.queue or "-", state_label(job.state)),
+        *(job.task or "-", job.queue or "-", state_label(shown_state(job.state, job.waiting_for))),
         iso_time(int(job.enqueued_at)),
         iso_time(None if job.finished_at is None else int(job.finished_at)),
         job.worker or "-",

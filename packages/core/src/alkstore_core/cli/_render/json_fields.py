@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.overview import Overview, QueueOverview, StreamOverview
 
-_EVENTS: Final = frozenset({"lock", "unique_key", "group", "signal", "children"})
+_EVENTS: Final = frozenset({"lock", "unique_key", "group", "signal", "children", "held"})
 
 
 def job_fields(

@@ -162,7 +162,7 @@ class SearchPages:
             status,
             now=now,
             fields=fields,
-            states=STATES,
+            states=(*STATES, "held"),
             state=",".join(SYNONYMS.get(each, each) for each in fields.get("state", ())),
             names=sorted({*names, *kept, *celery}),
             celery=celery,
