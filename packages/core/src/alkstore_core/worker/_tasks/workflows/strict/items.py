@@ -35,7 +35,10 @@ def _difference(point: Checkpoint, listed: list[Any]) -> str | None:
     if saved["kind"] != point.kind:
         return None  # `items.start` rejects that.
     if point.kind == "parallel" and saved["count"] != len(listed):
-        return f"it had {saved['count']} functions in an earlier run, and now has {len(listed)}"
+        return (
+            f"it had {saved['count']} functions in an earlier run, and now has {len(listed)}, "
+            "of which the older ones must keep their positions"
+        )
     if point.kind == "race" and set(saved["value"]) != set(listed):
         return "its branches differ from those of an earlier run"
     if point.kind == "map" and not items.are_saved(point, listed):

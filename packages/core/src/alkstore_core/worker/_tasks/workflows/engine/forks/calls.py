@@ -34,9 +34,13 @@ async def parallel(
 
 async def race(point: Checkpoint, functions: Mapping[str, Callable[[], Any]]) -> tuple[str, Any]:
     """Return the outcome of the first branch to end, once the others have stopped."""
+    saved = point.get("value")
+    if saved and saved["kind"] == "race" and saved["value"] not in functions:
+        point.mismatch(
+            f"its winner {saved['value']!r} is no longer one of its branches; keep that branch "
+            "until the job has ended"
+        )
     await point.workflow.open_fork(point, functions)
-    if (saved := point.get("value")) and saved["value"] not in functions:
-        point.mismatch(f"its winner {saved['value']!r} is no longer one of its branches")
     (winner,) = await point.workflow.run_fork(point, functions, None)
     if winner.error is not None:
         raise winner.error
