@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import itertools
 import time
+import uuid
 from datetime import UTC, datetime
 
 import pytest
@@ -226,6 +227,99 @@ class TestOrder(OnEveryEngine):
                 await job.sleep(f"after {names}", 5)
 
         assert (await (await start(app, flow)).result(0), len(log)) == (None, 6)
+
+
+async def in_turn(items, function):
+    """Return `function(item)` for each item, from branches that a semaphore runs one at a time."""
+    limit = asyncio.Semaphore(1)
+
+    async def one(item):
+        async with limit:
+            return await function(item)
+
+    return await asyncio.gather(*map(one, items))
+
+
+class TestNewIds(OnEveryEngine):
+    """Replays in another order, in which a saved step gets a value that it has not had."""
+
+    @pytest.mark.parametrize("form", [lambda key: key, str, lambda key: key.hex])
+    async def test_random_uuid(self, app, caplog, form):
+        """A step that gets a new UUID in each run is not repeated, and the worker warns once."""
+        items, sent = [1, 2, 3, 4], []
+
+        async def send(item, _key):
+            sent.append(item)
+            return item
+
+        async def flow(job):
+            def step(item):
+                return job.step(f"send-{item}", send, item, form(uuid.uuid4()))
+
+            items.reverse()
+            results = await in_turn(items, step)
+            await job.sleep("pause", 5)
+            return sorted(results)
+
+        assert (await (await start(app, flow)).result(0), sent) == ([1, 2, 3, 4], [4, 3, 2, 1])
+        (warning,) = (each for each in caplog.messages if "another UUID" in each)
+        assert "@app.workflow" in warning
+
+    @pytest.mark.parametrize("source", ["job's arguments", "step's argument", "step's value"])
+    async def test_known_uuid_is_an_item(self, app, store, source):
+        """The job is dead if a saved step gets a UUID from its arguments or from another step."""
+        ids, order = [str(uuid.uuid4()) for _ in range(2)], [0, 1]
+
+        @app.task
+        async def flow(_given: list[str]) -> None:
+            job = current_job()
+
+            async def fetch(n):
+                if source == "step's value":
+                    await job.step(f"fetch-{n}", ids.__getitem__, n)
+                else:
+                    await job.step(f"fetch-{n}", ignore, source == "step's argument" and ids[n])
+                return ids[n]
+
+            order.reverse()
+            first, _ = await in_turn(order, fetch)
+            await job.step("use", ignore, first)
+            await job.sleep("pause", 5)
+
+        ref = await flow.enqueue(ids if source == "job's arguments" else [])
+        await settle(app)
+        assert "arguments differ" in await error_of(store, ref)
+
+    @pytest.mark.parametrize("form", ["uuid", "text"])
+    async def test_numbered_steps_do_not_repeat_an_item(self, app, store, form):
+        """The job is dead before a new step gets the item that a saved step has had."""
+        ids, saved = {n: uuid.uuid4() for n in range(2)}, []
+        order = list(ids)
+
+        async def flow(job):
+            order.reverse()
+            items = await in_turn(order, lambda n: job.step(f"fetch-{n}", int, n))
+            for n, item in enumerate(items):
+                value = ids[item] if form == "uuid" else f"{n},{ids[item]}"
+                await job.step(f"save-{n}", saved.append, value)
+                await job.sleep(f"pause-{n}", 5)
+
+        assert "arguments differ" in await error_of(store, await start(app, flow))
+        assert len(saved) == 1
+
+    async def test_new_step_gets_the_item_first(self, app, store):
+        """The job is dead if a saved step's UUID has gone to a step that came before it."""
+        ids, order = {n: uuid.uuid4() for n in range(2)}, [0, 1]
+
+        async def flow(job):
+            order.reverse()
+            items = await in_turn(order, lambda n: job.step(f"fetch-{n}", int, n))
+            if items[0] == 0:
+                await job.step("new", ignore, ids[1])
+            await job.step("save", ignore, ids[items[0]])
+            await job.sleep("pause", 5)
+
+        assert "arguments differ" in await error_of(store, await start(app, flow))
 
 
 class TestTime(OnEveryEngine):

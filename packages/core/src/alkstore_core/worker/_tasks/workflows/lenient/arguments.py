@@ -2,6 +2,9 @@
 
 Its saved value then belongs to other work, as with steps that are numbered from a shared list.
 While the order is the same, other arguments are harmless, such as the current time.
+
+In another order, only a new random UUID is tolerated. Any other value may have been built from the
+items, as a batch or a total is, so it can be wrong although no other step has had it.
 """
 
 from __future__ import annotations
@@ -10,9 +13,11 @@ import contextlib
 import functools
 import itertools
 import json
+import re
 import time
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
+from uuid import UUID
 
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core._state.keys import digest
@@ -21,12 +26,16 @@ from alkstore_core.payload import check_decodable
 from alkstore_core.tasks._definition.annotations import codec_of
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Mapping
 
     from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
+    from alkstore_core.worker._tasks.workflows.lenient.saved_order import Change
 
 _IMMUTABLE: Final = (int, float, str, bytes, tuple, frozenset)
 _LENGTH: Final = 12
+_UUID4: Final = re.compile(
+    r"[0-9a-f]{8}-?[0-9a-f]{4}-?4[0-9a-f]{3}-?[89ab][0-9a-f]{3}-?[0-9a-f]{12}"
+)
 _CLOCK_TICK_S: Final = 0.05
 """Allows for coarse clocks, such as those of Windows, which advance every 15.6 ms."""
 _MANUAL_RUN_S: Final = 60
@@ -47,17 +56,17 @@ def check_arguments(point: LenientCheckpoint, call: Callable[..., Any]) -> None:
     saved = point.get("value") or point.get("children") or {}
     # Another signature comes from a deploy, so the arguments cannot be compared.
     before = saved["args"][1] if saved.get("args", [""])[0] == signature else ""
-    changes = [
-        (f"{signature} {n}", old, new)
+    changes = {
+        n: (f"{signature} {n}", old, new)
         for n, (old, new) in enumerate(itertools.zip_longest(before.split(), arguments.split()))
         if old != new and not (n in times and n in saved.get("times", ()))
-    ]
-    has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes)
+    }
+    has_moved = point.sequencer is not None and point.sequencer.order.has_moved(changes.values())
     if not (has_moved or (before and changes)):
         return
     if point.workflow.check_pace(has_departed=True):
         raise Suspended
-    if has_moved or saved["order"] != order:
+    if has_moved or (saved["order"] != order and not _accept_new_ids(point, call, changes)):
         point.fail(
             "its arguments differ from those of an earlier run, and branches may have run in "
             "another order; use the list that job.map returns instead of one that branches share, "
@@ -71,6 +80,34 @@ def fingerprint(call: Callable[..., Any]) -> list[str]:
     """Return the digests of a function's name and parameters, and of the values bound to it."""
     signature, values = _bound(call)
     return [digest(signature)[:_LENGTH], " ".join(digest(_text(v))[:_LENGTH] for v in values)]
+
+
+def _accept_new_ids(
+    point: LenientCheckpoint, call: Callable[..., Any], changes: Mapping[int, Change]
+) -> bool:
+    """Let a step in an asyncio branch go on if only new UUIDs differ. Return whether so."""
+    if point.sequencer is None:
+        return False
+    values = _bound(call)[1]
+    if not all(_is_new_id(point, values[n], new) for n, (_, _, new) in changes.items()):
+        return False
+    if not point.sequencer.order.release_arguments(changes.values()):
+        return False
+    point.workflow.warn(
+        "branch.new_id",
+        f"{point} returns the value that it saved for another UUID, although branches have run in "
+        "another order; create random ids in a step",
+    )
+    return True
+
+
+def _is_new_id(point: LenientCheckpoint, value: object, digested: str) -> bool:
+    """Return whether a value is a random UUID that is not in the job's arguments or records."""
+    if not (isinstance(value, str | UUID) and _UUID4.fullmatch(text := str(value))):
+        return False
+    workflow, forms = point.workflow, {digested, str(UUID(text)), UUID(text).hex}
+    known = [str(workflow.context.job.payload), *(each.value for each in workflow.saved.values())]
+    return not any(form in each for each in known for form in forms)
 
 
 def _current_times(point: LenientCheckpoint, call: Callable[..., Any]) -> list[int]:

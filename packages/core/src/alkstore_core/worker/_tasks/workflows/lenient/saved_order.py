@@ -14,11 +14,16 @@ from alkstore_core._store.records import record
 from alkstore_core.worker._tasks.workflows.lenient import timeouts
 
 if TYPE_CHECKING:
+    from collections.abc import Collection
+
     from alkstore_core.worker._tasks.workflows.lenient.branches import Branch, Branches
     from alkstore_core.worker._tasks.workflows.lenient.checkpoint import LenientCheckpoint
     from alkstore_core.worker._tasks.workflows.lenient.run_state import LenientState
 
 _NOT_OUTCOMES: Final = ("+", timeouts.MARK)
+
+Change = tuple[str, str | None, str]
+"""A step's parameter, the digest of its saved value if any, and that of its new one."""
 
 
 def start_of(point: LenientCheckpoint) -> str:
@@ -41,6 +46,8 @@ class SavedOrder:
         """Whether a branch has awaited something else, which may end in another order."""
         self._lost: set[tuple[str, str]] = set()
         self._gained: set[tuple[str, str]] = set()
+        self._released: set[str | None] = set()
+        """The saved arguments whose steps went on with new ones. No other step may get them."""
 
     def head(self) -> str | None:
         """Return the saved turn that should come next."""
@@ -94,11 +101,13 @@ class SavedOrder:
         """Return whether an outcome has come that followed this checkpoint's saved beginning."""
         return start_of(point) in self._overtaken
 
-    def has_moved(self, changes: list[tuple[str, str | None, str]]) -> bool:
-        """Return whether awaits that have no turn gave one step's saved argument to another.
+    def has_moved(self, changes: Collection[Change]) -> bool:
+        """Return whether one step's saved argument has gone to another.
 
-        Each change has a parameter, the digest of its saved value if any, and that of its new one.
+        That counts if it was released, or if awaits that have no turn may be the cause.
         """
+        if any(new in self._released for _, _, new in changes):
+            return True
         lost = {(parameter, old) for parameter, old, _ in changes if old}
         if lost and not self._is_partial:
             self.note_busy(self._branches.busy())
@@ -107,6 +116,11 @@ class SavedOrder:
         moved = self._lost & self._gained if self._is_partial else ()
         # A value that several steps had, such as a server chosen at random, is not an item.
         return any(self._saved_arguments[each] == 1 for each in moved)
+
+    def release_arguments(self, changes: Collection[Change]) -> bool:
+        """Let a step give up its saved arguments. Return false if another has already got one."""
+        self._released.update(old for _, old, _ in changes)
+        return self._released.isdisjoint(new for _, new in self._gained)
 
     def note_busy(self, busy: list[Branch]) -> None:
         """Note the branches that await something other than a checkpoint."""
