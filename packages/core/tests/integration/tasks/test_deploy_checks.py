@@ -453,7 +453,7 @@ async def test_recovery_from_a_name_shared_with_an_error_handler(store):
     divisors["b"] = 2
     await redrive(store, ref)
     await deploy(store, flow)
-    assert "the branches guide" in await error_of(store, ref)
+    assert "Checkpoints in @app.task" in await error_of(store, ref)
     await redrive(store, ref)
     await deploy(store, repaired)
     await ref.result(timeout=0)

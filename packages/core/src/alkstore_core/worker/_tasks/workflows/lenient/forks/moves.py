@@ -30,8 +30,9 @@ def check_move(workflow: LenientState, point: Checkpoint) -> bool:
             point.fail(
                 f"the job has saved {old!r} outside this branch, and this run has not reached it; "
                 "if a deploy has moved it, it would run twice, so roll the code back and define a "
-                "new task for the change; if it is other work, the branches guide explains how to "
-                "continue this job; do not rename a step that jobs have run, as it would run again"
+                "new task for the change; if it is other work, the page 'Checkpoints in @app.task' "
+                "explains how to continue this job; do not rename a step that jobs have run, as it "
+                "would run again"
             )
     return any(map(replay.unreached_effects, outer))
 
