@@ -151,7 +151,7 @@ async def test_a_finding_has_the_reason_the_remedy_and_what_is_blocked(shop, sto
     [found] = (await findings(store)).values()
     assert (found.severity, found.job) == ("warning", oldest.id)
     assert re.search(r"2 held jobs; job \d+ can block its group.* a deploy or Run now", found.text)
-    assert f"job.changed('{MARKUP}')" in found.text
+    assert f"job.changed('{MARKUP}', 'charge')" in found.text
     assert found.commands == ("search --queue order --state held --run-now",)
     assert "of 'order' (held)" in (await shop.fleet.task_job(behind.id)).waiting_for.text
     assert "List the held jobs" in await page(store, "/")
@@ -249,7 +249,7 @@ async def test_the_timeline_shows_what_was_excused(shop, store, ending):
     events = await shop.fleet.timeline(ref.id)
     changes = {each.name: each.error for each in events if each.kind == "change"}
     assert changes.keys() == {"charge", *added}
-    assert changes["charge"] == "it is saved, but the job went on to 'end' without it"
+    assert changes["charge"] == "it is saved, but the job went on to 'go' without it"
     assert [each.kind for each in events if each.name == added[0]] == ["step", "change"]
     assert f"change charge {changes['charge']} excused" in await page(store, f"/job?ref={ref.id}")
 

@@ -123,9 +123,9 @@ class TestUndeclared:
     async def test_rollback_in_branches(self, site, text):
         """Each branch has its own history."""
         await site.start(good := in_branches(steps(site, "pay go ship")))
-        await site.redeploy(in_branches(steps(site, text)))
-        assert_held(await site.go(), "'m/0/pay'")
+        assert_held(await site.redeploy(in_branches(steps(site, text))), "'m/0/pay'")
         await site.redeploy(good)
+        await site.go()
         assert (await site.result(), site.effects) == (None, ["pay", "pay", "ship", "ship"])
 
     async def test_hold_outlasts_an_unrelated_deploy(self, site):
@@ -155,6 +155,21 @@ class TestUndeclared:
 
         await site.start(body)
         assert (await site.result(), site.effects) == (None, ["a"])
+
+    async def test_passing_error_after_a_hold(self, site):
+        """It is retried too, because no further deploy may come."""
+        errors = [ConnectionError()]
+
+        async def corrected(job):
+            if errors:
+                raise errors.pop()
+            await steps(site, "pay go")(job)
+
+        await site.start(steps(site, "pay go"))
+        site.deploy(steps(site, "charge go"))
+        assert_held(await site.go())
+        await site.redeploy(corrected)
+        assert await site.result() is None
 
     @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
     async def test_lasting_error_holds(self, site, wrap):
@@ -192,11 +207,11 @@ class TestUndeclared:
         assert_held(await site.go(), "TaskFailed: step 'pay' failed")
 
     async def test_rollback_of_an_appended_step(self, site):
-        """The reason has the declaration that lets the older code finish the job."""
+        """The reason has the line that lets the older code go on. The hold comes at once."""
         await site.start(steps(site, "pay mail go"))
-        await site.redeploy(steps(site, "pay go"))
-        assert_held(await site.go(), "call job.changed('mail') at the top")
+        assert_held(await site.redeploy(steps(site, "pay go")), "call job.changed('mail') at")
         await site.redeploy(steps(site, "pay go", "mail"))
+        await site.go()
         assert (await site.result(), site.effects) == (None, ["pay", "mail"])
 
 
@@ -224,6 +239,17 @@ class TestDeclared:
         await site.go()
         assert (await site.result(), site.effects) == (None, ["old", "new", "last"])
         assert set(await excused(site)) == {"old", "new"}
+
+    async def test_rename_is_not_an_insertion(self, site):
+        """Declaring only the new name does not let the same call run again."""
+
+        async def renamed(job):
+            job.changed("charge")
+            await _renamed(site, job)
+
+        await site.start(steps(site, "pay go"))
+        assert_held(await site.redeploy(renamed), "the same call as the saved 'pay'")
+        assert site.effects == ["pay"]
 
     async def test_pattern(self, site):
         """`*` stands for the key of a branch. No other character is special."""

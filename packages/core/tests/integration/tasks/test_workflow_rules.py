@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import gc
 import logging
 import subprocess
 import sys
@@ -15,6 +16,7 @@ from flow_rig import engine_independent, stored_job
 from strict_rig import Deployment, assert_held
 
 from alkstore_core._store.records import Records
+from alkstore_core.fleet import Fleet
 from alkstore_core.worker import App, Fail, Snooze, WorkflowHeld, current_job
 from alkstore_mem.testing import drain, eager
 
@@ -37,12 +39,8 @@ async def _sleeps_in_a_branch(_site, job):
     await job.map("m", lambda _: asyncio.sleep(1), [1, 2])
 
 
-async def _gathers(site, job):
-    await asyncio.gather(job.step("a", site.do, "a"))
-
-
 async def _starts_a_task(site, _job):
-    asyncio.create_task(site.do_async("x"))  # noqa: RUF006
+    _tasks = [asyncio.create_task(site.do_async(each)) for each in "xy"]
 
 
 async def _starts_a_timeout(_site, job):
@@ -74,6 +72,10 @@ async def _blocks_in_a_branch(site, job):
     await job.parallel("p", lambda: job.step_sync("a", site.do, "a"))
 
 
+async def _blocks(site, job):
+    job.step_sync("a", site.do, "a")
+
+
 async def _maps_a_set(site, job):
     await job.map("m", lambda each: job.step("a", site.do, each), {"a", "b"})
 
@@ -85,9 +87,9 @@ class TestAwaits:
     @pytest.mark.parametrize(
         "body",
         [
-            *(_sleeps, _awaits_a_function, _sleeps_in_a_branch, _gathers, _starts_a_task),
+            *(_sleeps, _awaits_a_function, _sleeps_in_a_branch, _starts_a_task),
             *(_starts_a_timeout, _enqueues, _enqueues_many, _sends, _enqueues_sync),
-            *(_starts_a_thread, _blocks_in_a_branch, _maps_a_set),
+            *(_starts_a_thread, _blocks_in_a_branch, _blocks, _maps_a_set),
         ],
     )
     async def test_violation_names_its_line(self, site, body):
@@ -97,6 +99,43 @@ class TestAwaits:
         assert (site.effects, len(site.handled)) == ([], 1)
         await site.redeploy(lambda job: job.changed("*") or job.step_sync("b", site.do, "b"))
         assert await site.result() == "b"
+
+    @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+    @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned"])
+    async def test_checkpoint_that_is_never_awaited(self, site, mistake):
+        """The job does not go on as if it had finished."""
+
+        def plain(job):
+            if job.wait_for("approval"):
+                job.step_sync("ship", site.do, "ship")
+
+        async def forgets(job):
+            job.step("pay", site.do, "pay")
+            await job.step("ship", site.do, "ship")
+
+        async def last(job):
+            _paid = job.step("pay", site.do, "pay")
+
+        async def returned(job):
+            async def pay(item):
+                return job.step("pay", site.do, item)
+
+            await job.map("m", pay, [1])
+
+        body = {"plain": plain, "async": forgets, "last": last, "returned": returned}[mistake]
+        assert_held(await site.start(body), "await it")
+        assert site.effects == []
+
+    @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+    async def test_checkpoints_may_be_awaited_later(self, site):
+        """One that a suspension drops is created again in the next run."""
+
+        async def body(job):
+            for each in [job.sleep("s", 5), job.step("a", site.do, "a")]:
+                await each
+
+        await site.start(body)
+        assert (await site.result(), site.effects) == (None, ["a"])
 
     async def test_catching_the_rejection_does_not_help(self, site):
         """No step runs after it."""
@@ -109,17 +148,51 @@ class TestAwaits:
         assert_held(await site.start(body), "job.sleep")
         assert site.effects == []
 
-    async def test_await_that_may_have_begun_its_effect(self, site):
-        """A deploy does not repeat a call that was already in a thread. Run now does run it."""
+    @pytest.mark.parametrize("shape", ["thread", "gather", "request", "finally"])
+    async def test_await_that_may_have_begun_its_effect(self, site, shape):
+        """A deploy does not repeat what may already have been sent. Run now does run the job."""
 
-        async def body(_job):
-            await asyncio.to_thread(int)
+        async def body(job):
+            if shape == "gather":
+                await asyncio.gather(job.step("x", site.do, "x"), site.do_async("y"))
+            elif shape == "request":  # A client sends, and then limits its wait for the answer.
+                await asyncio.wait_for(asyncio.Future(), 60)
+            try:
+                await (asyncio.sleep(1) if shape == "finally" else asyncio.to_thread(int))
+            finally:
+                await asyncio.to_thread(int)
 
         assert_held(await site.start(body), "job.step", "Run now")
         assert_held(await site.redeploy(lambda job: job.step_sync("a", site.do, "a")))
-        assert site.handled == []
+        assert (site.handled, site.effects) == ([], [])
         await site.run_now()
         assert await site.result() == "a"
+
+    async def test_shared_client_stays_usable(self, site, store):
+        """A hold in the middle of a call does not break the store for the other jobs."""
+
+        async def body(job):
+            await job.store.queue("other").enqueue(1)
+            await asyncio.sleep(0)
+
+        assert_held(await site.start(body))
+        async with asyncio.timeout(20):
+            assert await store.queue("other").enqueue(2)
+
+    async def test_finalizers_are_not_the_workflow_s_code(self, site):
+        """Some clients start a task when they are collected, which can happen in any job."""
+
+        class Client:
+            def __del__(self):
+                site.closing = asyncio.get_running_loop().create_task(site.do_async("closed"))
+
+        async def body(_job):
+            client = Client()
+            client.cycle, client = client, None
+            gc.collect(0)
+
+        assert (await site.start(body)).state == "succeeded"
+        assert await site.closing == "closed"
 
     async def test_decorators_are_covered(self, site):
         """A plain wrapper that returns the coroutine does not hide an `await`."""
@@ -295,6 +368,13 @@ class TestHolds:
         await drain(site.app)
         assert (await site.ref.status()).last_error.startswith("no longer held: ")
         assert [each async for each in Records(store).scan("held/")] == []
+
+    async def test_finished_job_is_not_shown_as_held(self, site, store):
+        """That is so even if it finishes in the run that ends its hold."""
+        await site.start(functools.partial(_sleeps, site))
+        await site.redeploy(lambda _: None, keep_finished="1d")
+        (found,) = await Fleet(store).search(task="flow")
+        assert (found.state, found.error[:14]) == ("succeeded", "no longer held")
 
     async def test_corrected_job_can_die(self, site, store):
         """A failure in code that no run has passed is the job's own."""

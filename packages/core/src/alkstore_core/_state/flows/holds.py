@@ -56,11 +56,15 @@ def with_hold(settlement: Settlement, job: Job) -> Settlement:
 
 def without_hold(settlement: Settlement, job: Job) -> Settlement:
     """Note that a job which was held has got further."""
-    ref, error = ref_of(job), job.last_error or ""
-    if settlement.action == "release" and settlement.error is None and error.startswith(PREFIX):
-        # An engine can replace a job's last error, but cannot remove it.
-        settlement = settlement._replace(error=f"no longer {error}")
+    ref = ref_of(job)
+    if settlement.action == "release" and settlement.error is None:
+        settlement = settlement._replace(error=ended_hold(job))
     return settlement._replace(deletions=(*settlement.deletions, (_prefix(job.queue) + ref, ref)))
+
+
+def ended_hold(job: Job) -> str | None:
+    """Return what replaces a last error that describes a hold. An engine cannot remove it."""
+    return f"no longer {job.last_error}" if (job.last_error or "").startswith(PREFIX) else None
 
 
 async def held_among(records: Records, jobs: Iterable[Job], now: int) -> set[str]:

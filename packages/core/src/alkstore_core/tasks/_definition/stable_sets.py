@@ -5,13 +5,14 @@ The order of a set follows the hashes of its items, and each process hashes text
 
 from __future__ import annotations
 
+import itertools
 import typing
 from collections.abc import Set as AbstractSet
 from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Final, get_args
 from uuid import UUID
 
-from alkstore_core._codec.fields import class_of, fields_of, is_model, unwrap
+from alkstore_core._codec.fields import SCALARS, class_of, fields_of, is_model, unwrap
 from alkstore_core.tasks._definition.comparing import text_of
 
 if TYPE_CHECKING:
@@ -21,17 +22,15 @@ if TYPE_CHECKING:
 class StableSet(set[Any]):
     """A set with a fixed order. Its copies and the results of its operators are plain sets."""
 
-    def __init__(self, items: Iterable[Any] = ()) -> None:
-        super().__init__(items)
-        self._reversed = sorted(super().__iter__(), key=text_of, reverse=True)
+    _reversed: list[Any] | None = None
+    """The items from last to first, once the order has been needed. Some may have been removed."""
 
     def __iter__(self) -> Iterator[Any]:
-        count = 0
-        for item in filter(self.__contains__, reversed(self._reversed)):
-            count += 1
-            yield item
-        if count < len(self):
-            yield from sorted(self.difference(self._reversed), key=text_of)
+        known = self._reversed = self._reversed or _ordered(super().__iter__())[::-1]
+        return itertools.chain(filter(self.__contains__, reversed(known)), self._added(known))
+
+    def _added(self, known: list[Any]) -> Iterator[Any]:
+        yield from _ordered(self.difference(known))
 
     def __repr__(self) -> str:
         return repr(set(self))
@@ -51,17 +50,17 @@ class StableSet(set[Any]):
 class StableFrozenset(frozenset[Any]):
     """Like `StableSet`."""
 
-    def __init__(self, _: Iterable[Any] = ()) -> None:
-        self._order = sorted(super().__iter__(), key=text_of)
+    _order: list[Any] | None = None
 
     def __iter__(self) -> Iterator[Any]:
+        self._order = self._order or _ordered(super().__iter__())
         return iter(self._order)
 
     def __repr__(self) -> str:
-        return repr(frozenset(self._order))
+        return repr(frozenset(self))
 
     def __reduce__(self) -> tuple[Any, ...]:
-        return frozenset, (self._order,)
+        return frozenset, (list(self),)
 
 
 BUILT_IN: Final[dict[type, type]] = {StableSet: set, StableFrozenset: frozenset}
@@ -78,10 +77,14 @@ def stable_if_set(value: Any) -> Any:
 def with_stable_sets(value: Any) -> Any:
     """Replace the sets in a value that has just been decoded."""
     kind: Any = type(value)
+    if kind in SCALARS:
+        return value
     if kind in _STABLE:
         return stable_if_set(value)
-    if kind in {list, tuple}:
-        return kind(map(with_stable_sets, value))
+    if kind is list:
+        value[:] = map(with_stable_sets, value)  # A constructor may have kept another reference.
+    if kind is tuple:
+        return tuple(map(with_stable_sets, value))
     if isinstance(value, tuple) and hasattr(value, "_make"):
         return value._make(map(with_stable_sets, value))
     if isinstance(value, dict):
@@ -112,6 +115,10 @@ def has_sets(annotation: Any) -> bool:
             except Exception:  # noqa: BLE001 - an annotation can be any expression.
                 return True
     return False
+
+
+def _ordered(items: Iterable[Any]) -> list[Any]:
+    return sorted(items, key=lambda item: item if type(item) is str else text_of(item))
 
 
 def _has_fixed_hash(item: object) -> bool:

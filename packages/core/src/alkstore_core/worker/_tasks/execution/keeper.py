@@ -6,7 +6,10 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from attrs import evolve
+
 from alkstore_core._job_records.finished import KEEP_HEADER, NEVER, finished_job, plain_finish
+from alkstore_core._state.flows.holds import ended_hold
 from alkstore_core.errors import NotSupported
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.tasks._definition.naming import enqueued_as
@@ -87,6 +90,8 @@ class Keeper:
         context = attempt_of(run)
         state: Final = "cancelled" if context and context.cancel_seen else "succeeded"
         timeline = timeline_of(context)
+        if error := ended_hold(job):
+            job = evolve(job, last_error=error)
         return finished_job(job, state, name, queue, retention, began, now, call, timeline)
 
     def _name(self, stored: str) -> tuple[str, str | None]:

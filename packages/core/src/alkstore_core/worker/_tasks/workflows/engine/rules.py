@@ -110,6 +110,10 @@ class Rules(ABC):
     def check_enqueue(self) -> None:
         """End the run if the caller must not enqueue a job."""
 
+    def drop_reporter(self) -> Callable[[], None] | None:
+        """Return what to call if the coroutine of a checkpoint is never awaited, if anything."""
+        return None
+
     def allow_yield(self) -> None:
         """Note that `job.progress` is about to yield to the event loop."""
 

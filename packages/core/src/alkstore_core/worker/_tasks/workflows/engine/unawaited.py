@@ -7,6 +7,8 @@ import threading
 import warnings
 from typing import TYPE_CHECKING, Any, Final
 
+from alkstore_core.worker._tasks.workflows.engine.finalizers import is_collecting
+
 if TYPE_CHECKING:
     from collections.abc import Generator
 
@@ -23,7 +25,7 @@ def dropped_coroutines() -> Generator[list[str]]:
     thread, show = threading.get_ident(), warnings.showwarning
 
     def note(message: Warning | str, *details: Any, **options: Any) -> None:
-        if threading.get_ident() == thread and _UNAWAITED in str(message):
+        if threading.get_ident() == thread and _UNAWAITED in str(message) and not is_collecting():
             dropped.append(str(message).splitlines()[0])
         else:
             show(message, *details, **options)

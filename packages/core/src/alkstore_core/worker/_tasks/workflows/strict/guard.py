@@ -1,4 +1,9 @@
-"""Hold a job whose own code awaits, starts or enqueues anything outside its checkpoints."""
+"""Hold a job whose own code awaits, starts or enqueues anything outside its checkpoints.
+
+An asyncio task or timer may be started deep inside a client that other jobs share, and an exception
+there could leave that client unusable. So the guard lets such a call return, and cancels the
+function at its next `await`, which clients expect.
+"""
 
 from __future__ import annotations
 
@@ -11,21 +16,48 @@ import types
 import weakref
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
-from alkstore_core._attempts.exceptions import Parked, Suspended
+from attrs import Factory, define
+
+from alkstore_core._attempts.exceptions import Held, Parked, Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import inside
+from alkstore_core.worker._tasks.workflows.engine.finalizers import is_collecting
 from alkstore_core.worker._tasks.workflows.strict.locations import place, waiting_frames
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Generator
 
+    from alkstore_core.worker._tasks.workflows.engine.rules import Timer
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
 
-AWAITS: Final = "this awaits something other than a checkpoint; move it into job.step"
 MAY_REPEAT: Final = (
     "; it may already have had an effect, so a deploy does not retry this job: correct the code, "
     "then use Run now"
 )
+_AWAITS: Final = "this awaits something other than a checkpoint; move it into job.step"
+_STARTS_TASK: Final = (
+    "this starts an asyncio task, itself or in a library; move it into job.step, or use job.map or "
+    "job.race"
+)
+_STARTS_TIMEOUT: Final = (
+    "this starts an asyncio timeout, itself or in a library; move it into job.step, or use "
+    "job.race or job.using(timeout=...)"
+)
+
+
+@define
+class _Call:
+    """One call of the task's function, or of a branch's."""
+
+    function: Callable[[], Any]
+    may_yield: bool = False
+    """Whether its next `await` is that of `job.progress`."""
+    is_sleeping: bool = False
+    """Whether its next `await` is that of `asyncio.sleep`."""
+    must_cancel: bool = False
+    is_cancelled: bool = False
+    tasks: list[asyncio.Task[Any]] = Factory(list)
+    """The asyncio tasks that it has created since its last `await`."""
 
 
 class Guard:
@@ -33,64 +65,79 @@ class Guard:
 
     def __init__(self, workflow: RunState) -> None:
         self._workflow: RunState = weakref.proxy(workflow)
-        self._functions: dict[object, Callable[[], Any]] = {}
-        """The function that each watched thread or asyncio task is running."""
-        self._may_yield = False
+        self._calls: dict[object, _Call] = {}
+        """The call that each watched thread or asyncio task is in."""
 
     def is_watching(self) -> bool:
         """Return whether the caller is workflow code. A run that has failed may clean up."""
-        return (
-            not isinstance(inside.get(), Checkpoint)
-            and _caller() in self._functions
-            and isinstance(self._workflow.ending, Parked | None)
-            and not self._workflow.is_interrupted()
-        )
+        return self._own_call() is not None and isinstance(self._workflow.ending, Parked | None)
 
     def is_stranger(self) -> bool:
         """Return whether the caller is a thread or asyncio task that runs beside the function."""
-        return bool(self._functions) and _caller() not in self._functions
+        return bool(self._calls) and _caller() not in self._calls
 
     def allow_yield(self) -> None:
         """Accept the caller's next `await`, which is that of `job.progress`."""
-        self._may_yield = self.is_watching()
+        if call := self._own_call():
+            call.may_yield = True
+
+    def note_task(self, task: asyncio.Task[Any]) -> None:
+        """Hold the job if its own code has created this asyncio task."""
+        if call := self._own_call():
+            self._stop_later(call, _STARTS_TASK)
+            if isinstance(self._workflow.ending, Held):
+                call.tasks.append(task)
+                if task.get_loop().get_task_factory() is not None:
+                    self._require_operator()  # The factory may have started it eagerly.
+
+    def note_timer(self, kind: Timer) -> None:
+        """Hold the job if its own code is starting a timeout. A sleep is caught at its `await`."""
+        if (call := self._own_call()) and kind == "sleep":
+            call.is_sleeping = True
+        elif call:
+            self._stop_later(call, _STARTS_TIMEOUT)
+
+    def report_drop(self) -> None:
+        """Hold the job, because its code is going on without a checkpoint that it has created."""
+        if self._own_call() and self._workflow.ending is None:
+            self._hold_here(
+                "a checkpoint was never awaited, so it has not run; await it, or in a plain "
+                "function use its _sync method"
+            )
 
     def refuse(self, problem: str) -> NoReturn:
-        """Hold the job, and name the line that the application is at."""
-        function = self._functions.get(_caller(), self._workflow.task.function)
-        frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
-        # Stop at the call of the function, or the worker's own caller could be named.
-        inner = itertools.takewhile(lambda frame: frame.f_code not in _ENTRIES, frames)
-        self._workflow.hold(place(inner, function) + problem)
+        """Hold the job, and unwind its function."""
+        self._hold_here(problem)
         raise Suspended
 
     def call(self, function: Callable[[], Any]) -> Any:
         """Call a function. If it returns a coroutine, return one that is watched as well."""
-        self._functions[caller := _caller()] = function
+        self._calls[caller := _caller()] = call = _Call(function)
         try:
             value = function()
         finally:
-            del self._functions[caller]
-        return self._awaited(value, function) if inspect.isawaitable(value) else value
+            del self._calls[caller]
+            _cancel_tasks(call)
+        return self._awaited(value, call) if inspect.isawaitable(value) else value
 
-    async def _awaited(self, work: Awaitable[Any], function: Callable[[], Any]) -> Any:
-        self._functions[task := _caller()] = function
-        cancelled: list[bool] = []
+    async def _awaited(self, work: Awaitable[Any], call: _Call) -> Any:
+        self._calls[task := _caller()] = call
         try:
-            return await self._drive(work, function, cancelled)
+            return await self._drive(work, call)
         except asyncio.CancelledError:
-            if cancelled and not self._workflow.is_interrupted():
+            is_held = call.must_cancel or call.is_cancelled
+            if is_held and not self._workflow.is_interrupted():
                 raise Suspended from None
             raise
         finally:
-            del self._functions[task]
-            if cancelled:
+            del self._calls[task]
+            _cancel_tasks(call)
+            if call.is_cancelled:
                 task.uncancel()
 
     @types.coroutine
-    def _drive(
-        self, work: Any, function: Callable[[], Any], cancelled: list[bool]
-    ) -> Generator[Any, Any, Any]:
-        """Await `work`. If it blocks outside a checkpoint, cancel it and append to `cancelled`."""
+    def _drive(self, work: Any, call: _Call) -> Generator[Any, Any, Any]:
+        """Await `work`, and notice each time that it blocks outside a checkpoint."""
         steps = work if inspect.isgenerator(work) else work.__await__()
         thrown: list[BaseException] = []
         while True:
@@ -98,18 +145,58 @@ class Guard:
                 awaited = steps.throw(thrown.pop()) if thrown else steps.send(None)
             except StopIteration as stop:
                 return stop.value
-            if self._may_yield:
-                self._may_yield = False
-            elif self.is_watching():
-                # A future may stand for a request that has been sent, or a call in a thread.
-                has_begun = awaited is not None
-                reason = place(waiting_frames(work), function) + AWAITS + MAY_REPEAT * has_begun
-                self._workflow.hold(reason, ends_with_deploy=not has_begun)
-                cancelled.append(_caller().cancel())
+            if self._own_call():
+                self._blocked(call, work, awaited)
             try:
                 yield awaited
             except BaseException as error:  # noqa: BLE001 - raised in `work`.
                 thrown.append(error)
+
+    def _blocked(self, call: _Call, work: Any, awaited: object) -> None:
+        if self.is_watching() and not call.may_yield:
+            advice = ", or use job.sleep" if call.is_sleeping else ""
+            self._workflow.hold(place(waiting_frames(work), call.function) + _AWAITS + advice)
+            call.must_cancel = True
+        # A future may stand for a request that has been sent, or for a call in a thread.
+        if call.tasks or not (awaited is None or call.is_sleeping):
+            self._require_operator()
+        if call.must_cancel and not call.is_cancelled:
+            call.is_cancelled = _caller().cancel()
+        call.may_yield, call.is_sleeping, call.tasks = False, False, []
+
+    def _own_call(self) -> _Call | None:
+        """Return the call whose own code is running, unless the worker is stopping it."""
+        if isinstance(inside.get(), Checkpoint) or is_collecting():
+            return None
+        call = self._calls.get(_caller())
+        return None if call is None or self._workflow.is_interrupted() else call
+
+    def _stop_later(self, call: _Call, problem: str) -> None:
+        if self.is_watching():
+            self._hold_here(problem)
+            call.must_cancel = True
+
+    def _hold_here(self, problem: str) -> None:
+        """Hold the job, and name the line that the application is at."""
+        call = self._calls.get(_caller())
+        frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
+        # Stop at the call of the function, or the worker's own caller could be named.
+        inner = itertools.takewhile(lambda frame: frame.f_code not in _ENTRIES, frames)
+        function = call.function if call else self._workflow.task.function
+        self._workflow.hold(place(inner, function) + problem)
+
+    def _require_operator(self) -> None:
+        """If the job is being held, keep deploys from repeating what its code may have begun."""
+        workflow = self._workflow
+        if (hold := workflow.waits.hold) is not None and hold.ends_with_deploy:
+            workflow.ending = None
+            workflow.hold(hold.reason + MAY_REPEAT, ends_with_deploy=False)
+
+
+def _cancel_tasks(call: _Call) -> None:
+    """Cancel the asyncio tasks that a call leaves behind before they have started."""
+    while call.tasks:
+        call.tasks.pop().cancel()
 
 
 _ENTRIES: Final = {Guard.call.__code__, Guard._drive.__code__}  # noqa: SLF001

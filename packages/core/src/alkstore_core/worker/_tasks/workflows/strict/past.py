@@ -49,12 +49,16 @@ class Past:
         """The kind of each saved checkpoint."""
         self._unreached: dict[str, dict[str, None]] = {}
         """For each branch, the saved checkpoints that this run has not entered, in their order."""
+        self._positions: dict[str, int] = {}
+        self._calls: dict[str, str | None] = {}
         saved = workflow.saved.items()
         heads = [json.loads(each.value) for key, each in saved if key.endswith(_REACHED)]
         for head in sorted(heads, key=lambda each: each.get("n", 0)):
             if head["kind"] != "branch":  # `App.task` saves a branch that has no checkpoint.
-                self.kinds[head["name"]] = head["kind"]
-                self._unreached.setdefault(head.get("branch", ""), {})[head["name"]] = None
+                name = head["name"]
+                self.kinds[name], self._positions[name] = head["kind"], head.get("n", 0)
+                self._calls[name] = head.get("call")
+                self._unreached.setdefault(head.get("branch", ""), {})[name] = None
         stored = workflow.saved.get(changes_key(workflow.context.ref))
         self._excused: dict[str, str] = json.loads(stored.value) if stored else {}
 
@@ -88,24 +92,33 @@ class Past:
         self._excuse(point.name, problem)
 
     def check_new(self, point: Checkpoint) -> None:
-        """Keep a new checkpoint from working or waiting before the saved ones are replayed."""
-        if point.name in self.kinds:
-            return
-        branch = _branch_of(point)
+        """Keep a checkpoint from working or waiting before the saved ones are replayed."""
+        branch, is_new = _branch_of(point), point.name not in self.kinds
         ahead = self.ahead(branch)
-        if ahead and not self.is_declared(point.name):
-            point.mismatch(
-                f"an earlier run went to {ahead[0]!r} instead; if a deploy has renamed or moved "
-                f"that, undo it, or it runs again; if it has inserted {point.name!r}, call "
-                f"{declaration([point.name])} at the top of the workflow; if it has removed "
-                f"{ahead[0]!r}, call {declaration(ahead[:1])}; otherwise read what the path "
-                "depends on in a step"
-            )
-        if ahead:
-            self._excuse(point.name, f"it is new, and came before the saved {ahead[0]!r}")
+        if point.kind == "sleep" and not is_new:
+            # If the clock is set back, a job waits again at a sleep that it has passed.
+            ahead = [each for each in ahead if self._positions[each] <= self._positions[point.name]]
+        if not ahead:
+            for name in filter(self.is_declared, self._unreached.get(branch, ())):
+                self._excuse(name, f"it is saved, but the job went on to {point.name!r} without it")
             return
-        for name in self._unreached.get(branch, ()):
-            self._excuse(name, f"it is saved, but the job went on to {point.name!r} without it")
+        call = point.fields.get("call") if is_new else None
+        if same := [each for each in ahead if call and self._calls[each] == call]:
+            point.mismatch(
+                f"it makes the same call as the saved {same[0]!r}, and would repeat its work; if a "
+                "deploy has renamed that, give it its old name again; if the call is meant to "
+                f"run twice, call {declaration([point.name, same[0]])} at the top of the workflow"
+            )
+        if self.is_declared(point.name):
+            self._excuse(point.name, f"it came before the saved {ahead[0]!r}")
+            return
+        inserted = f"if it has inserted {point.name!r}, call {declaration([point.name])}; "
+        point.mismatch(
+            f"this run has not reached the saved {ahead[0]!r}; if a deploy has renamed or moved "
+            f"that, undo it, or it runs again; if a deploy or a rollback has removed it, call "
+            f"{declaration(ahead[:1])} at the top of the workflow; {inserted * is_new}otherwise "
+            "read what the path depends on in a step"
+        )
 
     def check_return(self, branch: str) -> None:
         """Hold the job if the function or a branch has returned before its saved checkpoints."""

@@ -35,6 +35,8 @@ T = TypeVar("T")
 REHEARSALS: Final = 20
 """A test replays after each of this many checkpoints, and then whenever their number doubles."""
 
+_RAISES: Final = "code that an earlier run had passed now raises"
+
 
 class CheckedWorkflow(Workflow):
     """The rules about a job's history, which a test can also apply to an `App.task`."""
@@ -91,7 +93,7 @@ class CheckedWorkflow(Workflow):
         elif (self.has_left_branch or self.past.ahead("")) and self._must_hold(failure):
             shown = failure.__cause__ if isinstance(failure, Unhandled) else failure
             self.ending = None
-            self.hold(f"code that an earlier run had passed now raises {storable_error(shown)}")
+            self.hold(f"{_RAISES} {storable_error(shown)}")
 
     def with_writes(self, decision: Decision, settlement: Settlement) -> Settlement:
         # A new wait may have ended at once. After a rollback, its records would hold the job again.
@@ -116,5 +118,7 @@ class CheckedWorkflow(Workflow):
             return False  # The job goes back to its wait; see `failed_checks.py`.
         outcome = ending_of(self.run.job, failure, policy=self.task.policy).outcome
         wait = self.last_wait()
-        was_held = "held" in wait and wait["run"] == identity(self.run.job)["run"]
-        return outcome is Outcome.DEAD or (outcome is Outcome.RETRIED and was_held)
+        # Each further bad deploy must not use up another attempt.
+        has_raised = wait.get("held", {}).get("reason", "").startswith(_RAISES)
+        is_repeated = has_raised and wait["run"] == identity(self.run.job)["run"]
+        return outcome is Outcome.DEAD or (outcome is Outcome.RETRIED and is_repeated)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from typing import TYPE_CHECKING, Any, Final, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
@@ -13,7 +13,7 @@ from alkstore_core.worker._tasks.workflows.strict.branches import (
     call_branch,
     refuse_without_checkpoint,
 )
-from alkstore_core.worker._tasks.workflows.strict.guard import AWAITS, Guard
+from alkstore_core.worker._tasks.workflows.strict.guard import Guard
 from alkstore_core.worker._tasks.workflows.strict.items import open_fork
 from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
 
@@ -31,62 +31,57 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-_TIMERS: Final = {
-    "sleep": f"{AWAITS}, or use job.sleep",
-    "timeout": (
-        "this starts an asyncio timeout; move it into job.step, or use job.race or "
-        "job.using(timeout=...)"
-    ),
-}
-
 
 class StrictWorkflow(CheckedWorkflow):
     """One execution of an `App.workflow`."""
 
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
-        self._guard = Guard(self)
+        self.guard = Guard(self)
         self._whole: dict[str, WholeBranches] = {}
         """By name, the forks with branches that were saved like steps under `App.task`."""
 
     async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
-        return functools.partial(self._guard.call, await super().start(call))
+        return functools.partial(self.guard.call, await super().start(call))
 
     @classmethod
     def create_task(
         cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
     ) -> T:
-        if guard := cls._watching(attempt):
-            coro.close()
-            guard.refuse("this starts an asyncio task; use job.step, job.map or job.race")
-        return create(coro, **options)
+        task: Any = create(coro, **options)
+        if attempt.workflow is not None:
+            attempt.workflow.guard.note_task(task)
+        return cast("T", task)
 
     @classmethod
     def start_timer(
         cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
     ) -> T:
-        if guard := cls._watching(attempt):
-            guard.refuse(_TIMERS[kind])
+        if attempt.workflow is not None:
+            attempt.workflow.guard.note_timer(kind)
         return start(*given, **options)
 
     def check_enqueue(self) -> None:
-        if self._guard.is_watching():
-            self._guard.refuse("every replay would enqueue this again; use job.call or job.step")
+        if self.guard.is_watching():
+            self.guard.refuse("every replay would enqueue this again; use job.call or job.step")
+
+    def drop_reporter(self) -> Callable[[], None]:
+        return self.guard.report_drop
 
     def allow_yield(self) -> None:
-        self._guard.allow_yield()
+        self.guard.allow_yield()
 
     def report_loser(self, problem: str) -> None:
-        self._guard.refuse(problem)
+        self.guard.refuse(problem)
 
     def check_caller(self, kind: str, name: str, strand: Strand | None, *, blocks: bool) -> None:
-        if self._guard.is_stranger():
-            self._guard.refuse(
+        if self.guard.is_stranger():
+            self.guard.refuse(
                 f"{kind} {name!r} is in another thread or asyncio task; call it directly, or use "
                 "job.map or job.gather"
             )
-        if strand is not None and blocks:
-            self._guard.refuse(f"{kind} {name!r} would block the other branches; await job.{kind}")
+        if blocks and (strand is not None or self.task.is_async) and self.guard.is_watching():
+            self.guard.refuse(f"{kind} {name!r} would block the event loop; await job.{kind}")
 
     def new_checkpoint(
         self, kind: str, name: str, strand: Strand | None, *, blocks: bool
@@ -107,7 +102,7 @@ class StrictWorkflow(CheckedWorkflow):
 
     async def open_fork(self, point: Checkpoint, given: Any) -> list[Any]:
         if isinstance(given, set | frozenset) or hasattr(given, "__aiter__"):
-            self._guard.refuse(
+            self.guard.refuse(
                 f"{point} needs the same list in every run; sort a set, and read a query in a step"
             )
         return await open_fork(point, given)
@@ -125,7 +120,7 @@ class StrictWorkflow(CheckedWorkflow):
         return await join(fork)
 
     async def run_branch(self, strand: Strand, function: Callable[[], Any]) -> None:
-        call = functools.partial(call_branch, self._guard, strand, function)
+        call = functools.partial(call_branch, self.guard, strand, function)
         whole = self._whole.get(strand.fork.point.name)
         try:
             if whole is not None and await whole.replay(strand, call):
@@ -139,9 +134,3 @@ class StrictWorkflow(CheckedWorkflow):
             self.past.check_return(strand.name)
             if strand.point is strand.fork.point and not strand.may_skip:
                 refuse_without_checkpoint(strand, function)
-
-    @staticmethod
-    def _watching(attempt: JobContext) -> Guard | None:
-        """Return the attempt's guard, if the caller is the workflow's own code."""
-        guard: Guard | None = attempt.workflow and attempt.workflow._guard  # noqa: SLF001
-        return guard if guard and guard.is_watching() else None
