@@ -69,6 +69,15 @@ def test_sets_of_numbers_keep_their_order(annotation, value):
     assert type(codec.decode(codec.to_json(value))) is set
 
 
+def test_order_does_not_depend_on_earlier_loops():
+    """A replay skips the steps that have read the set."""
+    read, unread = StableSet("bd"), StableSet("bd")
+    assert list(read) == ["b", "d"]
+    for each in (read, unread):
+        each.add("a")
+    assert list(read) == list(unread)
+
+
 def test_behaves_like_a_set():
     """After any changes, it has the items that a plain set has, each of them once."""
     random = Random(69)

@@ -251,6 +251,22 @@ class TestDeclared:
         assert_held(await site.redeploy(renamed), "the same call as the saved 'pay'")
         assert site.effects == ["pay"]
 
+    async def test_inserted_lambda_is_not_a_rename(self, site):
+        """All lambdas have the same name, so that says nothing about their work."""
+
+        def flow(*names):
+            async def body(job):
+                job.changed("screen")
+                for name in names:
+                    await job.step(name, lambda: site.do(name))  # noqa: B023
+                await job.wait_for("go")
+
+            return body
+
+        await site.start(flow("pay"))
+        await site.redeploy(flow("screen", "pay"))
+        assert ((await site.go()).state, site.effects) == ("succeeded", ["pay", "screen"])
+
     async def test_pattern(self, site):
         """`*` stands for the key of a branch. No other character is special."""
         await site.start(in_branches(steps(site, "pay go")))

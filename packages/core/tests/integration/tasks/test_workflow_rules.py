@@ -10,6 +10,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+from unittest.mock import create_autospec
 
 import pytest
 from flow_rig import engine_independent, stored_job
@@ -17,7 +18,7 @@ from strict_rig import Deployment, assert_held
 
 from alkstore_core._store.records import Records
 from alkstore_core.fleet import Fleet
-from alkstore_core.worker import App, Fail, Snooze, WorkflowHeld, current_job
+from alkstore_core.worker import App, CurrentJob, Fail, Snooze, WorkflowHeld, current_job
 from alkstore_mem.testing import drain, eager
 
 
@@ -37,6 +38,10 @@ async def _awaits_a_function(site, _job):
 
 async def _sleeps_in_a_branch(_site, job):
     await job.map("m", lambda _: asyncio.sleep(1), [1, 2])
+
+
+async def _gathers(site, job):
+    await asyncio.gather(job.step("a", site.do, "a"))
 
 
 async def _starts_a_task(site, _job):
@@ -87,7 +92,7 @@ class TestAwaits:
     @pytest.mark.parametrize(
         "body",
         [
-            *(_sleeps, _awaits_a_function, _sleeps_in_a_branch, _starts_a_task),
+            *(_sleeps, _awaits_a_function, _sleeps_in_a_branch, _gathers, _starts_a_task),
             *(_starts_a_timeout, _enqueues, _enqueues_many, _sends, _enqueues_sync),
             *(_starts_a_thread, _blocks_in_a_branch, _blocks, _maps_a_set),
         ],
@@ -101,7 +106,7 @@ class TestAwaits:
         assert await site.result() == "b"
 
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
-    @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned"])
+    @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned", "refund"])
     async def test_checkpoint_that_is_never_awaited(self, site, mistake):
         """The job does not go on as if it had finished."""
 
@@ -122,20 +127,33 @@ class TestAwaits:
 
             await job.map("m", pay, [1])
 
-        body = {"plain": plain, "async": forgets, "last": last, "returned": returned}[mistake]
-        assert_held(await site.start(body), "await it")
+        async def refund(job):
+            try:
+                await job.wait_for("approval", timeout=5)
+            except TimeoutError:  # Its traceback keeps the variable alive.
+                _refunded = job.step("refund", site.do, "refund")
+
+        bodies = {"plain": plain, "async": forgets, "last": last, "returned": returned}
+        assert_held(await site.start(bodies.get(mistake, refund)), "await it")
         assert site.effects == []
 
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
-        """One that a suspension drops is created again in the next run."""
+        """A suspension, an exception or a lost race may drop those that are left."""
 
-        async def body(job):
-            for each in [job.sleep("s", 5), job.step("a", site.do, "a")]:
+        async def in_turn(job, limit):
+            step = functools.partial(job.step, "a", site.do)
+            for each in [job.sleep("s", 5), job.wait_for("go", timeout=limit), step("skipped")]:
                 await each
 
+        async def body(job):
+            await job.race("r", slow=lambda: in_turn(job, None), fast=lambda: job.sleep("s", 9))
+            with contextlib.suppress(TimeoutError):
+                await in_turn(job, 5)
+            await job.step("b", site.do, "b")
+
         await site.start(body)
-        assert (await site.result(), site.effects) == (None, ["a"])
+        assert (await site.result(), site.effects) == (None, ["b"])
 
     async def test_catching_the_rejection_does_not_help(self, site):
         """No step runs after it."""
@@ -148,14 +166,12 @@ class TestAwaits:
         assert_held(await site.start(body), "job.sleep")
         assert site.effects == []
 
-    @pytest.mark.parametrize("shape", ["thread", "gather", "request", "finally"])
+    @pytest.mark.parametrize("shape", ["thread", "request", "finally"])
     async def test_await_that_may_have_begun_its_effect(self, site, shape):
         """A deploy does not repeat what may already have been sent. Run now does run the job."""
 
         async def body(job):
-            if shape == "gather":
-                await asyncio.gather(job.step("x", site.do, "x"), site.do_async("y"))
-            elif shape == "request":  # A client sends, and then limits its wait for the answer.
+            if shape == "request":  # A client sends, and then limits its wait for the answer.
                 await asyncio.wait_for(asyncio.Future(), 60)
             try:
                 await (asyncio.sleep(1) if shape == "finally" else asyncio.to_thread(int))
@@ -421,6 +437,13 @@ async def test_schedule(store):
 
     await drain(app, advance=2 * 3600 + 10)
     assert len(times) == len(set(times)) == 2
+
+
+async def test_job_can_be_mocked():
+    """The methods of `CurrentJob` are ordinary ones, whose signatures a mock can copy."""
+    job = create_autospec(CurrentJob, instance=True)
+    await job.step("a", int)
+    job.step.assert_awaited_once_with("a", int)
 
 
 async def test_direct_call():

@@ -22,11 +22,13 @@ if TYPE_CHECKING:
 class StableSet(set[Any]):
     """A set with a fixed order. Its copies and the results of its operators are plain sets."""
 
-    _reversed: list[Any] | None = None
-    """The items from last to first, once the order has been needed. Some may have been removed."""
+    def __init__(self, items: Iterable[Any] = ()) -> None:
+        super().__init__(items)
+        # Fix the order now. It must not depend on a loop in a step, which a replay skips.
+        self._reversed = _ordered(super().__iter__())[::-1]
 
     def __iter__(self) -> Iterator[Any]:
-        known = self._reversed = self._reversed or _ordered(super().__iter__())[::-1]
+        known = self._reversed
         return itertools.chain(filter(self.__contains__, reversed(known)), self._added(known))
 
     def _added(self, known: list[Any]) -> Iterator[Any]:

@@ -10,7 +10,7 @@ from typing import Any, Literal, TypeAlias, TypeVar, overload
 
 from alkstore_core._attempts.validation import check_flag, check_options
 from alkstore_core.support.spawning import start_task
-from alkstore_core.tasks._running.checkpoints import Checkpoints, must_be_awaited
+from alkstore_core.tasks._running.checkpoints import Checkpoints
 
 A = TypeVar("A")
 B = TypeVar("B")
@@ -77,7 +77,6 @@ class Branching(Checkpoints):
         concurrency: int | None = 10,
         return_exceptions: bool,
     ) -> list[R | Exception]: ...
-    @must_be_awaited
     async def map(
         self,
         name: str,
@@ -166,7 +165,6 @@ class Branching(Checkpoints):
     async def parallel(
         self, name: str, /, *functions: Callable[[], Any], return_exceptions: bool = False
     ) -> tuple[Any, ...]: ...
-    @must_be_awaited
     async def parallel(
         self, name: str, /, *functions: Callable[[], Any], return_exceptions: bool = False
     ) -> Any:
@@ -185,7 +183,6 @@ class Branching(Checkpoints):
     async def race(self, name: str, /, **functions: Branch[R]) -> tuple[str, R]: ...
     @overload
     async def race(self, name: str, /, **functions: Callable[[], Any]) -> tuple[str, Any]: ...
-    @must_be_awaited
     async def race(self, name: str, /, **functions: Callable[[], Any]) -> Any:
         """Run each function as a branch, and return the keyword and result of the first to end.
 

@@ -6,12 +6,13 @@ import asyncio
 import contextlib
 from contextvars import ContextVar
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._policy.error_text import storable_error
 from alkstore_core._state import keys
 from alkstore_core._store.records import new_id
 from alkstore_core.errors import InvalidArgument
+from alkstore_core.support.dropping import if_dropped
 from alkstore_core.support.shards import active_shard, public_id
 from alkstore_core.tasks._running import once
 from alkstore_core.tasks._running.branching import Branching
@@ -79,7 +80,8 @@ def current_job() -> CurrentJob:
     ref = _direct_call.get(None) if context is None else context.ref
     if ref is None:
         raise RuntimeError("current_job() is only available inside a task function")
-    return CurrentJob(ref, context)
+    is_watched = context is not None and context.workflow and context.workflow.watches_drops
+    return (_WatchedJob if is_watched else CurrentJob)(ref, context)
 
 
 class CurrentJob(Branching):
@@ -184,3 +186,22 @@ class CurrentJob(Branching):
         if self._context is None:
             raise RuntimeError("a task that is called directly has no job or store; enqueue it")
         return self._context
+
+
+def _drop_reporter(job: CurrentJob) -> Any:
+    workflow = job._stored().workflow  # noqa: SLF001
+    return workflow and workflow.drop_reporter()
+
+
+class _WatchedJob(CurrentJob):
+    """Tells its workflow if the coroutine of a checkpoint is dropped, which would skip its work."""
+
+    step = if_dropped(CurrentJob.step, _drop_reporter)
+    transaction = if_dropped(CurrentJob.transaction, _drop_reporter)
+    sleep = if_dropped(CurrentJob.sleep, _drop_reporter)
+    wait_for = if_dropped(CurrentJob.wait_for, _drop_reporter)
+    gather = if_dropped(CurrentJob.gather, _drop_reporter)
+    call = if_dropped(CurrentJob.call, _drop_reporter)
+    map = if_dropped(CurrentJob.map, _drop_reporter)
+    parallel = if_dropped(CurrentJob.parallel, _drop_reporter)
+    race = if_dropped(CurrentJob.race, _drop_reporter)

@@ -30,6 +30,8 @@ class Rules(ABC):
 
     starts_early: ClassVar[bool] = False
     """Whether the workflow is created before its function starts, not at the first checkpoint."""
+    watches_drops: ClassVar[bool] = False
+    """Whether `drop_reporter` is called for each checkpoint's coroutine."""
 
     async def start(self, call: Callable[[], Any]) -> Callable[[], Any]:
         """Return what to call in place of the task function, if the workflow `starts_early`."""
@@ -111,7 +113,7 @@ class Rules(ABC):
         """End the run if the caller must not enqueue a job."""
 
     def drop_reporter(self) -> Callable[[], None] | None:
-        """Return what to call if the coroutine of a checkpoint is never awaited, if anything."""
+        """Return what to call if a checkpoint is never awaited. It is kept only until then."""
         return None
 
     def allow_yield(self) -> None:

@@ -8,11 +8,13 @@ loop that numbers its steps, which shows when one gets the arguments that anothe
 from __future__ import annotations
 
 import functools
+import inspect
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._state.keys import digest
 from alkstore_core.tasks._definition.comparing import text_of
 from alkstore_core.worker._tasks.workflows.engine.children import has_other_tasks
+from alkstore_core.worker._tasks.workflows.strict.past import ANONYMOUS
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -83,8 +85,9 @@ def _digest(call: Callable[..., Any]) -> str:
     """Identify a function by its name and the arguments that are bound to it."""
     bound = functools.partial(call)
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
+    owner = type(bound.func.__self__).__name__ if inspect.ismethod(bound.func) else ""
     values = [*map(text_of, bound.args), text_of(bound.keywords)]
-    return digest(f"{name} {values}")[:_LENGTH]
+    return ANONYMOUS * (name == "<lambda>") + digest(f"{owner} {name} {values}")[:_LENGTH]
 
 
 def _child_text(call: Call[Any]) -> str:

@@ -1,13 +1,15 @@
 """Hold a job whose own code awaits, starts or enqueues anything outside its checkpoints.
 
-An asyncio task or timer may be started deep inside a client that other jobs share, and an exception
+A library may start an asyncio task or timer for a client that other jobs share, and an exception
 there could leave that client unusable. So the guard lets such a call return, and cancels the
-function at its next `await`, which clients expect.
+function at its next `await`, which libraries expect.
 """
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
+import functools
 import inspect
 import itertools
 import threading
@@ -18,14 +20,19 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from attrs import Factory, define
 
-from alkstore_core._attempts.exceptions import Held, Parked, Suspended
+from alkstore_core._attempts.exceptions import Parked, Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
 from alkstore_core.worker._tasks.workflows.engine.current import inside
 from alkstore_core.worker._tasks.workflows.engine.finalizers import is_collecting
-from alkstore_core.worker._tasks.workflows.strict.locations import place, waiting_frames
+from alkstore_core.worker._tasks.workflows.strict.locations import (
+    is_called_by_application,
+    origin,
+    place,
+    waiting_frames,
+)
 
 if TYPE_CHECKING:
-    from collections.abc import Awaitable, Callable, Generator
+    from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterator
 
     from alkstore_core.worker._tasks.workflows.engine.rules import Timer
     from alkstore_core.worker._tasks.workflows.engine.run_state import RunState
@@ -43,6 +50,10 @@ _STARTS_TIMEOUT: Final = (
     "this starts an asyncio timeout, itself or in a library; move it into job.step, or use "
     "job.race or job.using(timeout=...)"
 )
+_DROPS: Final = (
+    "a checkpoint was never awaited, so it has not run; await it, or in a plain function use its "
+    "_sync method"
+)
 
 
 @define
@@ -56,8 +67,10 @@ class _Call:
     """Whether its next `await` is that of `asyncio.sleep`."""
     must_cancel: bool = False
     is_cancelled: bool = False
-    tasks: list[asyncio.Task[Any]] = Factory(list)
-    """The asyncio tasks that it has created since its last `await`."""
+    unawaited: weakref.WeakSet[Callable[[], None]] = Factory(weakref.WeakSet)
+    """A report for each checkpoint that it has created, which lives until that is awaited."""
+    failures: int = 0
+    """How many of its checkpoints have raised."""
 
 
 class Guard:
@@ -81,14 +94,16 @@ class Guard:
         if call := self._own_call():
             call.may_yield = True
 
-    def note_task(self, task: asyncio.Task[Any]) -> None:
-        """Hold the job if its own code has created this asyncio task."""
-        if call := self._own_call():
+    def check_task(self, coro: Coroutine[Any, Any, Any]) -> None:
+        """Hold the job if its own code is about to start an asyncio task."""
+        if (call := self._own_call()) is None:
+            return
+        if self.is_watching() or self._workflow.waits.hold:
+            if is_called_by_application(_frames(), call.function):
+                with contextlib.closing(coro):
+                    self.refuse(_STARTS_TASK)
             self._stop_later(call, _STARTS_TASK)
-            if isinstance(self._workflow.ending, Held):
-                call.tasks.append(task)
-                if task.get_loop().get_task_factory() is not None:
-                    self._require_operator()  # The factory may have started it eagerly.
+            self._require_operator()
 
     def note_timer(self, kind: Timer) -> None:
         """Hold the job if its own code is starting a timeout. A sleep is caught at its `await`."""
@@ -97,13 +112,18 @@ class Guard:
         elif call:
             self._stop_later(call, _STARTS_TIMEOUT)
 
-    def report_drop(self) -> None:
-        """Hold the job, because its code is going on without a checkpoint that it has created."""
-        if self._own_call() and self._workflow.ending is None:
-            self._hold_here(
-                "a checkpoint was never awaited, so it has not run; await it, or in a plain "
-                "function use its _sync method"
-            )
+    def drop_reporter(self) -> Callable[[], None] | None:
+        """Return what holds the job if it goes on without the checkpoint that it is creating."""
+        if (call := self._own_call()) is None:
+            return None
+        call.unawaited.add(report := functools.partial(self._report_drop, call, call.failures))
+        return report
+
+    def note_failure(self) -> None:
+        """Accept that a checkpoint's exception skips those that were created before it."""
+        if call := self._calls.get(_caller()):
+            call.failures += 1
+            call.unawaited.clear()
 
     def refuse(self, problem: str) -> NoReturn:
         """Hold the job, and unwind its function."""
@@ -114,24 +134,27 @@ class Guard:
         """Call a function. If it returns a coroutine, return one that is watched as well."""
         self._calls[caller := _caller()] = call = _Call(function)
         try:
-            value = function()
+            if inspect.isawaitable(value := function()):
+                return self._awaited(value, call)
+            self._check_return(call)
+            return value
         finally:
             del self._calls[caller]
-            _cancel_tasks(call)
-        return self._awaited(value, call) if inspect.isawaitable(value) else value
 
     async def _awaited(self, work: Awaitable[Any], call: _Call) -> Any:
         self._calls[task := _caller()] = call
         try:
-            return await self._drive(work, call)
+            value = await self._drive(work, call)
         except asyncio.CancelledError:
             is_held = call.must_cancel or call.is_cancelled
             if is_held and not self._workflow.is_interrupted():
                 raise Suspended from None
             raise
+        else:
+            self._check_return(call)
+            return value
         finally:
             del self._calls[task]
-            _cancel_tasks(call)
             if call.is_cancelled:
                 task.uncancel()
 
@@ -158,11 +181,20 @@ class Guard:
             self._workflow.hold(place(waiting_frames(work), call.function) + _AWAITS + advice)
             call.must_cancel = True
         # A future may stand for a request that has been sent, or for a call in a thread.
-        if call.tasks or not (awaited is None or call.is_sleeping):
+        if not (awaited is None or call.is_sleeping):
             self._require_operator()
         if call.must_cancel and not call.is_cancelled:
             call.is_cancelled = _caller().cancel()
-        call.may_yield, call.is_sleeping, call.tasks = False, False, []
+        call.may_yield = call.is_sleeping = False
+
+    def _report_drop(self, call: _Call, failures: int) -> None:
+        if self._own_call() and call.failures == failures and self._workflow.ending is None:
+            self._hold_here(_DROPS)
+
+    def _check_return(self, call: _Call) -> None:
+        """Report an unawaited checkpoint that a closure or a traceback still refers to."""
+        if call.unawaited and self._own_call() and self._workflow.ending is None:
+            self._workflow.hold(origin(call.function) + _DROPS)
 
     def _own_call(self) -> _Call | None:
         """Return the call whose own code is running, unless the worker is stopping it."""
@@ -179,11 +211,8 @@ class Guard:
     def _hold_here(self, problem: str) -> None:
         """Hold the job, and name the line that the application is at."""
         call = self._calls.get(_caller())
-        frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
-        # Stop at the call of the function, or the worker's own caller could be named.
-        inner = itertools.takewhile(lambda frame: frame.f_code not in _ENTRIES, frames)
         function = call.function if call else self._workflow.task.function
-        self._workflow.hold(place(inner, function) + problem)
+        self._workflow.hold(place(_frames(), function) + problem)
 
     def _require_operator(self) -> None:
         """If the job is being held, keep deploys from repeating what its code may have begun."""
@@ -193,13 +222,13 @@ class Guard:
             workflow.hold(hold.reason + MAY_REPEAT, ends_with_deploy=False)
 
 
-def _cancel_tasks(call: _Call) -> None:
-    """Cancel the asyncio tasks that a call leaves behind before they have started."""
-    while call.tasks:
-        call.tasks.pop().cancel()
-
-
 _ENTRIES: Final = {Guard.call.__code__, Guard._drive.__code__}  # noqa: SLF001
+
+
+def _frames() -> Iterator[types.FrameType]:
+    """Return the caller's frames from the innermost one to that of the watched function."""
+    frames = (frame for frame, _ in traceback.walk_stack(inspect.currentframe()))
+    return itertools.takewhile(lambda frame: frame.f_code not in _ENTRIES, frames)
 
 
 def _caller() -> Any:

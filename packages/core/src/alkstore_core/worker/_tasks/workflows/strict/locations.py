@@ -1,8 +1,9 @@
-"""Find the application's line for the reason of a hold. Only messages depend on this."""
+"""Find the application's lines in a call. Whether a job is held never depends on this."""
 
 from __future__ import annotations
 
 import functools
+import itertools
 import sysconfig
 from types import CodeType
 from typing import TYPE_CHECKING, Any, Final
@@ -12,6 +13,7 @@ if TYPE_CHECKING:
     from types import FrameType
 
 _LIBRARIES: Final = tuple({sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")})
+_HOOKS: Final = ("asyncio.", "alkstore_core.worker._tasks.workflows.")
 _CALLERS: Final = 3
 """How many of the outermost lines are named, beside the innermost one."""
 
@@ -21,17 +23,20 @@ def place(frames: Iterable[FrameType], function: Callable[..., Any]) -> str:
 
     `frames` start with the innermost one, and the result ends with it.
     """
-    package = str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
     lines: list[str] = []
     for frame in frames:
-        module, file = str(frame.f_globals.get("__name__")), frame.f_code.co_filename
-        if module == "asyncio.events":
+        if _module(frame) == "asyncio.events":
             break  # The next frames are those that have started the event loop.
-        is_own = module.partition(".")[0] == package or not file.startswith(_LIBRARIES)
-        if is_own and not module.startswith("alkstore_"):
-            lines.append(f"{file}:{frame.f_lineno}: ")
+        if _is_application(frame, function):
+            lines.append(f"{frame.f_code.co_filename}:{frame.f_lineno}: ")
     outer = lines[:0:-1][:_CALLERS]
     return "".join(dict.fromkeys(outer + lines[:1])) or origin(function)
+
+
+def is_called_by_application(frames: Iterable[FrameType], function: Callable[..., Any]) -> bool:
+    """Return whether the application itself, and not a library, has called into asyncio."""
+    callers = (each for each in frames if not _module(each).startswith(_HOOKS))
+    return any(_is_application(each, function) for each in itertools.islice(callers, 1))
 
 
 def origin(function: Callable[..., Any]) -> str:
@@ -47,3 +52,14 @@ def waiting_frames(coroutine: Any) -> list[FrameType]:
         frames.append(frame)
         coroutine = coroutine.cr_await
     return frames[::-1]
+
+
+def _is_application(frame: FrameType, function: Callable[..., Any]) -> bool:
+    package = str(getattr(functools.partial(function).func, "__module__", "")).partition(".")[0]
+    module, file = _module(frame), frame.f_code.co_filename
+    is_own = module.partition(".")[0] == package or not file.startswith(_LIBRARIES)
+    return is_own and not module.startswith("alkstore_")
+
+
+def _module(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__"))

@@ -28,6 +28,9 @@ NAMED: Final = 10
 NOTED: Final = 100
 """The most excused mismatches that are stored for a job."""
 
+ANONYMOUS: Final = "?"
+"""Precedes the digest of a lambda's call, which does not tell it from other lambdas."""
+
 _REACHED: Final = (*PARTS, ".waited", ".turn", ".begun")
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -102,12 +105,13 @@ class Past:
             for name in filter(self.is_declared, self._unreached.get(branch, ())):
                 self._excuse(name, f"it is saved, but the job went on to {point.name!r} without it")
             return
-        call = point.fields.get("call") if is_new else None
-        if same := [each for each in ahead if call and self._calls[each] == call]:
+        call = point.fields.get("call", ANONYMOUS)
+        same = [each for each in ahead if self._calls[each] == call]
+        if same and is_new and not call.startswith(ANONYMOUS):
             point.mismatch(
                 f"it makes the same call as the saved {same[0]!r}, and would repeat its work; if a "
                 "deploy has renamed that, give it its old name again; if the call is meant to "
-                f"run twice, call {declaration([point.name, same[0]])} at the top of the workflow"
+                f"run twice, call {declaration([point.name, *same])} at the top of the workflow"
             )
         if self.is_declared(point.name):
             self._excuse(point.name, f"it came before the saved {ahead[0]!r}")

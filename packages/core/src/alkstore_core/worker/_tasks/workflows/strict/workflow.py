@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core.worker._tasks.workflows.engine.checkpoint import Checkpoint
@@ -35,6 +35,8 @@ T = TypeVar("T")
 class StrictWorkflow(CheckedWorkflow):
     """One execution of an `App.workflow`."""
 
+    watches_drops = True
+
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
         self.guard = Guard(self)
@@ -48,10 +50,9 @@ class StrictWorkflow(CheckedWorkflow):
     def create_task(
         cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
     ) -> T:
-        task: Any = create(coro, **options)
         if attempt.workflow is not None:
-            attempt.workflow.guard.note_task(task)
-        return cast("T", task)
+            attempt.workflow.guard.check_task(coro)
+        return create(coro, **options)
 
     @classmethod
     def start_timer(
@@ -65,8 +66,8 @@ class StrictWorkflow(CheckedWorkflow):
         if self.guard.is_watching():
             self.guard.refuse("every replay would enqueue this again; use job.call or job.step")
 
-    def drop_reporter(self) -> Callable[[], None]:
-        return self.guard.report_drop
+    def drop_reporter(self) -> Callable[[], None] | None:
+        return self.guard.drop_reporter()
 
     def allow_yield(self) -> None:
         self.guard.allow_yield()
@@ -92,7 +93,11 @@ class StrictWorkflow(CheckedWorkflow):
         if point.strand is not None and (whole := self._whole.get(point.strand.fork.point.name)):
             whole.check_entry(point.strand)
             await whole.note_checkpoint(point)
-        return await self.run_checked(point, work)
+        try:
+            return await self.run_checked(point, work)
+        except (Exception, Suspended):
+            self.guard.note_failure()
+            raise
 
     def check_call(self, point: Checkpoint, call: Callable[..., Any]) -> None:
         self.arguments.check_call(point, call)
