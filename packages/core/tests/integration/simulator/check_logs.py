@@ -20,6 +20,13 @@ _OF_CLAIMS = {
     "deploy.check_failed": lambda _, claim: claim.has_typo,
 }
 """For each of these events, whether a claim of its job explains it."""
+_OF_TASKS = {
+    "workflow.other_items": lambda node: node.get("style") == "map",
+    "branch.skipped": lambda node: node["do"] == "bare",
+    "branch.asyncio": lambda node: node["do"] == "parallel",
+    "branch.clean_up": lambda node: (node["do"], node.get("style")) == ("fork", "race"),
+}
+"""For each warning that a worker gives once per `App.task`, whether a node explains it."""
 _BUGS = (AttributeError, TypeError, NameError, KeyError, IndexError, AssertionError, ValueError)
 _PLACES = re.compile(r"\nfuture: .*| at 0x\w+|<_Task .*>")
 """The paths and addresses in a message, which differ between two runs of a seed."""
@@ -47,6 +54,7 @@ def check_logs(history):
         for claim in claims:
             if claim.run and claim.is_saved and history.is_sound(claim):
                 yield from _failures(history, claim)
+        yield from _warnings(worker, claims)
         yield from _shutdown(history, worker, claims)
         yield from _load(history, worker, claims)
     yield from _deaths(history)
@@ -83,6 +91,9 @@ def _is_explained(history, worker, claims, record):
             for c in claims
             if c.row.id == record.job_id
         )
+    if explains := _OF_TASKS.get(record.event):
+        tasks = (history.scenario["tasks"][c.task] for c in claims if c.row.id == record.job_id)
+        return any(explains(node) for task in tasks for node, _ in walk(task.get("body", [])))
     if record.event in _OF_FAILURES:
         is_death = record.event == "job.dead"
         lacks_exception = is_death and "scripted" in record.error and not record.exc_info
@@ -136,6 +147,15 @@ def _failures(history, claim):
     failed = sorted(stored_name(history.body(run.job), name) for name in names)
     if steps != failed and not (run.is_disturbed or history.may_be_cancelled(run.job)):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
+
+
+def _warnings(worker, claims):
+    """A worker gives each warning about a task's code once."""
+    tasks = {claim.row.id: claim.task for claim in claims}
+    counts = Counter((r.event, tasks.get(r.job_id)) for r in worker.records if r.event in _OF_TASKS)
+    for (event, task), count in counts.items():
+        if count > 1:
+            yield f"log {event}", f"{worker} logged it {count} times for {task}"
 
 
 def _deaths(history):
