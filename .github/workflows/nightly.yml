@@ -63,6 +63,7 @@ jobs:
           - --seconds 300 --bursts
           - --seconds 300 --replacing
           - --seconds 300 --branches
+          - --seconds 300 --holds
     steps:
       - uses: actions/checkout@v7
         with:

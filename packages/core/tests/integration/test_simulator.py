@@ -28,6 +28,12 @@ def simulate(*arguments, **environment):
     [
         ("mem", 200, 8, ""),
         ("mem", 0, 15, "--branches"),
+        ("mem", 100, 12, "--branches --always strict"),
+        ("mem", 200, 8, "--branches --always switch"),
+        ("mem", 0, 8, "--holds"),
+        pytest.param("mem", 8, 40, "--holds", marks=pytest.mark.slow),
+        pytest.param("sqlite", 50, 4, "--holds", marks=pytest.mark.slow),
+        pytest.param("postgres", 60, 4, "--holds", marks=pytest.mark.slow),
         pytest.param("mem", 240, 30, "", marks=pytest.mark.slow),
         pytest.param("mem", 34, 3, "--bursts", marks=pytest.mark.slow),
         pytest.param("mem", 15, 70, "--branches", marks=pytest.mark.slow),

@@ -13,6 +13,8 @@
 | `engine`, `databases` | Inject faults between a worker and a real engine |
 | `model`, `workflow`, `check_*` | Compare the history with the guides' promises |
 | `replacing` | Generates, runs and checks the scenarios for `replace=True` |
+| `strictness` | Rewrites a scenario's workflows for `App.workflow` |
+| `holds` | Generates, runs and checks deploys that change such a workflow or break its rules |
 | `shrinking` | Reduces a failing scenario |
 | `mutants` | Measures how many planted bugs the simulator catches |
 """

@@ -16,6 +16,7 @@ from pathlib import Path
 from .branching import generate_branching
 from .databases import DATABASES
 from .determinism import real_time
+from .holds import code, releases
 from .replacing import generate_replacing
 from .scenarios import FEATURES, generate, generate_burst
 from .shrinking import shrink
@@ -25,7 +26,7 @@ from .source import source_of
 
 def _arguments():
     parser = argparse.ArgumentParser(prog="simulator", description=__doc__)
-    add, features = parser.add_argument, [*FEATURES, "unsaved_races"]
+    add, features = parser.add_argument, [*FEATURES, "unsaved_races", "strict", "switch", "holds"]
     add("--engine", choices=DATABASES, default="mem")
     add("--seed", type=int, help="the first seed (default: a random one)")
     add("--count", type=int, help="how many seeds to run (default: 1 if --seed is given)")
@@ -35,6 +36,7 @@ def _arguments():
     add("--branches", action="store_true", help="small workflows with branches; keeps going")
     add("--bursts", action="store_true", help="only backlogs of mixed quick jobs")
     add("--replacing", action="store_true", help="only calls with replace=True")
+    add("--holds", action="store_true", help="only deploys that change workflows or break rules")
     add("--replay", type=Path, nargs="+", metavar="FILE", help="run printed scenarios instead")
     add("--keep-going", action="store_true", help="continue, and shrink one failure of each kind")
     add("--no-shrink", action="store_true", help="print only the seed and the broken promises")
@@ -57,7 +59,9 @@ def _scenarios(options):
     for seed in itertools.islice(itertools.count(first), count):
         if interrupts or (seconds is not None and real_time() - began > seconds):
             return
-        draw = generate_burst if options.bursts else generate
+        is_drawn = releases.is_drawn(seed, options.without, options.always)
+        draw = releases.generate_holds if options.holds or is_drawn else generate
+        draw = generate_burst if options.bursts else draw
         draw = generate_branching if options.branches else draw
         draw = generate_replacing if options.replacing else draw
         yield draw(seed, options.without, options.always)
@@ -65,7 +69,11 @@ def _scenarios(options):
 
 def _show(scenario, violations, log, *, with_source):
     pprint.pp(scenario, width=100, compact=True)
-    for name, task in scenario["tasks"].items() if with_source else ():
+    for release in scenario.get("releases", ()) if with_source else ():
+        print(code.source_of(release, is_plain=scenario.get("plain", False)))
+    for name, task in (
+        scenario["tasks"].items() if with_source and "releases" not in scenario else ()
+    ):
         print(*dict.fromkeys(source_of(name, task, version) for version in (1, 2)), sep="\n")
     print(*log[:300], *(f"{promise}: {text}" for promise, text in violations[:5]), sep="\n")
 
@@ -77,7 +85,7 @@ def _report(scenario, promise, runner, options):
 
     arguments = f"--engine {options.engine} --seed {scenario['seed']}"
     arguments += " --branches" * options.branches + " --bursts" * options.bursts
-    arguments += " --replacing" * options.replacing
+    arguments += " --replacing" * options.replacing + " --holds" * options.holds
     for flag in ("always", "without"):
         if features := getattr(options, flag):
             arguments += f" --{flag} {' '.join(features)}"

@@ -3,6 +3,7 @@
 import random
 
 from .scenarios import Generator
+from .strictness import with_strict
 
 _SHARES = {
     **dict.fromkeys(["failures", "sleeps", "waits", "races"], 0.65),
@@ -28,7 +29,8 @@ def generate_branching(seed, without=(), always=()):
         features |= {"long_jobs", "sleeps"}
     generator = _Branching(rng, {*features, *always, "traps"} - set(without), set(always))
     # The checks of the clean-up take as long as the rest of such a scenario.
-    return {"seed": seed, "brief": seed % 20 > 0, **generator.small_scenario(without)}
+    scenario = {"seed": seed, "brief": seed % 20 > 0, **generator.small_scenario(without)}
+    return with_strict(scenario, without, always)
 
 
 class _Branching(Generator):

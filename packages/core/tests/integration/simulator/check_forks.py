@@ -114,8 +114,13 @@ def _arguments(workflow, run):
 
 def _may_have_started_late(workflow, call):
     """Return whether a redrive has put a step's nested fork beyond a `map`'s concurrency."""
-    # Limitation: a branch that is not known to have checkpoints waits for room before it starts.
-    # Replays know that it has some, and start it at once, so it reads shared state earlier.
+    if call.run.worker.version in workflow.history.scenario["tasks"][workflow.job.task].get(
+        "strict", ()
+    ):
+        return False
+    # Limitation: under `App.task`, a branch that is not known to have checkpoints waits for room
+    # before it starts. Replays know that it has some, and start it at once, so it reads shared
+    # state earlier.
     outer = forks_around(workflow.body, call.name)[:-1]
     is_beyond = any(index >= (node.get("concurrency") or math.inf) for node, _, index in outer)
     return is_beyond and workflow.job.was_redriven(0, call.began)

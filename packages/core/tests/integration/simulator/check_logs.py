@@ -22,13 +22,15 @@ _OF_CLAIMS = {
 """For each of these events, whether a claim of its job explains it."""
 _OF_TASKS = {
     "workflow.other_items": lambda node: node.get("style") == "map",
-    "branch.skipped": lambda node: node["do"] == "bare",
+    "branch.skipped": lambda node: (
+        node["do"] == "bare" or (node["do"] == "skip" and node.get("raises"))
+    ),
     "branch.asyncio": lambda node: node["do"] == "parallel",
     "branch.clean_up": lambda node: (node["do"], node.get("style")) == ("fork", "race"),
 }
 """For each warning that a worker gives once per `App.task`, whether a node explains it."""
 _BUGS = (AttributeError, TypeError, NameError, KeyError, IndexError, AssertionError, ValueError)
-_PLACES = re.compile(r"\nfuture: .*| at 0x\w+|<_Task .*>")
+_PLACES = re.compile(r"\nfuture: .*| at 0x\w+|<_Task .*>|/\S*/(?=shop_|simulator/)")
 """The paths and addresses in a message, which differ between two runs of a seed."""
 
 
@@ -49,12 +51,12 @@ def check_logs(history):
     for worker in history.workers:
         claims = [claim for claim in history.all_claims if claim.worker is worker]
         for record in worker.records:
-            if not _is_explained(history, worker, claims, record):
+            if not (record.event in _OF_TASKS or _is_explained(history, worker, claims, record)):
                 yield f"log {record.event}", f"{worker} logged {record.getMessage()}"
         for claim in claims:
             if claim.run and claim.is_saved and history.is_sound(claim):
                 yield from _failures(history, claim)
-        yield from _warnings(worker, claims)
+        yield from _warnings(history, worker, claims)
         yield from _shutdown(history, worker, claims)
         yield from _load(history, worker, claims)
     yield from _deaths(history)
@@ -91,9 +93,6 @@ def _is_explained(history, worker, claims, record):
             for c in claims
             if c.row.id == record.job_id
         )
-    if explains := _OF_TASKS.get(record.event):
-        tasks = (history.scenario["tasks"][c.task] for c in claims if c.row.id == record.job_id)
-        return any(explains(node) for task in tasks for node, _ in walk(task.get("body", [])))
     if record.event in _OF_FAILURES:
         is_death = record.event == "job.dead"
         lacks_exception = is_death and "scripted" in record.error and not record.exc_info
@@ -149,13 +148,18 @@ def _failures(history, claim):
         yield "failure log", f"{failed} of {run.job} failed, but it logged {steps}"
 
 
-def _warnings(worker, claims):
-    """A worker gives each warning about a task's code once."""
-    tasks = {claim.row.id: claim.task for claim in claims}
-    counts = Counter((r.event, tasks.get(r.job_id)) for r in worker.records if r.event in _OF_TASKS)
-    for (event, task), count in counts.items():
-        if count > 1:
-            yield f"log {event}", f"{worker} logged it {count} times for {task}"
+def _warnings(history, worker, claims):
+    """A worker warns once about an `App.task` whose code gives it a cause."""
+    names = {claim.row.id: claim.task for claim in claims}
+    counts = Counter((r.event, names[r.job_id]) for r in worker.records if r.event in _OF_TASKS)
+    for (event, name), count in counts.items():
+        task = history.scenario["tasks"][name]
+        causes = [node for node, _ in walk(task.get("body", [])) if _OF_TASKS[event](node)]
+        if "strict" in task:  # It follows the rules, but `App.task` skips a branch that has raised.
+            is_lenient = worker.version not in task["strict"]
+            causes = [node for node in causes if node["do"] == "skip" and is_lenient]
+        if count > bool(causes):
+            yield f"log {event}", f"{worker} logged it {count} times for {name}"
 
 
 def _deaths(history):

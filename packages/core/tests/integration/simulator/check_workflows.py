@@ -287,6 +287,7 @@ def _needless_runs(workflow):
         or workflow.history.was_touched(job)
         or workflow.history.went_back
         or workflow.history.has_new_code(job)
+        or workflow.history.has_switched(job)
         or workflow.is_opaque
     ):
         return

@@ -11,6 +11,7 @@ from .check_logs import is_rejected_check, was_rejected_check
 from .check_reports import check_statistics, check_workers
 from .model import LONG_S, TIMERS, ancestors, enclosing, find, is_opaque, signal_of
 from .probe import LEDGER
+from .strictness import check_never_held
 
 PATIENCE_S = 150
 """How long a job may do nothing. The slowest recovery in the guides takes under two minutes."""
@@ -40,7 +41,7 @@ async def finish(world, events):
         await _wait_for_alerts(world)
     history.ended = history.now()
     await asyncio.gather(*(worker.stop() for worker in world.workers))
-    await _read_outcomes(world)
+    await read_outcomes(world)
 
 
 async def _watch_after_correction(world):
@@ -65,6 +66,7 @@ class _Operator:
             await asyncio.sleep(pause)
             await check_not_kept_early(world)
             await check_workers(world)
+            history.violations += check_never_held(history)
             live = await world.stored_jobs()
             live = {
                 ref: row for ref, row in live.items() if not row["queue"].startswith(_SCHEDULED)
@@ -175,7 +177,8 @@ async def _wait_for_alerts(world):
     await asyncio.sleep(7 if dead else 0)
 
 
-async def _read_outcomes(world):
+async def read_outcomes(world):
+    """Record the state and the result of each job, and the ledger."""
     history = world.history
     dead = await world.stored_jobs("dead_jobs")
     live = await world.stored_jobs()

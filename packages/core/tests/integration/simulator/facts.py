@@ -71,6 +71,12 @@ class Claim:
         return self.settlement and self.settlement.action
 
     @property
+    def is_held(self):
+        """Whether the worker has ended it with a hold."""
+        wait = self.settlement and self.settlement.wait
+        return bool(wait) and wait.reason == "held"
+
+    @property
     def unstarted_until(self):
         """When the worker started the job or ended the claim."""
         return min(self.started, self.settled)

@@ -32,7 +32,7 @@ class Faults:
     async def deploy(self, event):
         """Replace the workers one by one, while the later events happen."""
         world = self._world
-        world.version = 2
+        world.version = event.get("version", 2)
         world.in_background(self._replace(world.workers, event))
         await asyncio.sleep(0)
 

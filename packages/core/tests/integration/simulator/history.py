@@ -172,6 +172,8 @@ class History:
 
     def may_reject(self, job, error):
         """Return whether an error says what to change, in a workflow that the guide warns of."""
+        if self.follows_rules(job):
+            return False
         if "has already lost its race" in (error or "") or _is_false_return(self.body(job), error):
             return self.has_new_code(job)
         if not _ADVICE.search(error or ""):
@@ -181,6 +183,15 @@ class History:
             return True
         is_changed = "arguments differ" in error or _is_false_move(self.body(job), error)
         return is_changed and self.has_new_code(job)
+
+    def follows_rules(self, job):
+        """Return whether a job's code follows the rules of `App.workflow`, under any decorator."""
+        return "strict" in self.scenario["tasks"][job.task]
+
+    def has_switched(self, job):
+        """Return whether a deploy has changed the decorator of a job's function."""
+        has_deploy = any(worker.version > 1 for worker in self.workers)
+        return has_deploy and len(self.scenario["tasks"][job.task].get("strict", ())) == 1
 
     def has_new_code(self, job):
         """Return whether a deploy has changed a job's function between its runs."""

@@ -2,6 +2,7 @@
 
 A task's body is a list of nodes. Each is a dict with a kind in `do` and a unique `name`.
 A `fork` is a call of `job.map`, `job.parallel` or `job.race`. A `parallel` node uses asyncio.
+A `skip` raises, or else changes the shared list and calls `job.skip`.
 """
 
 from typing import NamedTuple
@@ -19,7 +20,7 @@ TIMERS = TIMEOUTS + UNSAVED_RACES
 TIMED_OUT = -1
 COORDINATED = ("semaphore", "queue", "pipeline", "as_completed")
 """The styles of `parallel` nodes that mean the same as `gather`."""
-_BLOCKS = ("body", "handler", "then", "otherwise")
+BLOCKS = ("body", "handler", "then", "otherwise")
 
 
 def retry_delays(options, outcome, attempt):
@@ -39,7 +40,7 @@ def walk(nodes, path=()):
     """Yield each node with its path, which lists the enclosing nodes and the blocks it is in."""
     for node in nodes:
         yield node, path
-        for block in _BLOCKS:
+        for block in BLOCKS:
             yield from walk(node.get(block, []), (*path, (node, block)))
         for index, branch in enumerate(node.get("branches", [])):
             yield from walk(branch, (*path, (node, index)))
@@ -165,6 +166,9 @@ class Model:
         return Verdict("returned")
 
     _once = _nap = _work
+
+    def _skip(self, node, _at):
+        return Verdict("raised" if node.get("raises") else "returned")
 
     def _bare(self, node, at):
         # The function sees the outcome of a branch without checkpoints only if its fork returns.

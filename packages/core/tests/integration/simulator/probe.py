@@ -90,6 +90,7 @@ class Probe:
         self._world, self.app = worker.world, worker.app
         self._history = history = worker.world.history
         self._body = history.scenario["tasks"][task].get("body", [])
+        self._follows_rules = "strict" in history.scenario["tasks"][task]
         self.finished = []
         """A list that all branches share. Each step that succeeds adds its name."""
         self._current = current = current_job()
@@ -176,9 +177,17 @@ class Probe:
         return self._run.arguments.setdefault(name, list(self.finished))
 
     def items(self, name):
-        """Return the items of a `map`, like a query that leaves out those that have been begun."""
-        begun = {index for run in self._runs for index in run.branches.get(name, ())}
+        """Return the items of a `map`. For `App.task`, leave out those that have been begun."""
+        runs = () if self._follows_rules else self._runs
+        begun = {index for run in runs for index in run.branches.get(name, ())}
         return [n for n in range(find(self._body, name).get("times", 1)) if n not in begun]
+
+    def skip(self, name):
+        """Do what a branch may do without a checkpoint."""
+        if find(self._body, name).get("raises"):
+            raise ServiceError(f"scripted failure of {name}")
+        self.finished.append(name)
+        self._current.skip()
 
     async def branch(self, fork, part, index):
         """Run a branch that has checkpoints."""

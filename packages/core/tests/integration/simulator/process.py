@@ -86,7 +86,9 @@ class Process:
             options |= task.get("options", {})
             if options.pop("retry_on", False):
                 options["retry_on"] = (probe.ServiceError,)
-            self.tasks[name] = app.task(name=name, **options)(self.world.function(name))
+            function = self.world.function(name)
+            define = app.workflow if hasattr(function, "is_strict") else app.task
+            self.tasks[name] = define(name=name, **options)(function)
 
     def start(self, options):
         """Run the worker."""

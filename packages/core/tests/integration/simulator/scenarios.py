@@ -12,6 +12,7 @@ from .bursts import Bursts
 from .engine import OUTAGES
 from .model import LONG_S, signal_of, walk
 from .serverless import with_serverless
+from .strictness import with_strict
 
 FEATURES = {
     # The application
@@ -40,6 +41,7 @@ _NEEDS = {
     **dict.fromkeys(["redrive", "relapses", "on_dead", "bulk", "run_now"], ("failures",)),
     **dict.fromkeys(["overlap", "schedule_pause"], ("schedules",)),
     **dict.fromkeys(["groups", "locks", "limits", "priority"], ("backlog",)),
+    **dict.fromkeys(["strict", "switch"], ("workflows",)),
     "fan_out": ("workflows", "children"),
     **dict.fromkeys(["forks", "using", "bare", "sharing"], ("workflows", "forks")),
     "races": ("workflows", "parallel", "forks"),
@@ -56,9 +58,8 @@ def generate(seed, without=(), always=()):
     focus = {*rng.sample(list(FEATURES), 2), *always}
     focus = focus.union(*(_NEEDS.get(name, ()) for name in focus)) - set(without)
     generator = Generator(rng, (features | focus) - set(without), focus)
-    return with_serverless(
-        {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0, **generator.scenario()}
-    )
+    settings = {"seed": seed, "keeps": seed % 2 == 1, "compacts": seed % 3 == 0}
+    return with_serverless(with_strict(settings | generator.scenario(), without, always))
 
 
 def generate_burst(seed, without=(), always=()):

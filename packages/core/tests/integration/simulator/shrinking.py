@@ -1,8 +1,10 @@
 """Reduce a scenario to one from which nothing can be removed without losing its failure."""
 
+from .holds.tracer import FORKS
 from .model import walk
 
 _REQUIRED = {"do", "name", "job", "task", "tasks", "seed", "when", "target", "style", "brief"}
+_REQUIRED |= {"strict", "releases", "version", "work", "how"}
 _NEEDS = {"unique_until": "unique_key", "group_concurrency": "group", "group_rate_limit": "group"}
 
 
@@ -57,6 +59,9 @@ def _blocks(node):
 
 def _is_whole(node, path):
     """Return whether a fork has something in each branch, and a `bare` node is such a branch."""
+    if node["do"] == "skip":
+        fork = path[-1][0] if path else {}
+        return fork.get("do") == "fork" and (fork.get("collects") or not node.get("raises"))
     if node["do"] == "bare":
         fork = path[-1][0] if path else {}
         is_branch = fork.get("do") == "fork" and [node] in fork.get("branches", [fork.get("body")])
@@ -69,8 +74,12 @@ def _is_valid(scenario):
     options = [event.get("options", {}) for event in scenario.get("events", [])]
     nodes = [node for task in tasks.values() for node, _ in walk(task.get("body", []))]
     periodic = tasks.get("tick", {}).get("options", {}).keys()
+    releases = [release.get("body", []) for release in scenario.get("releases", [])]
+    forks = [node for body in releases for node, _ in walk(body) if node["do"] in FORKS]
     return (
         bool(tasks)
+        and (not releases or "child" in tasks)
+        and all(all(fork.get("branches") or [fork.get("body")]) for fork in forks)
         and all(_is_whole(*each) for task in tasks.values() for each in walk(task.get("body", [])))
         and all(name in tasks for node in nodes for name in node.get("tasks", []))
         and all(_NEEDS[key] in each for each in options for key in each.keys() & _NEEDS)

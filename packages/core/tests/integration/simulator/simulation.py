@@ -25,6 +25,7 @@ from .check_workflows import check_workflows
 from .determinism import deterministic
 from .ending import check_leftovers, finish
 from .events import Events
+from .holds.running import run_holds
 from .loop import StuckError, VirtualLoop
 from .replacing import TASK, run_replacing
 from .world import World
@@ -44,6 +45,7 @@ def simulate(scenario, runner, *, cleans_up=True):
         history = world.history
         try:
             run = run_replacing if TASK in scenario["tasks"] else _run
+            run = run_holds if "releases" in scenario else run
             loop.run_until_complete(run(world, cleans_up))
         except StuckError as error:
             history.violate("progress", str(error))

@@ -7,7 +7,7 @@ import hashlib
 import importlib.util
 import sys
 
-from .model import COORDINATED, TIMED_OUT, TIMERS, in_version
+from .model import COORDINATED, TIMED_OUT, TIMERS, in_version, walk
 
 _HEAD = """\
 import asyncio
@@ -27,8 +27,10 @@ def source_of(name, task, version):
         f"{writer.define} {name}(key: str = '') -> list:\n"
         f"    with Probe({name!r}, key) as probe:\n"
         f"        job, at = current_job(), ''\n"
+        f"{_declaration(task)}"
         f"        return probe.returned({writer.wait}{body})\n"
     )
+    main += f"{name}.is_strict = True\n" * (version in task.get("strict", ()))
     return "\n".join([_HEAD, *writer.definitions, main])
 
 
@@ -50,6 +52,13 @@ def unload():
     """Forget the modules that `load` has imported."""
     for name in [name for name in sys.modules if name.startswith("shop_")]:
         del sys.modules[name]
+
+
+def _declaration(task):
+    """Return the line that declares a deploy's changes. Old workers need it too while it rolls."""
+    names = [node["name"] for node, _ in walk(task.get("body", [])) if "only" in node]
+    patterns = [f"{path}{name}{at}" for name in names for path in ("", "*/") for at in ("", "-*")]
+    return f"        job.changed(*{patterns})\n" if patterns and "strict" in task else ""
 
 
 def _own(node):
@@ -97,6 +106,9 @@ class _Writer:
 
     def _nap(self, node, _name, _in_loop):
         return [f"await asyncio.sleep({node.get('takes', 0)})"]
+
+    def _skip(self, node, _name, _in_loop):
+        return [f"probe.skip({_own(node)})"]
 
     def _work(self, _node, name, _in_loop):
         return [f"{self.wait}probe.work{self._suffix}({name})"]

@@ -22,6 +22,8 @@ class World:
         self.scenario = scenario
         self.history = History(loop, scenario)
         self.version = 1
+        self.releases = []
+        """The code of each version, in the scenarios of `holds`."""
         self.processes = []
         self.databases = []
         self.repaired = set()
@@ -33,7 +35,7 @@ class World:
         """The client's tasks that wait for results."""
         self.client = None
         self._runner = runner
-        self._folder = folder
+        self.folder = folder
         self._rng = random.Random(scenario.get("seed", 0))
         self._functions = {}
         loop.offset += self._rng.random()
@@ -94,7 +96,7 @@ class World:
         """Return a task's function in the current version of the code."""
         if (key := (name, self.version)) not in self._functions:
             text = source.source_of(name, self.scenario["tasks"][name], self.version)
-            self._functions[key] = source.load(self._folder, name, text)
+            self._functions[key] = source.load(self.folder, name, text)
         return self._functions[key]
 
     def in_background(self, coroutine):

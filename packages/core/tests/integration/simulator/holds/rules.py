@@ -1,0 +1,147 @@
+"""Find the rules that each run breaks, from what the runs did. It uses nothing of alkstore.
+
+A fault can lose a checkpoint before it is saved. So some breaches are certain and demand a hold,
+and the others only permit one.
+"""
+
+import math
+from collections import defaultdict
+from typing import NamedTuple
+
+from .tracer import FORKS, Mark
+
+_CALLS = ("step", "transaction")
+_UNKNOWN = object()
+"""The arguments that `App.task` has saved, which `App.workflow` cannot compare."""
+
+
+class Breach(NamedTuple):
+    """A reason to hold a job."""
+
+    mark: Mark
+    text: str
+    is_certain: bool
+
+    @property
+    def may_have_effect(self):
+        """Whether another run may repeat an effect, so that only Run now may end the hold."""
+        return self.mark.kind == "violation" and self.mark.name in {"future", "no_skip"}
+
+
+class _Record(NamedTuple):
+    """What a run may have saved of a checkpoint, and when it may have and certainly had done so."""
+
+    mark: Mark
+    work: object
+    possible_at: float
+    certain_at: float
+
+
+def breaches_of(job):
+    """Return the list of breaches of each run."""
+    records, found = [], {}
+    for run in job.runs:
+        past = _Past(run, records)
+        found[run] = [] if run.release.get("lenient") else list(past.breaches())
+        refused = {breach.mark for breach in found[run] if breach.is_certain}
+        records += [past.record(mark) for mark in run.marks if _may_save(run, mark, refused)]
+    return found
+
+
+def _may_save(run, mark, refused):
+    if mark.kind in {"return", "violation", "typo"}:
+        return False
+    if mark.kind in _CALLS:
+        return min(mark.began_at, mark.got_at) < math.inf
+    # A rollback has to end a hold, so a held run must not save the waits that it has passed.
+    is_dropped = mark.kind in {"wait", "sleep"} and not mark.branch and run.claim.is_held
+    return not (mark in refused or is_dropped)
+
+
+class _Past:
+    """The checkpoints that were saved when a run began, and how that run treats them."""
+
+    def __init__(self, run, records):
+        self._run = run
+        self._possible = defaultdict(list)
+        for record in records:
+            if record.possible_at < run.began:
+                self._possible[record.mark.path].append(record)
+        self._entered = set()
+        self._replaced = {}
+        """The saved arguments of the checkpoints that have got others, and whether for certain."""
+
+    def record(self, mark):
+        """Return what the run may have saved at a mark."""
+        run, claim = self._run, self._run.claim
+        is_waiting = claim.is_saved and claim.settlement.wait and not claim.is_held
+        settled = claim.settled if is_waiting and not run.has("typo") else math.inf
+        if mark.kind in _CALLS:
+            certain_at = mark.got_at
+        elif mark.kind in FORKS:
+            certain_at = mark.began_at
+        else:
+            certain_at = settled if mark.kind == "wait" else min(mark.got_at, settled)
+        is_replayed = mark.began_at == math.inf if mark.kind in _CALLS else self._is_saved(mark)
+        work = _UNKNOWN if run.release.get("lenient") and mark.kind not in FORKS else mark.work
+        return _Record(mark, None if is_replayed else work, mark.at, certain_at)
+
+    def breaches(self):
+        """Yield the run's breaches."""
+        for mark in self._run.marks:
+            if mark.kind in {"violation", "typo"}:
+                yield Breach(mark, f"{mark.kind} {mark.name}", mark.kind == "violation")
+            elif mark.kind == "return":
+                yield from self._skips(mark, is_certain=True)
+            else:
+                self._entered.add(mark.path)
+                found = [*self._other_kind(mark), *self._other_work(mark), *self._is_new(mark)]
+                yield from () if self._run.declares(mark.path) else found
+
+    def _certain(self, path):
+        began = self._run.claim.began
+        return [each for each in self._possible.get(path, ()) if each.certain_at < began]
+
+    def _is_saved(self, mark):
+        return any(each.mark.kind == mark.kind for each in self._certain(mark.path))
+
+    def _skips(self, mark, *, is_certain):
+        """Yield a breach for each saved, undeclared checkpoint that a branch has not reached."""
+        for path, (record, *_) in self._possible.items():
+            is_ahead = record.mark.branch == mark.branch and path not in self._entered
+            if is_ahead and not self._run.declares(path):
+                text = f"{mark.kind} {mark.path!r} before the saved {path!r}"
+                yield Breach(mark, text, is_certain and bool(self._certain(path)))
+
+    def _is_new(self, mark):
+        if not self._certain(mark.path):
+            # A wait whose signal has come starts nothing.
+            has_passed = mark.kind == "wait" and not mark.branch and mark.got_at < math.inf
+            yield from self._skips(mark, is_certain=not (mark.path in self._possible or has_passed))
+
+    def _other_kind(self, mark):
+        kinds = {each.mark.kind for each in self._possible.get(mark.path, ())}
+        if kinds - {mark.kind}:
+            is_certain = mark.kind not in kinds and bool(self._certain(mark.path))
+            yield Breach(mark, f"{mark.path!r} was a {kinds}", is_certain)
+
+    def _other_work(self, mark):
+        records = [
+            each for each in self._possible.get(mark.path, ()) if each.mark.kind == mark.kind
+        ]
+        works = {each.work for each in records} - {None}
+        is_sure = mark.work not in works and _UNKNOWN not in works
+        others = works - {mark.work, _UNKNOWN}
+        is_same = works == {mark.work} and self._is_saved(mark)
+        if mark.work in self._replaced and not is_same:
+            text = f"{mark.path!r} has the arguments of another checkpoint"
+            yield Breach(mark, text, is_sure and self._replaced[mark.work])
+        is_certain = is_sure and self._is_saved(mark)
+        if mark.kind not in FORKS:
+            self._replaced |= dict.fromkeys(others, is_certain and len(others) == 1)
+        if others and (mark.kind not in _CALLS or self._is_in_parallel(mark)):
+            yield Breach(mark, f"{mark.path!r} had other work: {others}", is_certain)
+
+    def _is_in_parallel(self, mark):
+        forks = (each for each in self._run.marks if each.kind == "parallel")
+        return any(mark.branch.startswith(f"{each.path}/") for each in forks)
