@@ -114,6 +114,19 @@ def test_a_deploy_before_the_old_worker_is_listed(tmp_path):
     assert "worker 2: job j0 of t0 returned" in log
 
 
+def test_a_hold_after_a_crash_keeps_its_reason(tmp_path):
+    """The job's last error is the reason of the hold, and not the note about its lost claim."""
+    step = {"do": "step", "name": "n1", "work": "w1", "takes": 1}
+    releases = [{"body": [step, {"do": "violation", "name": "n2", "how": "sleep"}]}]
+    tasks = {"flow": {"options": {"visibility_timeout": 6}}, "child": {}}
+    events = [{"do": "enqueue", "job": "j0", "task": "flow"}, {"do": "kill", "after": 0.5}]
+    scenario = {"seed": 1, "tasks": tasks, "releases": releases, "events": events}
+    (path := tmp_path / "scenario.py").write_text(repr(scenario))
+    log = simulate("--replay", path, "--no-shrink", "--verbose")
+    assert "starts release 1, attempt 2" in log
+    assert "logs workflow.held" in log
+
+
 @pytest.mark.slow
 def test_awaits_that_beat_a_checkpoint(tmp_path):
     """Polls, I/O and sleeps win on time, and stay the winner after a suspension or a lost claim."""

@@ -38,10 +38,11 @@ def settlement_of(run: Run, decision: Decision) -> Settlement:
     route, handle, last_error = run.route, run.handle, decision.last_error
     # When a job snoozes after an earlier crash, rewrite its `last_error` so that it no longer
     # indicates a crash. A snooze would otherwise leave the attempt count and error unchanged, and
-    # every later claim would conclude that the job had just crashed.
+    # every later claim would conclude that the job had just crashed. An error of its own, such as
+    # the reason of a hold, has the same effect and must not be lost.
     if decision.outcome is Outcome.RELEASED and decision.requested:  # noqa: SIM102
         if was_interrupted(handle.job, silent_retries=route.silent_retries):
-            last_error = cleared_error(handle.job)
+            last_error = last_error or cleared_error(handle.job)
     action = _ACTIONS[decision.outcome]
     settlement = Settlement(route.queue, handle.claim, action, decision.delay, last_error)
     return route.executor.with_writes(run, decision, settlement)
