@@ -14,6 +14,7 @@ from strict_rig import Deployment, assert_held
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Fail, TaskFailed, current_job
+from alkstore_mem.testing import drain
 
 pytestmark = engine_independent
 
@@ -324,6 +325,26 @@ class TestSameWork:
         assert_held(await site.start(body), "differ", "job.changed('all")
         await site.redeploy(declared)
         assert await site.result() == sorted(site.effects) == ["a", "b"]
+
+    async def test_rollback_of_a_declared_gather(self, site):
+        """The code that has started the children is not held, whichever code saw them end."""
+
+        def flow(effect, *changed):
+            async def body(job):
+                job.changed(*changed)
+                results = await job.gather("all", [site.child.using(delay=5).bind(effect)])
+                await job.wait_for("go")
+                return results
+
+            return body
+
+        site.deploy(flow("old"))
+        site.ref = await site.flow.enqueue()
+        await drain(site.app, replay=False)
+        await site.redeploy(flow("new", "all"))
+        await site.redeploy(flow("old"))
+        await site.go()
+        assert await site.result() == site.effects == ["old"]
 
     async def test_numbered_steps_in_another_order(self, site):
         """A new step does not get the item that a saved step had."""

@@ -64,7 +64,8 @@ class Arguments:
 
     def _compare(self, point: Checkpoint, given: str) -> None:
         point.fields["call"] = given
-        saved = (point.get("value") or point.get("children") or {}).get("call")
+        # The results of a `gather` belong to the calls that started it, whichever run saved them.
+        saved = (point.get("children") or point.get("value") or {}).get("call")
         if saved == given:
             return
         if (other := self._replaced.get(given)) is not None:
