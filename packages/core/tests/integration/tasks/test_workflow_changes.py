@@ -298,6 +298,25 @@ class TestDeclared:
         await site.go()
         assert await site.result() == site.effects == list("abc")
 
+    async def test_sleep_in_a_branch_becomes_a_step(self, site):
+        """The step runs, and the other branches get their outcomes after it."""
+
+        def flow(first, *changed):
+            async def body(job):
+                job.changed(*changed)
+                await job.parallel("p", lambda: first(job), lambda: rest(job))
+
+            return body
+
+        async def rest(job):
+            await job.wait_for("go")
+            await job.step("b", site.do, "b")
+
+        await site.start(flow(lambda job: job.sleep("a", 5)), max_attempts=1)
+        site.deploy(flow(lambda job: job.step("a", site.do, "a"), "p/0/a"))
+        await site.go()
+        assert (await site.result(), site.effects) == (None, ["a", "b"])
+
 
 class TestSameWork:
     """`map`, `parallel` and `gather` get the same work in every run."""

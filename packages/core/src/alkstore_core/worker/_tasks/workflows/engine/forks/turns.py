@@ -42,6 +42,7 @@ class Turns(Generic[S]):
         replay.last_turn = number = replay.last_turn + 1
         replay.turns[token] = Turn(number, moment, point.name)
         heapq.heappush(self._heap, (number, token))
+        self._skipped.discard(token)  # Or `offer` would queue it twice, if it has replaced a sleep.
         key, ttl = f"{replay.turn_prefix}{number}", point.workflow.task.status_ttl
         return record(key, [version, token, point.strand.name, point.name, moment], ttl, point.ref)
 
