@@ -17,7 +17,7 @@ from .code import STATEMENTS
 SHARE = 0.1
 """The share of the default seeds that are such a scenario."""
 
-_EDITS = ["insert", "remove", "rename", "swap", "move", "alter", "alter", "shift", "retype"]
+_EDITS = ["insert", "gate", "remove", "rename", "swap", "move", "alter", "alter", "shift", "retype"]
 _FAULTS = ["kill", "crash", "stop", "freeze", "outage", "trap", "trap"]
 
 
@@ -63,15 +63,20 @@ class _Generator:
         self._faults = [kind for kind in _FAULTS if kind not in without] * (rng.random() < 0.6)
         self._is_plain = rng.random() < 0.2
         self._has_edits = rng.random() < 0.7
+        self._edits = [*_EDITS, *rng.sample(_EDITS, 2) * 10]
         self._undeclared = []
+        self._early_signals = []
         self._jobs = 0
 
     def scenario(self):
         rng = self._rng
         body = self._block(0, rng.randint(2, 4))
-        body.insert(rng.randint(1, len(body)), self._node("wait"))
+        body.insert(rng.choice([1, *[len(body)] * 3]), self._node("wait"))
         releases = [{"body": body, "lenient": rng.random() < 0.2}]
         events = self._events(rng.randint(2, 4))
+        if rng.random() < 0.6:  # Let the jobs pass most of the code that is going to change.
+            early = [node["name"] for node, _ in walk(body[:-1]) if node["do"] == "wait"]
+            events += [{"do": "signal_all", "signals": early}, {"do": "wait", "after": 6}]
         current = previous = 0
         for _ in range(rng.randint(1, 4)):
             # `App.task` kills a job whose past other code has changed, so it must not meet one.
@@ -82,6 +87,8 @@ class _Generator:
             else:
                 releases.append(self._release(releases[current]))
                 current, previous = len(releases) - 1, current
+            if self._early_signals:
+                events.append({"do": "signal_all", "signals": [self._early_signals.pop()]})
             events += [self._deploy(current + 1, overlap), *self._events(rng.randint(0, 3))]
             events += [{"do": "await_retries", "after": 7}] * (rng.random() < 0.7)
         options = {"max_attempts": rng.choice([1, 3, 4, 4]), "backoff": 1, "visibility_timeout": 6}
@@ -110,7 +117,7 @@ class _Generator:
     def _any(self, depth):
         rng = self._rng
         kinds = ["step", "step", "step", "transaction", "sleep", "wait", "gather"]
-        kinds += [] if self._is_plain else ["map", "parallel"] * (2 - depth)
+        kinds += [] if self._is_plain else ["map", "parallel"] * [3, 1, 0][depth]
         kind = rng.choice(kinds)
         if kind == "step":
             return self._node(kind, takes=rng.choice([0, 0, 0.3, 1.5]), fails=rng.random() < 0.1)
@@ -132,7 +139,7 @@ class _Generator:
             self._undeclared = []
         elif self._has_edits and rng.random() < 0.8:
             names = [name for _ in range(rng.choice([1, 1, 2])) for name in self._edit(body)]
-            count = rng.choice([0, 0, 1, len(names), len(names)])
+            count = rng.choice([0, 0, 0, 1, len(names), len(names)])
             rng.shuffle(names)
             declared += names[:count]
             self._undeclared += names[count:]
@@ -162,8 +169,8 @@ class _Generator:
     def _edit(self, body):
         """Change a body, and return the patterns that declare the change."""
         while True:
-            path, nodes = self._rng.choice([("", body), *_blocks(body)])
-            edit = getattr(self, f"_{self._rng.choice(_EDITS)}")
+            path, nodes = self._rng.choice(list(_blocks(body)))
+            edit = getattr(self, f"_{self._rng.choice(self._edits)}")
             if names := edit(body, path, nodes, self._rng.randrange(len(nodes))):
                 return names
 
@@ -171,8 +178,14 @@ class _Generator:
         nodes.insert(index + self._rng.randrange(2), node := self._any(2 if path else 1))
         return [path + node["name"]]
 
+    def _gate(self, body, _path, _nodes, _index):
+        """Insert a wait that the jobs pass at once, and a step behind it."""
+        body[:0] = nodes = [self._node("wait"), self._node("step")]
+        self._early_signals.append(nodes[0]["name"])
+        return [node["name"] for node in nodes]
+
     def _remove(self, _body, path, nodes, index):
-        return len(nodes) > 1 and [path + nodes.pop(index)["name"]]
+        return len(nodes) > 1 and [path + nodes.pop(self._rng.choice([index, -1]))["name"]]
 
     def _rename(self, _body, path, nodes, index):
         old, nodes[index]["name"] = nodes[index]["name"], f"n{next(self._numbers)}"

@@ -88,6 +88,12 @@ class _Events(Events):
         if waits := self._open_waits():
             await self.send_signal(*waits[event.get("nth", 0) % len(waits)], {})
 
+    async def signal_all(self, event):
+        """Send some signals to every job, whether or not it waits for them yet."""
+        for job in [job for job in self._history.jobs.values() if job.task == "flow"]:
+            for name in event.get("signals", []):
+                await self.send_signal(job, name, {})
+
     async def run_now(self, event):
         if held := self._held():
             await self._run_now(held[event.get("nth", 0) % len(held)])
