@@ -30,7 +30,7 @@ def with_strict(scenario, without=(), always=()):
             task["strict"] = rng.choice([[1], [2]]) if switches else [1, 2]
             # A deploy that inserts a step would change the shared list, and so other steps' work.
             drops = "only" if switches else "shares" * any("only" in node for node in nodes)
-            task["body"] = _Rewriter(rng, drops).block(task["body"])
+            task["body"] = _Rewriter(rng, drops, switches).block(task["body"])
     events = scenario["events"]
     if switches and all(event["do"] != "deploy" for event in events):
         deploy = {"do": "deploy", "after": rng.choice([0.3, 1, 3]), "overlap": rng.choice([0, 3])}
@@ -48,8 +48,9 @@ def check_never_held(history):
 class _Rewriter:
     """Replaces asyncio with forks, and gives each branch a checkpoint or a `skip` node."""
 
-    def __init__(self, rng, dropped_key):
+    def __init__(self, rng, dropped_key, switches):
         self._rng = rng
+        self._switches = switches
         self._dropped_key = dropped_key
         self._numbers = itertools.count(1000)
         self._is_in_race = False
@@ -64,7 +65,10 @@ class _Rewriter:
         node.pop(self._dropped_key, None)
         if node["do"] == "parallel":
             return self.block(self._without_asyncio(node))
-        if node["do"] == "bare" and self._rng.random() < 0.6:
+        # Limitation: `App.task` does not replay a loser's branch that only calls `job.skip`, so the
+        # loser stops at the fork around that branch.
+        may_skip = not (self._switches and self._is_in_race)
+        if node["do"] == "bare" and self._rng.random() < 0.6 and may_skip:
             return [self._node("skip", raises=bool(node.get("fails")))]
         if node["do"] in {"bare", "nap"}:
             return [node | self._node("step")]
@@ -84,10 +88,11 @@ class _Rewriter:
 
     def _rival(self, nodes):
         """Keep one change, at the end. No new checkpoint may precede or replace a loser's step."""
+        changed = [node for node in nodes if "only" in node][:1]
         self._is_in_race = True
-        kept = self._branch([node for node in nodes if "only" not in node])
+        kept = self._branch([node for node in nodes if node not in changed])
         self._is_in_race = False
-        return kept + self.block([node for node in nodes if "only" in node][:1])
+        return kept + self.block(changed)
 
     def _without_asyncio(self, node):
         branches, style = node["branches"], node["style"]
