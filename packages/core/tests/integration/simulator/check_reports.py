@@ -169,7 +169,7 @@ def _checkpoints(history, job, events):
     run = job.runs[-1]
     for name, seen in run.seen.items() if not history.went_back else ():
         node, stored = find(history.body(job), name), stored_name(history.body(job), name)
-        own = [each for each in events if each.name == stored]
+        own = [each for each in events if each.name == stored and each.state != "excused"]
         if name not in run.entered or has_failure(seen):
             continue
         state = "received" if node["do"] == "wait" else "done"

@@ -25,7 +25,9 @@ class Breach(NamedTuple):
     @property
     def may_have_effect(self):
         """Whether another run may repeat an effect, so that only Run now may end the hold."""
-        return self.mark.kind == "violation" and self.mark.name in {"future", "no_skip"}
+        # The simulated loop has a task factory, which for all alkstore knows starts tasks eagerly.
+        ways = {"future", "no_skip", "task", "gather"}
+        return self.mark.kind == "violation" and self.mark.name in ways
 
 
 class _Record(NamedTuple):
@@ -95,8 +97,12 @@ class _Past:
                 yield from self._skips(mark, is_certain=True)
             else:
                 self._entered.add(mark.path)
-                found = [*self._other_kind(mark), *self._other_work(mark), *self._is_new(mark)]
-                yield from () if self._run.declares(mark.path) else found
+                found = [
+                    *self._other_kind(mark),
+                    *self._other_work(mark),
+                    *self._is_unfinished(mark),
+                ]
+                yield from self._repeats(mark) if self._run.declares(mark.path) else found
 
     def _certain(self, path):
         began = self._run.claim.began
@@ -107,17 +113,34 @@ class _Past:
 
     def _skips(self, mark, *, is_certain):
         """Yield a breach for each saved, undeclared checkpoint that a branch has not reached."""
+        for path in self._ahead(mark):
+            text = f"{mark.kind} {mark.path!r} before the saved {path!r}"
+            yield Breach(mark, text, is_certain and bool(self._certain(path)))
+
+    def _ahead(self, mark):
         for path, (record, *_) in self._possible.items():
             is_ahead = record.mark.branch == mark.branch and path not in self._entered
             if is_ahead and not self._run.declares(path):
-                text = f"{mark.kind} {mark.path!r} before the saved {path!r}"
-                yield Breach(mark, text, is_certain and bool(self._certain(path)))
+                yield path
 
-    def _is_new(self, mark):
-        if not self._certain(mark.path):
-            # A wait whose signal has come starts nothing.
-            has_passed = mark.kind == "wait" and not mark.branch and mark.got_at < math.inf
-            yield from self._skips(mark, is_certain=not (mark.path in self._possible or has_passed))
+    def _is_unfinished(self, mark):
+        """Yield the breaches of a checkpoint that would work or wait before the saved ones."""
+        began, records = self._run.claim.began, self._possible.get(mark.path, ())
+        if any(each.mark.kind == mark.kind and each.mark.got_at < began for each in records):
+            return
+        # A wait whose signal has come starts nothing.
+        is_wait, has_value = mark.kind == "wait", mark.got_at < math.inf
+        is_new = not records and not (is_wait and has_value and not mark.branch)
+        yield from self._skips(mark, is_certain=is_new or (is_wait and not has_value))
+
+    def _repeats(self, mark):
+        """Yield a breach if a declared checkpoint makes the call of a saved, undeclared one."""
+        for path in self._ahead(mark) if mark.kind in {*_CALLS, "gather"} else ():
+            calls = {(each.mark.kind, each.work) for each in self._possible[path] if each.work}
+            if (mark.kind, mark.work) in calls and not self._certain(mark.path):
+                is_certain = len(calls) == 1 and mark.path not in self._possible
+                text = f"{mark.path!r} repeats the call of {path!r}"
+                yield Breach(mark, text, is_certain and bool(self._certain(path)))
 
     def _other_kind(self, mark):
         kinds = {each.mark.kind for each in self._possible.get(mark.path, ())}
