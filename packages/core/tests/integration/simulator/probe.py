@@ -274,6 +274,8 @@ class Probe:
                 return self._made(call, make(call.value) if make else await follow_up.enqueue())
 
         function = step_sync if plain else step
+        if self._follows_rules:
+            function.__name__ = name  # Or an inserted step would look like a renamed one.
         if kind is not None and not node.get("untyped"):
             function.__annotations__["return"] = kind
         return function
