@@ -159,6 +159,9 @@ def _waits(workflow, run, name):
     calls = [call for call in workflow.calls if call.name == name]
     for attempt, (call, later) in enumerate(itertools.pairwise([*calls, None]), 1):
         if call.run is run and call.outcome not in {"ok", "interrupted"}:
+            is_final = name in run.seen and not (later and later.run is run)
+            if is_final and _is_inserted(workflow, call):
+                continue  # "The other branches wait for" a new step before saved or removed ones.
             _, most = retry_delays(history.options(run.job, name), call.outcome, attempt)
             yield call.ended + most, min(left, later.began if later else left)
 
