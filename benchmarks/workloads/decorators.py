@@ -15,8 +15,8 @@ from benchmarks.proxy import hosted
 JOBS = 300
 STEPS = 5
 ITEMS = 20
-TURNS = 3
-"""Each decorator runs this often, in turn, so that a drift of the machine affects both."""
+ORDER = ("workflow", "task", "task", "workflow")
+"""In this order, a drift of the machine or a growing database affects both alike."""
 
 
 @dataclass
@@ -80,7 +80,7 @@ async def decorators(bench: Bench) -> AsyncIterator[Sample]:
     for shape, (function, count) in shapes.items():
         rates = {"workflow": 0.0, "task": 0.0}
         with bench.database() as direct, reach(direct) as url:
-            for decorator in [*rates] * TURNS:
-                rates[decorator] += await _rate(url, decorator, function, count) / TURNS
+            for decorator in ORDER:
+                rates[decorator] += await _rate(url, decorator, function, count) * 2 / len(ORDER)
         name = f"@app.workflow / @app.task, {shape}"
         yield Sample(name, "jobs/s", rates["workflow"], reference=rates["task"], at_least=0.9)

@@ -4,39 +4,59 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import json
+from datetime import date, time, timedelta
+from decimal import Decimal
+from typing import TYPE_CHECKING, Any
+from uuid import UUID
 
-from alkstore_core._codec.fields import has_fields, state_of
+from alkstore_core._codec.fields import SCALARS, has_fields, state_of
 from alkstore_core.errors import CodecError
 from alkstore_core.payload import check_decodable, to_json
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
 
 
 def text_of(value: object) -> str:
     """Return a text that equal values share. An object that is not data gives only its class."""
     try:
-        return json.dumps(_tree(value))
-    except (RecursionError, RuntimeError):  # It contains itself, or another thread is changing it.
+        return _text(value)
+    except (RecursionError, RuntimeError, ValueError):  # It may contain itself, or be changing.
         return type(value).__name__
 
 
-def _tree(value: object) -> object:
-    if value is None or isinstance(value, str | int | float):
-        return value
-    if isinstance(value, list | tuple):
-        return [_tree(item) for item in value]
-    if isinstance(value, set | frozenset):
-        return sorted(map(text_of, value))
-    if isinstance(value, dict):
-        keys = {text_of(key): key for key in value}
-        return {text: _tree(value[keys[text]]) for text in sorted(keys)}
+def _text(value: object) -> str:
     kind: type = type(value)
-    if _is_data(kind):
-        with contextlib.suppress(CodecError):
-            return _tree(state_of(value)) if has_fields(kind) else to_json(value, kind)
-    return kind.__name__
+    return ascii(value) if kind in SCALARS else _writer(kind)(value)
 
 
 @functools.lru_cache(maxsize=256)
+def _writer(kind: type) -> Callable[[Any], str]:
+    """Choose how to describe a class once, because this runs for each argument of each step."""
+    if issubclass(kind, list | tuple):
+        return lambda items: f"[{','.join(map(_text, items))}]"
+    if issubclass(kind, set | frozenset):
+        return lambda items: f"[{','.join(sorted(map(_text, items)))}]"
+    if issubclass(kind, dict):
+        return _mapping
+    if issubclass(kind, str | int | float | Decimal | UUID | date | time | timedelta):
+        return lambda value: ascii(str(value))
+    if not _is_data(kind):
+        return lambda _: kind.__name__
+    return (lambda record: _mapping(state_of(record))) if has_fields(kind) else _encoded
+
+
+def _mapping(items: Mapping[Any, Any]) -> str:
+    pairs = [f"{_text(key)}:{_text(item)}" for key, item in items.items()]
+    return f"{{{','.join(sorted(pairs))}}}"
+
+
+def _encoded(value: object) -> str:
+    with contextlib.suppress(CodecError):
+        return ascii(to_json(value, type(value)))
+    return type(value).__name__
+
+
 def _is_data(kind: type) -> bool:
     try:
         check_decodable(kind)

@@ -25,9 +25,7 @@ class Breach(NamedTuple):
     @property
     def may_have_effect(self):
         """Whether another run may repeat an effect, so that only Run now may end the hold."""
-        # The simulated loop has a task factory, which for all alkstore knows starts tasks eagerly.
-        ways = {"future", "no_skip", "task", "gather"}
-        return self.mark.kind == "violation" and self.mark.name in ways
+        return self.mark.kind == "violation" and self.mark.name in {"future", "no_skip"}
 
 
 class _Record(NamedTuple):

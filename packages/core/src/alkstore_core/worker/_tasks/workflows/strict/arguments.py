@@ -87,7 +87,7 @@ def _digest(call: Callable[..., Any]) -> str:
     bound = functools.partial(call)
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
     owner = type(bound.func.__self__).__name__ if inspect.ismethod(bound.func) else ""
-    values = [*map(text_of, bound.args), text_of(bound.keywords)]
+    values = " ".join(map(text_of, (*bound.args, bound.keywords)))
     return ANONYMOUS * (name == "<lambda>") + digest(f"{owner} {name} {values}")[:_LENGTH]
 
 
