@@ -8,7 +8,7 @@ import uuid
 from dataclasses import field, make_dataclass
 
 import pytest
-from flow_rig import engine_independent, stored_job
+from flow_rig import engine_independent, redrive, stored_job
 from strict_rig import Deployment, assert_held
 
 from alkstore_core._state.flows.holds import changes_key
@@ -188,7 +188,8 @@ class TestUndeclared:
         await site.redeploy(good)
         assert await site.result() is None
 
-    async def test_failure_that_is_no_longer_caught(self, site):
+    @pytest.mark.parametrize("wrap", [lambda body: body, in_branches], ids=["top", "branch"])
+    async def test_failure_that_is_no_longer_caught(self, site, wrap):
         """The job had gone on after a step's failure, so that failure does not kill it now."""
 
         def decline():
@@ -203,9 +204,9 @@ class TestUndeclared:
             except TaskFailed:
                 await job.wait_for("go")
 
-        await site.start(caught)
-        site.deploy(uncaught)
-        assert_held(await site.go(), "TaskFailed: step 'pay' failed")
+        await site.start(wrap(caught), max_attempts=1)
+        site.deploy(wrap(uncaught), max_attempts=1)
+        assert_held(await site.go(), "TaskFailed: step", "pay' failed")
 
     async def test_rollback_of_an_appended_step(self, site):
         """The reason has the line that lets the older code go on. The hold comes at once."""
@@ -267,6 +268,53 @@ class TestDeclared:
         await site.start(flow("pay"))
         await site.redeploy(flow("screen", "pay"))
         assert ((await site.go()).state, site.effects) == ("succeeded", ["pay", "screen"])
+
+    @pytest.mark.parametrize("is_in_branch", [False, True])
+    async def test_inserted_step_that_fails(self, site, store, is_in_branch):
+        """The job is dead, as with any step, so that a redrive can retry it."""
+        outages = [Fail("unavailable")] * (1 + is_in_branch)
+
+        def screen():
+            if outages:
+                raise outages.pop()
+
+        async def new(job):
+            job.changed("*screen")
+            await job.step("screen", screen)
+            await steps(site, "pay go")(job)
+
+        wrap = in_branches if is_in_branch else lambda body: body
+        await site.start(wrap(steps(site, "pay go")))
+        assert (await site.redeploy(wrap(new))).state == "failed"
+        await redrive(store, site.ref)
+        assert (await site.go()).state == "succeeded"
+
+    @pytest.mark.parametrize("decorator", ["workflow", "task"])
+    async def test_failure_after_a_removed_wait(self, site, decorator):
+        """It is the branch's own outcome, although the branch never reaches that wait again."""
+
+        def decline():
+            raise Fail("declined")
+
+        def flow(text):
+            async def buy(job):
+                await steps(site, text)(job)
+                try:
+                    await job.step("pay", decline)
+                except TaskFailed:
+                    await job.step("undo", site.do, "undo")
+                    raise
+
+            async def body(job):
+                job.changed("p/0/hold", "p/0/go")
+                (error,) = await job.parallel("p", lambda: buy(job), return_exceptions=True)
+                return type(error).__name__
+
+            return body
+
+        await site.start(flow("hold go"), decorator)
+        await site.redeploy(flow(""), decorator)
+        assert (await site.result(), site.effects) == ("TaskFailed", ["hold", "undo"])
 
     async def test_pattern(self, site):
         """`*` stands for the key of a branch. No other character is special."""

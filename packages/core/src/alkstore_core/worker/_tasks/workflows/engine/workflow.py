@@ -40,6 +40,8 @@ class Workflow(RunState):
     def __init__(self, context: JobContext, task: Definition, run: Run, host: Host) -> None:
         super().__init__(context, task, run, host)
         self.failures: Failures[Any] = Failures()
+        self.uncaught: list[str] = []
+        """The checkpoints whose failure the function has raised, once it has ended."""
         self._owner: Any = None
         self._resets: list[Checkpoint] = []
         self._dead_end: str | None = None
@@ -105,6 +107,7 @@ class Workflow(RunState):
         self.is_over, self._owner = True, None
         failures, self.failures = self.failures, Failures()
         unhandled = [point for point in failures.raised if _contains(error, point.error)]
+        self.uncaught = [point.name for point in unhandled]
         # A run that ended before it caught up with the earlier ones does not know what they did.
         if (resets := failures.to_reset(unhandled)) and (unhandled or self.has_reached(PARTS)):
             self._resets = [each for point in resets for each in (point, *point.inner)]

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Strand
     from alkstore_core.worker._tasks.workflows.strict.guard import Guard
+    from alkstore_core.worker._tasks.workflows.strict.replays import CheckedWorkflow
 
 _NEEDS_STEPS: Final = (
     "every replay runs a branch again, so keep its work in steps, as in "
@@ -23,7 +24,9 @@ _NEEDS_STEPS: Final = (
 )
 
 
-async def call_branch(guard: Guard, strand: Strand, function: Callable[[], Any]) -> None:
+async def call_branch(
+    workflow: CheckedWorkflow, guard: Guard, strand: Strand, function: Callable[[], Any]
+) -> None:
     """Give a strand the value or the error of its function."""
     if not _may_be_async(function):
         problem = f"branch {strand.name!r} is not async; {_NEEDS_STEPS}"
@@ -37,7 +40,8 @@ async def call_branch(guard: Guard, strand: Strand, function: Callable[[], Any])
         raise
     except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
         if not strand.is_stopped:
-            check_failure(strand, error)
+            sources = [each.name for each in workflow.failures.raised if each.error is error]
+            check_failure(strand, error, is_early=workflow.past.is_early(strand.name, sources))
         strand.error = error
 
 

@@ -78,6 +78,13 @@ class Past:
         """Return the saved checkpoints that a branch has yet to reach, except declared ones."""
         return [name for name in self._unreached.get(branch, ()) if not self.is_declared(name)]
 
+    def is_early(self, branch: str, sources: Sequence[str]) -> bool:
+        """Return whether an error that a branch raises now contradicts its history.
+
+        `sources` are the checkpoints whose failure it is. A declared one may fail anywhere.
+        """
+        return bool(self.ahead(branch)) and not any(map(self.is_declared, sources))
+
     def enter(self, point: Checkpoint) -> None:
         """Note that a branch has reached a checkpoint."""
         self._unreached.get(_branch_of(point), {}).pop(point.name, None)

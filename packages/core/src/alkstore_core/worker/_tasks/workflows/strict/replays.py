@@ -90,7 +90,7 @@ class CheckedWorkflow(Workflow):
             self.past.check_return("")
             if self.is_rehearsed and self.has_advanced:
                 self.end(Rehearsal(0))
-        elif (self.has_left_branch or self.past.ahead("")) and self._must_hold(failure):
+        elif self._is_in_replay() and self._must_hold(failure):
             shown = failure.__cause__ if isinstance(failure, Unhandled) else failure
             self.ending = None
             self.hold(f"{_RAISES} {storable_error(shown)}")
@@ -108,6 +108,9 @@ class CheckedWorkflow(Workflow):
         if not self.has_advanced or any(each.original for each in self.failures.raised):
             return False
         return len(self.entered) <= REHEARSALS or len(self.entered) >= 2 * len(self.past.kinds)
+
+    def _is_in_replay(self) -> bool:
+        return self.has_left_branch or self.past.is_early("", self.uncaught)
 
     def _must_hold(self, failure: BaseException) -> bool:
         """Return whether to hold a job that has failed in its replay. The error may be passing."""

@@ -125,7 +125,7 @@ class StrictWorkflow(CheckedWorkflow):
         return await join(fork)
 
     async def run_branch(self, strand: Strand, function: Callable[[], Any]) -> None:
-        call = functools.partial(call_branch, self.guard, strand, function)
+        call = functools.partial(call_branch, self, self.guard, strand, function)
         whole = self._whole.get(strand.fork.point.name)
         try:
             if whole is not None and await whole.replay(strand, call):

@@ -58,14 +58,15 @@ async def check_success(fork: Fork, key: str) -> None:
     point.stop(Snooze(0))
 
 
-def check_failure(strand: Strand, error: Exception) -> None:
+def check_failure(strand: Strand, error: Exception, *, is_early: bool) -> None:
     """End the attempt if a strand raises in code that an earlier run has passed.
 
-    Such an error comes from the replay, so it must not win a race or become a result.
+    Such an error comes from the replay, so it must not win a race or become a result. `is_early`
+    says whether the error has kept the strand from reaching its saved checkpoints.
     """
     workflow, saved = strand.workflow, strand.fork.saved
     if strand.lost_races() or (saved and strand.key in saved["raised"]):
         return
     is_check = workflow.is_deploy_check and not workflow.has_advanced
-    if saved or (not strand.failures and (is_check or strand.is_behind())):
+    if saved or is_early or (is_check and not strand.failures):
         workflow.stop(error)

@@ -52,7 +52,7 @@ class StrandFunction:
             raise
         except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
             if not strand.is_stopped:
-                check_failure(strand, error)
+                check_failure(strand, error, is_early=_is_early(strand, error))
             strand.error = error
         else:
             has_recovered = not is_skipped and strand.point is fork.point
@@ -137,6 +137,12 @@ class StrandFunction:
         is_isolated = inspect.isfunction(function) and not function.__closure__
         if not (is_isolated and all(isinstance(each, int | float | str) for each in bound)):
             fork.order = self._strand.order = unknown_order()
+
+
+def _is_early(strand: LenientStrand, error: Exception) -> bool:
+    """Return whether a strand raises on its way to saved checkpoints, and not a saved failure."""
+    is_saved = any(each.error is error for each in strand.workflow.failures.raised)
+    return strand.is_behind() and not (strand.failures or is_saved)
 
 
 def _check_return(strand: LenientStrand, *, has_awaited: bool) -> None:
