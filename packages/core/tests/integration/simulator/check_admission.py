@@ -5,6 +5,7 @@ still wait for the lock or the limit of a job that has gone back.
 """
 
 import itertools
+import math
 
 from .model import RATES
 
@@ -80,10 +81,16 @@ def _counted_starts(history, task, writes, period):
     claims = [each for each in history.all_claims if each.task == task]
     if any(map(history.may_be_cancelled, (j for j in history.jobs.values() if j.task == task))):
         return  # A cancellation can stop a job between its start and its function's first line.
+    before, redated = [], []
     for at, _, value in writes:
         since = at - period - CONFIRM_S - history.margin
+        # limits.md: after the clock is set back, future starts count as having just happened.
+        latest = max((time for time, _, _ in value["starts"]), default=math.inf)
+        redated += [(at, jobs) for time, jobs, name in before if not name and time > latest + 1]
+        before = value["starts"]
         counted = sum(jobs for _, jobs, reservation in value["starts"] if not reservation)
         until = at + 0.011
         started = sum(since < each.started < until for each in claims)
+        started += sum(jobs for when, jobs in redated if when > since)
         if counted > started and history.is_calm(since - CONFIRM_S, until):
             yield "rate share", f"{task} counts {counted} of {started} starts at {at - 1000:.3f} s"

@@ -23,7 +23,9 @@ _OF_CLAIMS = {
 _OF_TASKS = {
     "workflow.other_items": lambda node: node.get("style") == "map",
     "branch.skipped": lambda node: (
-        node["do"] == "bare" or (node["do"] == "skip" and node.get("raises"))
+        node["do"] == "bare"
+        or (node["do"] == "skip" and node.get("raises"))
+        or (node["do"] == "fork" and any(map(_may_lack_checkpoints, node["branches"])))
     ),
     "branch.asyncio": lambda node: node["do"] == "parallel",
     "branch.clean_up": lambda node: (node["do"], node.get("style")) == ("fork", "race"),
@@ -80,13 +82,20 @@ def was_rejected_check(history, run):
     return any(is_rejected_check(history, run.job, each) for each in records)
 
 
+def _may_lack_checkpoints(branch):
+    kinds = {"step", "transaction", "sleep", "wait", "children", "fork"}
+    return not any(node["do"] in kinds and "only" not in node for node in branch)
+
+
 def _is_explained(history, worker, claims, record):
     if record.exc_info and isinstance(record.exc_info[1], _BUGS):
         return False
     if record.name == "asyncio":
         # A generated task ignores the failure of a branch that has lost a race.
         is_own = "coro=<part" in record.msg or "coro=<as_completed" in record.msg
-        return is_own and isinstance(record.exc_info[1], Exception)
+        # So does one in a fork, which is unwound because the job is rejected for it.
+        is_mixed = any(claim.run and _mixes_branches(history, claim.run) for claim in claims)
+        return is_own and (isinstance(record.exc_info[1], Exception) or is_mixed)
     if explains := _OF_CLAIMS.get(record.event):
         return any(
             explains(history, c) or (c.run and is_rejected_check(history, c.run.job, record))
