@@ -25,7 +25,7 @@ _OF_TASKS = {
     "branch.skipped": lambda node: (
         node["do"] == "bare"
         or (node["do"] == "skip" and node.get("raises"))
-        or (node["do"] == "fork" and any(map(_may_lack_checkpoints, node["branches"])))
+        or (node["do"] == "fork" and any(map(_may_lack_checkpoints, _branches(node))))
     ),
     "branch.asyncio": lambda node: node["do"] == "parallel",
     "branch.clean_up": lambda node: (node["do"], node.get("style")) == ("fork", "race"),
@@ -80,6 +80,10 @@ def was_rejected_check(history, run):
     """Return whether a run only found that new code cannot replay the job, which waits on."""
     records = (each for each in run.worker.records if run.began < each.at < run.claim.settled)
     return any(is_rejected_check(history, run.job, each) for each in records)
+
+
+def _branches(fork):
+    return fork.get("branches") or [fork["body"]]
 
 
 def _may_lack_checkpoints(branch):

@@ -79,6 +79,8 @@ def _stays_on(history, claims, unfit):
         taken = max(sum(run.began <= c.began < run.ended for run in slow) for c in recent[-16:])
         slots = history.scenario.get("concurrency", 10) - taken
         longest = min(QUICK_S / 2, QUICK_S / 2 * slots - hook)
+        # Limitation: a claim for a single job is dropped if it is the turn of a slow task's queue.
+        longest /= 2 if taken and slots == 1 else 1
         quick = [each for each in recent if each.task in {"quick", "far"} and each.run]
         if (
             sum(each not in unfit for each in quick) >= 58
