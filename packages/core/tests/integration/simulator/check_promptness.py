@@ -227,6 +227,9 @@ class _Moment:
                 yield from self._rate(
                     "2/3s", lambda job: job.headers.get(GROUP_HEADER) == group, reserved
                 )
+                # groups.md: the worker that has timed the group's next start may have stopped.
+                stops = (at for at in self._history.stops if 0 <= self._at - at < POLL_S)
+                yield from (RECOVERY_S for _ in stops)
 
     def _limits(self, row):
         options, task = self._history.task_options(row["queue"]), row["queue"].partition("@")[0]

@@ -67,6 +67,8 @@ class Executor:
     """The channel to notify when one of this executor's jobs succeeds or is dead-lettered."""
     task_name: str | None = None
     policy: RetryPolicy = RETRY_ALL
+    reads_first: bool = False
+    """Whether even a first attempt reads records before its function starts."""
     has_alerts: bool = False
     """Whether an `on_dead` job is enqueued when one of its jobs dies."""
     reports_deaths: bool = True

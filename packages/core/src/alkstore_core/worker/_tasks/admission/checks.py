@@ -109,7 +109,7 @@ class TaskAdmission(Admission):
                 self._wake(0 if executor.allowed else 1)
             executor.allowed, executor.allowed_ahead = count, ahead
 
-        task, executor.on_retry_start = executor.task, self._retry_started
+        task, executor.on_late_start = executor.task, self._started_late
         if task.rate or task.global_concurrency:
             limits = Limits(task.name, task_key(task.name), task.rate, task.global_concurrency)
             self.limiters[executor] = Limiter(self._records, limits, allow)
@@ -179,14 +179,14 @@ class TaskAdmission(Admission):
     def started(self, runs: Iterable[Run]) -> None:
         """Count the jobs that really started against their task and group rate limits."""
         for run in runs if self.limiters or self._group_rates.reserved else ():
-            if run.task is None or run.job.attempts == 1:
+            if run.task is None or (run.job.attempts == 1 and not run.route.executor.reads_first):
                 self._count_start(run, really=run.task is not None)
             else:
-                # A retry may read its records first, so its executor reports the real start.
+                # It may read its records first, so its executor reports the real start.
                 self._starting.add(run)
-                run.task.add_done_callback(partial(self._retry_started, run))
+                run.task.add_done_callback(partial(self._started_late, run))
 
-    def _retry_started(self, run: Run, _: object = None) -> None:
+    def _started_late(self, run: Run, _: object = None) -> None:
         if run in self._starting:
             self._starting.remove(run)
             self._count_start(run, really=True)
