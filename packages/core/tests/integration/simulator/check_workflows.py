@@ -107,11 +107,10 @@ def _effects(workflow):
             if each.began < call.ended and each.ended > call.run.began
         )
         is_repeated = any(later.name == call.name for later in calls[index + 1 :])
-        # A job that must not be overlapped keeps its claim until an abandoned thread has ended.
-        awaits_thread = {"lock", "group", "global_concurrency"} & workflow.options.keys()
-        is_awaited = awaits_thread and workflow.node(call.name).get("plain")
-        is_late = call.ended > call.run.claim.settled
-        is_late = is_late or (is_awaited and call.name not in call.run.seen)
+        # An abandoned thread can end before its job does: the function may await something else
+        # first, and a job that must not be overlapped keeps its claim until then.
+        is_unseen = workflow.node(call.name).get("plain") and call.name not in call.run.seen
+        is_late = call.ended > call.run.claim.settled or is_unseen
         is_abandoned = is_late and call.run.claim.action == "dead"
         is_dropped = is_overruled or (is_abandoned and _may_be_cut(workflow, call))
         if call.outcome == "ok" and is_repeated and not is_dropped:
