@@ -114,7 +114,10 @@ class _Moment:
         job, row = history.jobs.get(ref), self._rows.get(ref, {})
         is_silent = row.get("expires_at") or (job and history.may_be_cancelled(job, at + 1))
         # If its claim has expired, the engine may dead-letter it without telling anyone.
-        is_lost = row.get("state") == "processing" and self._claims[ref] not in self._valid
+        # A worker that has left its thread running at a shutdown lets the claim expire too.
+        claim = self._claims.get(ref)
+        is_left = claim in self._valid and claim.worker.exited < at
+        is_lost = row.get("state") == "processing" and (claim not in self._valid or is_left)
         return RECOVERY_S if is_troubled or is_silent or is_lost else 0
 
     def _delay(self, ref, row, claim):
