@@ -5,6 +5,7 @@ import math
 
 from alkstore_core._state.keys import SENT_HEADER
 
+from .check_logs import was_rejected_check
 from .history import VISIBILITY_S
 from .model import retry_delays
 
@@ -64,7 +65,7 @@ def _outcome(history, job, claim):
         expected, kind = failure, "timeout"
     elif run.is_disturbed or run.ending in {"interrupted", "rejected"}:
         return None
-    elif run.ending != "raised" or kind == "snooze":
+    elif run.ending != "raised" or kind == "snooze" or was_rejected_check(history, run):
         expected = "ack" if run.ending == "returned" else "release"
     elif run.entered or kind == "fail" or (kind == "other" and options.get("retry_on")):
         expected = "dead"

@@ -73,6 +73,13 @@ def is_rejected_check(history, job, record):
     runs = (run for run in job.runs if run.began < record.at < run.claim.settled)
     calls = [call for run in runs if run.claim.row.id == record.job_id for call in run.calls]
     is_bare = bool(calls) and all(call.name.startswith("bare") for call in calls)
+    # Limitation: if a deploy removes the wait for which a failed fork was waiting, the check raises
+    # that saved failure. The job then dies only when the wait ends.
+    body = history.body(job)
+    waits = [node for node, path in walk(body) if node.get("only") == 1 and path]
+    is_removed = any(node["do"] in {"sleep", "wait"} for node in waits)
+    if is_removed and record.error.startswith("TaskFailed") and history.has_new_code(job):
+        return True
     return (is_bare and "timed out" in record.error) or history.may_reject(job, record.error)
 
 
