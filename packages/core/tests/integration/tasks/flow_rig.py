@@ -18,6 +18,8 @@ engine_independent = pytest.mark.parametrize(
     "url", ["mem", slow("sqlite"), slow("postgres")], indirect=True
 )
 """For tests of logic whose statements the other tests already run on every engine."""
+on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
+"""For tests of logic that stores nothing which the other tests do not."""
 
 
 async def settle(app):

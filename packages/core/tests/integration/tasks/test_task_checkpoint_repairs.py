@@ -8,14 +8,14 @@ import types
 from dataclasses import make_dataclass
 
 import pytest
-from flow_rig import engine_independent
+from flow_rig import on_memory
 from strict_rig import Deployment
 
 from alkstore_core.worker import Snooze
 from alkstore_core.worker._tasks.workflows.lenient import arguments, asyncio_internals
 from alkstore_mem.testing import drain
 
-pytestmark = engine_independent
+pytestmark = on_memory
 
 
 @pytest.fixture

@@ -8,15 +8,13 @@ import uuid
 from dataclasses import field, make_dataclass
 
 import pytest
-from flow_rig import engine_independent, redrive, stored_job
+from flow_rig import engine_independent, on_memory, redrive, stored_job
 from strict_rig import Deployment, assert_held
 
 from alkstore_core._state.flows.holds import changes_key
 from alkstore_core._store.records import Records
 from alkstore_core.worker import Fail, TaskFailed, current_job
 from alkstore_mem.testing import drain
-
-pytestmark = engine_independent
 
 
 @pytest.fixture
@@ -93,6 +91,7 @@ async def _repeats_a_name(site, job):
     await job.step("pay", site.do, "pay")
 
 
+@on_memory
 class TestUndeclared:
     """A deploy that contradicts the history holds the job, and a rollback finishes it."""
 
@@ -217,6 +216,7 @@ class TestUndeclared:
         assert (await site.result(), site.effects) == (None, ["pay", "mail"])
 
 
+@engine_independent
 class TestDeclared:
     """`job.changed` lets a job continue, and each mismatch is stored for its timeline."""
 
@@ -366,6 +366,7 @@ class TestDeclared:
         assert (await site.result(), site.effects) == (None, ["a", "b"])
 
 
+@on_memory
 class TestSameWork:
     """`map`, `parallel` and `gather` get the same work in every run."""
 
@@ -474,6 +475,7 @@ class TestSameWork:
         assert await site.result() == [2]
 
 
+@on_memory
 class TestDecorators:
     """A job continues when its task changes from one decorator to the other."""
 
@@ -525,6 +527,7 @@ class TestDecorators:
         assert (await site.go()).state == "succeeded"
 
 
+@on_memory
 class TestDrain:
     """`drain` replays a workflow as it goes."""
 

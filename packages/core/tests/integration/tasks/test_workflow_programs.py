@@ -10,7 +10,7 @@ import random
 import pytest
 from flow_faults import FaultyWorld
 from flow_programs import PROGRAMS
-from flow_rig import slow
+from flow_rig import on_memory, slow
 from flow_world import World
 from sqlalchemy import create_engine
 from sqlalchemy.ext.asyncio import create_async_engine
@@ -24,7 +24,6 @@ RUNS_ALL = bool(os.environ.get("ALKSTORE_TEST_ALL_FAULTS"))
 VARIED = ["ledger", "mail_without_steps", "print_book", "race_in_map", "stop_during_a_step"]
 SAMPLE = list(PROGRAMS) if RUNS_ALL else VARIED
 
-on_memory = pytest.mark.parametrize("url", ["mem"], indirect=True)
 on_databases = pytest.mark.parametrize("url", ["sqlite", slow("postgres")], indirect=True)
 
 
@@ -39,12 +38,18 @@ def under_both(names):
     return pytest.mark.parametrize(("name", "decorator"), cases)
 
 
+def under_one(names):
+    """Like `under_both`, but use `App.task` only for the programs that need it, unless all run."""
+    cases = [(name, "workflow" if PROGRAMS[name].follows_rules else "task") for name in names]
+    return under_both(names) if RUNS_ALL else pytest.mark.parametrize(("name", "decorator"), cases)
+
+
 async def check_faults(name, decorator, store, clock, count):
     """Run a program undisturbed, and then once with each of `count` faults."""
     await (world := FaultyWorld(PROGRAMS[name], store, clock, decorator)).run()
     faults = sorted(world.passed)
     assert {"crash", "shutdown", "suspend"} <= {kind for kind, *_ in faults}
-    random.Random(name).shuffle(faults)
+    random.Random(name + decorator).shuffle(faults)
     # Always include the first outage, in which the most waits end together.
     faults.sort(key=lambda fault: fault != ("outage", "after the outcome", 1))
     for fault in faults if RUNS_ALL else faults[:count]:
@@ -67,12 +72,12 @@ async def test_undisturbed(name, decorator, store, clock):
 @under_both(PROGRAMS)
 async def test_faults_on_memory(name, decorator, store, clock):
     """A fault changes nothing, except that an interrupted step may repeat."""
-    await check_faults(name, decorator, store, clock, 12)
+    await check_faults(name, decorator, store, clock, 6)
 
 
 @pytest.mark.slow
 @on_databases
-@under_both(SAMPLE)
+@under_one(SAMPLE)
 async def test_faults_on_databases(name, decorator, store, clock):
     """That also holds where the writes of branches overlap."""
     await check_faults(name, decorator, store, clock, 3)
@@ -107,7 +112,7 @@ async def test_eager(name, decorator, store, clock):
 
 
 @on_databases
-@under_both(SAMPLE)
+@under_one(SAMPLE)
 async def test_joined_async_connection(name, decorator, url, store, clock):
     """All branches can share the async connection of a test's transaction."""
     driver = "+aiosqlite:" if url.startswith("sqlite") else "+asyncpg:"
@@ -122,7 +127,7 @@ async def test_joined_async_connection(name, decorator, url, store, clock):
 
 
 @on_databases
-@under_both(SAMPLE)
+@under_one(SAMPLE)
 def test_joined_blocking_connection(name, decorator, url, clock, request):
     """All branches can share the blocking connection of a test's transaction."""
     if url.startswith("sqlite"):

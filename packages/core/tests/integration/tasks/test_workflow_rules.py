@@ -13,7 +13,7 @@ from pathlib import Path
 from unittest.mock import create_autospec
 
 import pytest
-from flow_rig import engine_independent, stored_job
+from flow_rig import engine_independent, on_memory, stored_job
 from strict_rig import Deployment, assert_held
 
 from alkstore_core._store.records import Records
@@ -85,7 +85,7 @@ async def _maps_a_set(site, job):
     await job.map("m", lambda each: job.step("a", site.do, each), {"a", "b"})
 
 
-@engine_independent
+@on_memory
 class TestAwaits:
     """The function's own code awaits only checkpoints."""
 
@@ -184,17 +184,6 @@ class TestAwaits:
         await site.run_now()
         assert await site.result() == "a"
 
-    async def test_shared_client_stays_usable(self, site, store):
-        """A hold in the middle of a call does not break the store for the other jobs."""
-
-        async def body(job):
-            await job.store.queue("other").enqueue(1)
-            await asyncio.sleep(0)
-
-        assert_held(await site.start(body))
-        async with asyncio.timeout(20):
-            assert await store.queue("other").enqueue(2)
-
     async def test_finalizers_are_not_the_workflow_s_code(self, site):
         """Some clients start a task when they are collected, which can happen in any job."""
 
@@ -264,7 +253,7 @@ class Line:
     tax: int = 0
 
 
-@engine_independent
+@on_memory
 class TestBranches:
     """Branches follow the same rules, and are always replayed."""
 
@@ -403,6 +392,17 @@ class TestHolds:
         assert (await stored_job(store, site.ref)).last_error == "declined"
         assert site.effects == ["on_dead"]
 
+    async def test_shared_client_stays_usable(self, site, store):
+        """A hold in the middle of a call does not break the store for the other jobs."""
+
+        async def body(job):
+            await job.store.queue("other").enqueue(1)
+            await asyncio.sleep(0)
+
+        assert_held(await site.start(body))
+        async with asyncio.timeout(20):
+            assert await store.queue("other").enqueue(2)
+
     async def test_can_be_cancelled(self, site):
         """It ends like any pending job."""
         await site.start(functools.partial(_sleeps, site))
@@ -425,7 +425,7 @@ class TestHolds:
                 await getattr(site, task).enqueue()
 
 
-@engine_independent
+@on_memory
 async def test_schedule(store):
     """The decorator takes the options of a task, such as `every`."""
     app, times = App(store), []
