@@ -4,6 +4,7 @@ The check reads snapshots of the jobs table. Each reason yields the seconds that
 to notice its end.
 """
 
+import itertools
 import math
 
 from alkstore_core._state.flows.layout import CONCURRENCY_HEADER, GROUP_HEADER, PARENT_HEADER
@@ -187,7 +188,9 @@ class _Moment:
             sent = (each for each in job.signals if each.name == signal_of(node, name))
             if any(each.answer and each.ended < self._at for each in sent):
                 return None
-            runs = (each for each in job.runs if each.claim.row.id == run.claim.row.id)
+            # After a copy, a redrive can give the job an id that it has had before.
+            earlier = reversed(job.runs[: job.runs.index(run) + 1])
+            runs = itertools.takewhile(lambda each: each.claim.row.id == run.claim.row.id, earlier)
             sound = (each for each in runs if name in each.parked and history.is_sound(each.claim))
             since = min((each.entered[name][1] for each in sound), default=math.inf)
             seconds = node.get("seconds", 1) if node["do"] == "sleep" else node.get("timeout")
