@@ -137,6 +137,7 @@ class _Moment:
             is_waiting = run and run.ending == "suspended" and claim.action != "retry"
             if is_waiting and not was_rejected_check(self._history, run):
                 waits = (name for name in self._with_room(run) if not self._has_lost(run, name))
+                waits = (name for name in waits if not self._awaits_turn(run, name))
                 slacks = [self._checkpoint(run, name) for name in waits]
                 if None not in slacks:
                     yield max([*slacks, self._handover(ref)])
@@ -144,6 +145,14 @@ class _Moment:
                 yield 0
             elif self._handover(ref):
                 yield RECOVERY_S
+
+    def _awaits_turn(self, run, name):
+        """Return whether a saved checkpoint waits for the retries of a step that is before it."""
+        # deploying.md: after a deploy, that keeps the saved order.
+        earlier = (each.seen.get(name) for each in run.job.runs if each.began < run.began)
+        is_saved = any(seen and not seen.failed for seen in earlier)
+        has_retry = any(call.has_failed and call.name in run.parked for call in run.job.calls)
+        return is_saved and has_retry and self._history.has_new_code(run.job)
 
     def _has_lost(self, run, name):
         """Return whether a wait is in the loser of a race, whose winner has got a new wait."""
