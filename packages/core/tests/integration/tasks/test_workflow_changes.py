@@ -207,6 +207,33 @@ class TestUndeclared:
         site.deploy(wrap(uncaught), max_attempts=1)
         assert_held(await site.go(), "TaskFailed: step", "pay' failed")
 
+    @pytest.mark.parametrize("decorator", ["workflow", "task"])
+    async def test_old_failure_does_not_become_the_result(self, site, decorator):
+        """The branch has charged since it caught that failure, even if its step is declared."""
+
+        def decline():
+            raise Fail("declined")
+
+        def flow(*, reraises):
+            async def buy(job):
+                try:
+                    await job.step("try", decline)
+                except TaskFailed:
+                    await job.step("note", int)
+                    if reraises:
+                        raise
+                await steps(site, "pay go")(job)
+
+            async def body(job):
+                job.changed("p/0/try")
+                await job.parallel("p", lambda: buy(job), return_exceptions=True)
+
+            return body
+
+        await site.start(flow(reraises=False), decorator)
+        site.deploy(flow(reraises=True), decorator)
+        assert (await site.go()).state == ("pending" if decorator == "workflow" else "failed")
+
     async def test_rollback_of_an_appended_step(self, site):
         """The reason has the line that lets the older code go on. The hold comes at once."""
         await site.start(steps(site, "pay mail go"))
@@ -413,6 +440,22 @@ class TestSameWork:
         await site.redeploy(flow("old"))
         await site.go()
         assert await site.result() == site.effects == ["old"]
+
+    @pytest.mark.parametrize("difference", ["class", "masked text"])
+    async def test_swapped_functions(self, site, difference):
+        """Two calls differ although their methods have one name, or their arguments print alike."""
+        secret = type("Secret", (str,), {"__str__": lambda _: "***"})
+        carriers = [type(name, (), {"quote": classmethod(lambda _: 1)}) for name in "AB"]
+        calls = [(len, secret(each)) for each in "ab"]
+        calls = [(each.quote,) for each in carriers] if difference == "class" else calls
+
+        async def body(job):
+            await job.parallel("p", *(functools.partial(job.step, "do", *each) for each in calls))
+            await job.wait_for("go")
+
+        await site.start(body)
+        calls.reverse()
+        assert_held(await site.go(), "arguments")
 
     async def test_numbered_steps_in_another_order(self, site):
         """A new step does not get the item that a saved step had."""

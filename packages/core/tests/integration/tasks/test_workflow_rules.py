@@ -123,7 +123,8 @@ class TestAwaits:
 
         async def returned(job):
             async def pay(item):
-                return job.step("pay", site.do, item)
+                await job.step("check", int, item)
+                return forgets(job)
 
             await job.map("m", pay, [1])
 

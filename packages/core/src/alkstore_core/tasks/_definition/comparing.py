@@ -40,10 +40,19 @@ def _writer(kind: type) -> Callable[[Any], str]:
     if issubclass(kind, dict):
         return _mapping
     if issubclass(kind, str | int | float | Decimal | UUID | date | time | timedelta):
-        return lambda value: ascii(str(value))
+        return _scalar
     if not _is_data(kind):
         return lambda _: kind.__name__
     return (lambda record: _mapping(state_of(record))) if has_fields(kind) else _encoded
+
+
+def _scalar(value: Any) -> str:
+    # A subclass, such as an enum or a secret, may print something other than its value.
+    if isinstance(value, str):
+        return ascii(str.__str__(value))
+    if isinstance(value, int | float):
+        return int.__repr__(value) if isinstance(value, int) else float.__repr__(value)
+    return ascii(str(value))
 
 
 def _mapping(items: Mapping[Any, Any]) -> str:

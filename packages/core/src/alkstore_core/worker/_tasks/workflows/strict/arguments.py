@@ -72,7 +72,8 @@ class Arguments:
             self._past.differs(point, f"it has the arguments that {other!r} had in an earlier run")
         if saved is None:
             return
-        self._replaced[saved] = point.name
+        if not saved.startswith(ANONYMOUS):
+            self._replaced[saved] = point.name
         forks = point.strand.path if point.strand else ()
         is_positional = point.kind == "gather" or any(f.point.kind == "parallel" for f in forks)
         if is_positional or self._is_rehearsed or self._past.is_declared(point.name):
@@ -86,9 +87,11 @@ def _digest(call: Callable[..., Any]) -> str:
     """Identify a function by its name and the arguments that are bound to it."""
     bound = functools.partial(call)
     name = getattr(bound.func, "__name__", type(bound.func).__name__)
-    owner = type(bound.func.__self__).__name__ if inspect.ismethod(bound.func) else ""
+    owner = bound.func.__self__ if inspect.ismethod(bound.func) else None
+    kind = owner if isinstance(owner, type) else type(owner)
+    is_anonymous = name == "<lambda>" and not (bound.args or bound.keywords)
     values = " ".join(map(text_of, (*bound.args, bound.keywords)))
-    return ANONYMOUS * (name == "<lambda>") + digest(f"{owner} {name} {values}")[:_LENGTH]
+    return ANONYMOUS * is_anonymous + digest(f"{kind.__name__} {name} {values}")[:_LENGTH]
 
 
 def _child_text(call: Call[Any]) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import inspect
 from typing import TYPE_CHECKING, Any, Final, NoReturn
@@ -29,13 +30,14 @@ async def call_branch(
 ) -> None:
     """Give a strand the value or the error of its function."""
     if not _may_be_async(function):
-        problem = f"branch {strand.name!r} is not async; {_NEEDS_STEPS}"
-        strand.workflow.hold(origin(function) + problem)
-        raise Suspended
+        _refuse(strand, function, f"is not async; {_NEEDS_STEPS}")
     await strand.confirm_call()
     try:
         value = guard.call(function)
         strand.value = await value if inspect.isawaitable(value) else value
+        if inspect.iscoroutine(strand.value):
+            with contextlib.closing(strand.value):
+                _refuse(strand, function, "returned a coroutine; await it in the branch")
     except (Retry, Snooze):
         raise
     except Exception as error:  # noqa: BLE001 - the fork raises or returns it.
@@ -52,6 +54,11 @@ def refuse_without_checkpoint(strand: Strand, function: Callable[[], Any]) -> No
         f"job.skip() there; otherwise, {_NEEDS_STEPS}{MAY_REPEAT}"
     )
     strand.workflow.hold(origin(function) + problem, ends_with_deploy=False)
+    raise Suspended
+
+
+def _refuse(strand: Strand, function: Callable[[], Any], problem: str) -> NoReturn:
+    strand.workflow.hold(f"{origin(function)}branch {strand.name!r} {problem}")
     raise Suspended
 
 

@@ -29,7 +29,7 @@ NOTED: Final = 100
 """The most excused mismatches that are stored for a job."""
 
 ANONYMOUS: Final = "?"
-"""Precedes the digest of a lambda's call, which does not tell it from other lambdas."""
+"""Precedes the digest of a lambda without arguments, which does not tell it from others."""
 
 _REACHED: Final = (*PARTS, ".waited", ".turn", ".begun")
 
@@ -62,6 +62,8 @@ class Past:
                 self.kinds[name], self._positions[name] = head["kind"], head.get("n", 0)
                 self._calls[name] = head.get("call")
                 self._unreached.setdefault(head.get("branch", ""), {})[name] = None
+        self._inserted = {head["name"] for head in heads if "declared" in head}
+        """The declared checkpoints that have begun before saved ones."""
         stored = workflow.saved.get(changes_key(workflow.context.ref))
         self._excused: dict[str, str] = json.loads(stored.value) if stored else {}
 
@@ -81,9 +83,9 @@ class Past:
     def is_early(self, branch: str, sources: Sequence[str]) -> bool:
         """Return whether an error that a branch raises now contradicts its history.
 
-        `sources` are the checkpoints whose failure it is. A declared one may fail anywhere.
+        `sources` are the checkpoints whose failure it is. An inserted one may fail anywhere.
         """
-        return bool(self.ahead(branch)) and not any(map(self.is_declared, sources))
+        return bool(self.ahead(branch)) and self._inserted.isdisjoint(sources)
 
     def enter(self, point: Checkpoint) -> None:
         """Note that a branch has reached a checkpoint."""
@@ -121,6 +123,8 @@ class Past:
                 f"run twice, call {declaration([point.name, *same])} at the top of the workflow"
             )
         if self.is_declared(point.name):
+            self._inserted.add(point.name)
+            point.fields["declared"] = True
             self._excuse(point.name, f"it came before the saved {ahead[0]!r}")
             return
         inserted = f"if it has inserted {point.name!r}, call {declaration([point.name])}; "

@@ -140,9 +140,10 @@ class StrandFunction:
 
 
 def _is_early(strand: LenientStrand, error: Exception) -> bool:
-    """Return whether a strand raises on its way to saved checkpoints, and not a saved failure."""
-    is_saved = any(each.error is error for each in strand.workflow.failures.raised)
-    return strand.is_behind() and not (strand.failures or is_saved)
+    """Return whether a strand raises before its saved checkpoints, except for a new step."""
+    sources = (each for each in strand.workflow.failures.raised if each.error is error)
+    is_new = any("inserted" in each.fields or each.original for each in sources)
+    return strand.is_behind() and not (strand.failures or is_new)
 
 
 def _check_return(strand: LenientStrand, *, has_awaited: bool) -> None:
