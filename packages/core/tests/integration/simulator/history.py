@@ -176,6 +176,19 @@ class History:
             return False
         if "has already lost its race" in (error or "") or _is_false_return(self.body(job), error):
             return self.has_new_code(job)
+        # Limitation: `App.task` finds a branch's last checkpoint by its time. If a deploy removes
+        # one that was saved while the clock ran ahead, a failure that the branch raises again
+        # later looks like an error of the replay.
+        inner = [
+            node for node, path in walk(self.body(job)) if any(n["do"] == "fork" for n, _ in path)
+        ]
+        is_misdated = self.went_back and any(node.get("only") == 1 for node in inner)
+        if (
+            is_misdated
+            and any(node.get("reraise") for node in inner)
+            and "TaskFailed" in (error or "")
+        ):
+            return self.has_new_code(job)
         if not _ADVICE.search(error or ""):
             return False
         nodes = [node for node, _ in walk(self.body(job))]
