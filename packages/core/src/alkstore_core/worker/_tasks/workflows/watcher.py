@@ -124,7 +124,7 @@ class Watcher:
                     self._notified = True
                     self._alarm.ring()
                     fired = await wakes.wait()
-                    await self._hold_back()
+                    await self._back_off()
 
     async def run(self, before: Callable[[], Awaitable[None]]) -> None:
         """Resume workflows and groups until cancelled. Await `before()` in each iteration."""
@@ -164,7 +164,7 @@ class Watcher:
             while self._pending:
                 await self._handle()
 
-    async def _hold_back(self) -> None:
+    async def _back_off(self) -> None:
         if delay := DELAYS_S[self._losses]:
             await asyncio.sleep(delay)
         self._is_racing = True

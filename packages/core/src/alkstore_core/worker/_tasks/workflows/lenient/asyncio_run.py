@@ -41,7 +41,7 @@ class AsyncioRun:
         self._workflow = workflow
         self.branches = branches
         self.sequencer = Sequencer(workflow, branches, failures, self._suspend)
-        branches.hold = self.sequencer.hold
+        branches.defer = self.sequencer.defer
         self.has_cancelled = False
         """Whether this has cancelled the function, because its run had ended."""
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -126,7 +126,7 @@ class AsyncioRun:
     def close(self) -> None:
         """Stop tracking, and drop the reference cycles."""
         self._tracked.close()
-        self.branches.hold = None
+        self.branches.defer = None
         self.sequencer.pacing.close()
         del self.sequencer
 

@@ -204,7 +204,7 @@ class Branches:
         self.older: list[Branch] = []
         """The main task of a plain function's own loop, which began before the tracking did."""
         self._moved: weakref.WeakKeyDictionary[Branch, None] | None = None
-        self.hold: Callable[[Timeout], bool] | None = None
+        self.defer: Callable[[Timeout], bool] | None = None
         """Gets each timeout whose time has come, and returns whether it will expire it later."""
         self.tasks = weakref.WeakKeyDictionary({root: self.root} if root else {})
 

@@ -106,5 +106,5 @@ def _note_callback(context: Context | None) -> None:
 
 
 def _ring(branches: Branches | None, timeout: Timeout) -> None:
-    if not (branches and branches.hold and branches.hold(timeout)):
+    if not (branches and branches.defer and branches.defer(timeout)):
         timeout.expire()

@@ -44,8 +44,8 @@ class Pacing:
         """The `tick` at the end of each poll, and of each task whose last await was outside."""
         self._left_at: dict[Branch, float] = {}
         """When each branch left its last such await, in order, unless it sleeps again."""
-        self._held_since: float | None = None
-        self._held: set[str] = set()
+        self._delayed_since: float | None = None
+        self._delayed: set[str] = set()
         self._noted: set[str] = set()
         self._extension = 0.0
         """The seconds that have been added to the task's timeout."""
@@ -87,7 +87,9 @@ class Pacing:
         measure = "polls" if saved["polls"] else "reads"
         lacks_polls = bool(self._outside) and now[measure] < saved[measure]
         is_paced = workflow.is_paced or (saved["lost"] and not point.cancels)
-        if (has_rivals or (lacks_polls and is_paced)) and self._hold(point, saved, is_paced):
+        if (has_rivals or (lacks_polls and is_paced)) and self._keep_waiting(
+            point, saved, is_paced
+        ):
             return True
         workflow.has_overtaken |= has_rivals or lacks_polls
         if not (saved["final"] or has_rivals or lacks_polls):
@@ -166,21 +168,23 @@ class Pacing:
         self._branches.note_moved(branch)
         notify()
 
-    def _hold(self, point: LenientCheckpoint, saved: dict[str, Any], is_paced: bool) -> bool:
+    def _keep_waiting(
+        self, point: LenientCheckpoint, saved: dict[str, Any], is_paced: bool
+    ) -> bool:
         """Wait, but not much longer than the earlier run did: a new await may never end."""
         workflow, sleeps = point.workflow, list(self._branches.sleeps.values())
         seconds: float = saved["seconds" if is_paced else "settled"] + MARGIN_S
-        if point.name not in self._held and len(sleeps) == 1 == len(self._outside):
+        if point.name not in self._delayed and len(sleeps) == 1 == len(self._outside):
             is_timed = any(each.live_timeouts() for each in list(self._branches.tasks.values()))
             has_ended = saved["slept"] and not (saved["sleeps"] or is_timed)
             if has_ended and sleeps[0].due < _time() + seconds:
                 sleeps[0].expire()  # There is no doubt which sleep it was, so do not wait again.
-        self._held.add(point.name)
+        self._delayed.add(point.name)
         seconds += branches.MAX_GRACE_S * workflow.is_paced
         workflow.run.ends_at += max(seconds - self._extension, 0)
         self._extension = max(seconds, self._extension)
-        self._held_since = self._held_since or _time()
-        return _time() < self._held_since + seconds
+        self._delayed_since = self._delayed_since or _time()
+        return _time() < self._delayed_since + seconds
 
 
 def _time() -> float:

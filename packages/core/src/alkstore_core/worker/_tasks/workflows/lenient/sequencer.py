@@ -122,9 +122,9 @@ class Sequencer:
         self._undecided.discard(point)
         self._notify()
 
-    def hold(self, timeout: Timeout) -> bool:
+    def defer(self, timeout: Timeout) -> bool:
         """Return whether a timeout whose time has come must wait for a turn; see `timeouts.py`."""
-        if self._has_ended() or not self._timeouts.hold(timeout, list(self.open)):
+        if self._has_ended() or not self._timeouts.defer(timeout, list(self.open)):
             return False
         self._notify()
         return True
@@ -156,7 +156,7 @@ class Sequencer:
         """Raise `Suspended` in the blocked checkpoints, because the run has ended."""
         for point in list(self._blocked):
             self._wake(point)
-        for timeout in self._timeouts.held():
+        for timeout in self._timeouts.deferred():
             timeout.expire()
 
     async def emptied(self) -> None:
@@ -247,7 +247,7 @@ class Sequencer:
 
     def _has_timeout(self) -> bool:
         saved = None if self._has_ended() else self._timeouts.find(self.order.head())
-        return bool(saved or self._timeouts.held())
+        return bool(saved or self._timeouts.deferred())
 
     def _is_blocked(self) -> bool:
         return 0 < len(self._blocked) == len(self.open)
@@ -316,8 +316,8 @@ class Sequencer:
             return self._may_go_on(timeout) and await self._expire(timeout, token)
         if token:
             return self._give_turn(ready[token])
-        if held := timeouts.held() or self.sleeps.overdue(ready.values()):
-            await self._expire(held[0], None)
+        if deferred := timeouts.deferred() or self.sleeps.overdue(ready.values()):
+            await self._expire(deferred[0], None)
         elif ready:
             first = ready[(tokens := self._earliest())[0]]
             has_rival = len(self.open) > 1 or self._branches.busy() or timeouts.are_racing(first)
@@ -352,9 +352,9 @@ class Sequencer:
         timeouts = self._timeouts
         if isinstance(saved, Sleep):
             return True
-        if saved and (saved in timeouts.held() or timeouts.limits_branches(saved)):
+        if saved and (saved in timeouts.deferred() or timeouts.limits_branches(saved)):
             return True
-        others = [each for each in timeouts.held() if not timeouts.limits_branches(each)]
+        others = [each for each in timeouts.deferred() if not timeouts.limits_branches(each)]
         for timeout in others:
             timeout.expire()
         return not (others or self._has_time())
@@ -364,7 +364,9 @@ class Sequencer:
         point.sequencer = self
         if saved is None:
             # List the ready checkpoints too, or a loop around a short timeout would starve them.
-            ready = [] if timer.name and timer not in self._timeouts.held() else self._earliest()
+            ready = (
+                [] if timer.name and timer not in self._timeouts.deferred() else self._earliest()
+            )
             await self._save(point, [point.token, *ready])
         self.order.take(point.token)
         self._latest, self._cause = point.token, point

@@ -28,7 +28,7 @@ class Timeouts:
         self._branches = branches
         self._named: dict[str, Branch] = {}
         """Each branch by every value that its `latest` has had."""
-        self._held: list[Timeout] = []
+        self._deferred: list[Timeout] = []
 
     def entered(self, point: LenientCheckpoint) -> None:
         """Name a branch and its ancestors after a checkpoint, which is the same in every run."""
@@ -36,18 +36,18 @@ class Timeouts:
             branch.latest = f"{point.digest}-{depth}"
             self._named[branch.latest] = branch
 
-    def hold(self, timeout: Timeout, open_points: list[LenientCheckpoint]) -> bool:
+    def defer(self, timeout: Timeout, open_points: list[LenientCheckpoint]) -> bool:
         """Keep a timeout for its turn if it may be racing a checkpoint, and return whether so."""
         branch = timeout.branch
         is_beside = open_points and all(point.branch is not branch for point in open_points)
         if must_wait := bool(is_beside and branch.latest) or self.limits_branches(timeout):
-            self._held.append(timeout)
+            self._deferred.append(timeout)
         return must_wait
 
-    def held(self) -> list[Timeout]:
+    def deferred(self) -> list[Timeout]:
         """Return the timeouts whose time has come, and that wait for their turn."""
-        self._held = [each for each in self._held if not each.cancelled()]
-        return self._held
+        self._deferred = [each for each in self._deferred if not each.cancelled()]
+        return self._deferred
 
     def limits_branches(self, timeout: Timeout) -> bool:
         """Return whether it limits `asyncio.wait` for checkpoints, and so is not a library's."""

@@ -26,7 +26,7 @@ def requests(board: Board) -> list[Strand]:
 
 
 def delays(board: Board) -> dict[Strand, float]:
-    """Return the real seconds for which to hold back each request, earliest request first."""
+    """Return the real seconds for which to delay each request, earliest request first."""
     asking = requests(board)
     busy = board.strands(State.RUNNING, State.STORING, State.READY, *WORKING)
     sides: dict[Fork, dict[str, list[Strand]]] = {}
@@ -54,8 +54,8 @@ def _delay(strand: Strand, rival: Strand, overdue: float) -> float:
         return math.inf if _rank(rival, overdue) < _rank(strand, overdue) else 0
     if not rival.is_working():
         return math.inf  # It may be about to find that its wait ended earlier.
-    is_held = strand.state is not State.BEGINNING and _is_overdue(strand)
-    return rival.seconds_until(strand.moment) if is_held else 0
+    is_delayed = strand.state is not State.BEGINNING and _is_overdue(strand)
+    return rival.seconds_until(strand.moment) if is_delayed else 0
 
 
 def _rank(strand: Strand, overdue: float) -> tuple[float, ...]:
