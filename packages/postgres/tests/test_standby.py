@@ -54,7 +54,7 @@ class Fleet:
 
         def is_busy(each):
             return (
-                each._held
+                each._deferred
                 or each._in_flight
                 or each._rounds is not None
                 or each._intake.has_backlog()
@@ -113,7 +113,7 @@ def freeze(member):
 
 
 def allow_timeouts(monkeypatch):
-    """Let a held wake end the standby."""
+    """Let a deferred wake end the standby."""
     monkeypatch.setattr(rotation, "LONGEST_S", 0.01)
 
 
@@ -172,7 +172,7 @@ async def test_long_jobs_reach_every_worker(fleet, store, together):
 
 
 async def test_others_claim_for_a_frozen_worker(fleet, store, monkeypatch):
-    """A wake that no report answers is held only briefly."""
+    """A wake that no report answers is deferred only briefly."""
     await fleet.add(CROWD)
     freeze(await fleet.settled())
     allow_timeouts(monkeypatch)
