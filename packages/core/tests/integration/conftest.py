@@ -35,11 +35,14 @@ REPEATS = re.compile(
     # These run on Postgres here, and on SQLite in the tox environment `django6`.
     r"test_django\.py::test_(keep_finished|eager|settings|deaths_in_a_worker|backend_ends_\w+"
     r"|no_job_reaches_the_next_test|connections_of_jobs|worker)\[sqlite"
+    r"|test_backend_under_the_test_runner\[sqlite"
     r"|test_django_(admin|shards)\.py::\w+\[sqlite"
     # A second seed, which also runs on Postgres without the pooler.
     r"|test_claims_match_a_model\[.*pgbouncer-1"
     # `test_transfers` and `test_orders_under_kills_and_freezes` kill workers behind the pooler.
     r"|test_keys_and_limits\[pgbouncer"
+    # These two also run through the pooler, and the others kill workers without it.
+    r"|test_(transfers|orders_under_kills_and_freezes)\[postgres"
     # Each of these ways to start gevent also runs on the other database.
     r"|test_django_under_gunicorn\[(sqlite-gevent-post_fork|postgres-gevent-patched)"
     # These run on SQLite and Postgres.
