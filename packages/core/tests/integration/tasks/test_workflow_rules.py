@@ -28,6 +28,21 @@ def site(store):
     return Deployment(store)
 
 
+@pytest.fixture
+def dropped_coroutines(site):
+    """Collect the coroutines that a test has not awaited, so that they warn in no other test."""
+    yield
+    site.handled.clear()
+    gc.collect()
+
+
+async def _answer():
+    """Await a future, as for the answer to a request. A quick thread might not block at all."""
+    future = asyncio.get_running_loop().create_future()
+    asyncio.get_running_loop().call_soon(lambda: future.done() or future.set_result(None))
+    await future
+
+
 async def _sleeps(_site, _job):
     await asyncio.sleep(1)
 
@@ -105,6 +120,7 @@ class TestAwaits:
         await site.redeploy(lambda job: job.changed("*") or job.step_sync("b", site.do, "b"))
         assert await site.result() == "b"
 
+    @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     @pytest.mark.parametrize("mistake", ["plain", "async", "last", "returned", "refund"])
     async def test_checkpoint_that_is_never_awaited(self, site, mistake):
@@ -138,6 +154,7 @@ class TestAwaits:
         assert_held(await site.start(bodies.get(mistake, refund)), "await it")
         assert site.effects == []
 
+    @pytest.mark.usefixtures("dropped_coroutines")
     @pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
     async def test_checkpoints_may_be_awaited_later(self, site):
         """A suspension, an exception or a lost race may drop those that are left."""
@@ -167,7 +184,7 @@ class TestAwaits:
         assert_held(await site.start(body), "job.sleep")
         assert site.effects == []
 
-    @pytest.mark.parametrize("shape", ["thread", "request", "finally"])
+    @pytest.mark.parametrize("shape", ["future", "request", "finally"])
     async def test_await_that_may_have_begun_its_effect(self, site, shape):
         """A deploy does not repeat what may already have been sent. Run now does run the job."""
 
@@ -175,9 +192,9 @@ class TestAwaits:
             if shape == "request":  # A client sends, and then limits its wait for the answer.
                 await asyncio.wait_for(asyncio.Future(), 60)
             try:
-                await (asyncio.sleep(1) if shape == "finally" else asyncio.to_thread(int))
+                await (asyncio.sleep(1) if shape == "finally" else _answer())
             finally:
-                await asyncio.to_thread(int)
+                await _answer()
 
         assert_held(await site.start(body), "job.step", "Run now")
         assert_held(await site.redeploy(lambda job: job.step_sync("a", site.do, "a")))
