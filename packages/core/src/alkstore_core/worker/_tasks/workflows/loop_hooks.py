@@ -95,7 +95,7 @@ def _noting_tasks(create: Callable[..., Any]) -> Callable[..., Any]:
         attempt: Any = running_job.get(None)
         if attempt is None:
             return create(coro, **options)
-        return attempt.rules.create_task(attempt, create, coro, **options)
+        return attempt.rules.on_task(attempt, create, coro, **options)
 
     return wrapper
 
@@ -106,6 +106,6 @@ def _noting_timers(start: Callable[..., Any]) -> Callable[..., Any]:
         kind = _TIMERS.get(getattr(given[1], "__module__", "")) if len(given) > 1 else None
         if attempt is None or kind is None:
             return start(*given, **options)
-        return attempt.rules.start_timer(attempt, kind, start, *given, **options)
+        return attempt.rules.on_timer(attempt, kind, start, *given, **options)
 
     return wrapper

@@ -39,14 +39,12 @@ class Rules(ABC):
 
     @classmethod
     @abstractmethod
-    def create_task(
-        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
-    ) -> T:
+    def on_task(cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any) -> T:
         """Return `create(coro, **options)`, which starts an asyncio task; see `loop_hooks.py`."""
 
     @classmethod
     @abstractmethod
-    def start_timer(
+    def on_timer(
         cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
     ) -> T:
         """Return `start(*given, **options)`, which is the loop's `call_at` or `call_later`."""

@@ -22,7 +22,7 @@ MAX_SPINS: Final = 1000
 """Protects `settle` from a branch that never blocks, such as a loop around `sleep(0)`."""
 
 
-def create_task(attempt: JobContext, create: Callable[..., Any], coro: Any, **options: Any) -> Any:
+def on_task(attempt: JobContext, create: Callable[..., Any], coro: Any, **options: Any) -> Any:
     """Start an asyncio task, which is a branch unless a step has started it."""
     if (branches := _branches(attempt)) is None:
         return create(coro, **options)

@@ -60,14 +60,12 @@ class LenientWorkflow(LenientState):
         self._is_forked = self._is_aborted = False
 
     @classmethod
-    def create_task(
-        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
-    ) -> T:
-        task: T = noting.create_task(attempt, create, coro, **options)
+    def on_task(cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any) -> T:
+        task: T = noting.on_task(attempt, create, coro, **options)
         return task
 
     @classmethod
-    def start_timer(
+    def on_timer(
         cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
     ) -> T:
         note = noting.start_sleep if kind == "sleep" else noting.start_timeout

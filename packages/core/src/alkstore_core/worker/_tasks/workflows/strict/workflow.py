@@ -47,15 +47,13 @@ class StrictWorkflow(CheckedWorkflow):
         return functools.partial(self.guard.call, await super().start(call))
 
     @classmethod
-    def create_task(
-        cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any
-    ) -> T:
+    def on_task(cls, attempt: JobContext, create: Callable[..., T], coro: Any, **options: Any) -> T:
         if attempt.workflow is not None:
             attempt.workflow.guard.check_task(coro)
         return create(coro, **options)
 
     @classmethod
-    def start_timer(
+    def on_timer(
         cls, attempt: JobContext, kind: Timer, start: Callable[..., T], *given: Any, **options: Any
     ) -> T:
         if attempt.workflow is not None:
