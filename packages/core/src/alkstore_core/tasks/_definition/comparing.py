@@ -31,7 +31,7 @@ def _text(value: object) -> str:
 
 
 @functools.lru_cache(maxsize=256)
-def _writer(kind: type) -> Callable[[Any], str]:
+def _writer(kind: Any) -> Callable[[Any], str]:
     """Choose how to describe a class once, because this runs for each argument of each step."""
     if issubclass(kind, list | tuple):
         return lambda items: f"[{','.join(map(_text, items))}]"
@@ -41,7 +41,7 @@ def _writer(kind: type) -> Callable[[Any], str]:
         return _mapping
     if issubclass(kind, str | int | float | Decimal | UUID | date | time | timedelta):
         return _scalar
-    if not _is_data(kind):
+    if not is_encodable(kind):
         return lambda _: kind.__name__
     return (lambda record: _mapping(state_of(record))) if has_fields(kind) else _encoded
 
@@ -66,7 +66,9 @@ def _encoded(value: object) -> str:
     return type(value).__name__
 
 
-def _is_data(kind: type) -> bool:
+@functools.lru_cache(maxsize=256)
+def is_encodable(kind: type) -> bool:
+    """Return whether the values of a class can be stored."""
     try:
         check_decodable(kind)
     except Exception:  # noqa: BLE001 - the annotations of its fields can be any expression.

@@ -22,8 +22,8 @@ from uuid import UUID
 from alkstore_core._attempts.exceptions import Suspended
 from alkstore_core._state.keys import digest
 from alkstore_core.errors import CodecError
-from alkstore_core.payload import check_decodable
 from alkstore_core.tasks._definition.annotations import codec_of
+from alkstore_core.tasks._definition.comparing import is_encodable
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -149,16 +149,7 @@ def _plain(value: object) -> object:
     if isinstance(value, set | frozenset):
         return sorted(map(_text, value))
     kind: type = type(value)
-    if _is_encodable(kind):
+    if is_encodable(kind):
         with contextlib.suppress(CodecError):
             return codec_of(kind).to_json(value)
     return kind.__name__
-
-
-@functools.lru_cache(maxsize=256)
-def _is_encodable(kind: type) -> bool:
-    try:
-        check_decodable(kind)
-    except Exception:  # noqa: BLE001 - the annotations of its fields can be any expression.
-        return False
-    return True

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-import functools
 import inspect
 from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from alkstore_core._attempts.exceptions import Retry, Snooze, Suspended
+from alkstore_core.worker._tasks.workflows.engine.forks.functions import is_plain
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure
 from alkstore_core.worker._tasks.workflows.strict.guard import MAY_REPEAT
 from alkstore_core.worker._tasks.workflows.strict.locations import origin
@@ -29,7 +29,7 @@ async def call_branch(
     workflow: CheckedWorkflow, guard: Guard, strand: Strand, function: Callable[[], Any]
 ) -> None:
     """Give a strand the value or the error of its function."""
-    if not _may_be_async(function):
+    if is_plain(function):
         _refuse(strand, function, f"is not async; {_NEEDS_STEPS}")
     await strand.confirm_call()
     try:
@@ -60,11 +60,3 @@ def refuse_without_checkpoint(strand: Strand, function: Callable[[], Any]) -> No
 def _refuse(strand: Strand, function: Callable[[], Any], problem: str) -> NoReturn:
     strand.workflow.hold(f"{origin(function)}branch {strand.name!r} {problem}")
     raise Suspended
-
-
-def _may_be_async(function: Callable[[], Any]) -> bool:
-    """Return false for a plain function. Only a call shows what a lambda returns."""
-    outer = functools.partial(function).func
-    forms = outer, inspect.unwrap(outer), type(outer).__call__
-    is_lambda = getattr(outer, "__name__", "") == "<lambda>"
-    return is_lambda or any(map(inspect.iscoroutinefunction, forms))

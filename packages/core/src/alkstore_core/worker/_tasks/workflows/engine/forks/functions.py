@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import functools
+import inspect
 from typing import TYPE_CHECKING, Any
 
 from alkstore_core._attempts.exceptions import Fail
@@ -14,6 +16,14 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from alkstore_core.worker._tasks.workflows.engine.forks.strands import Fork, Strand
+
+
+def is_plain(function: Callable[[], Any]) -> bool:
+    """Return whether a function is known not to be async. Only a call shows that of a lambda."""
+    outer = functools.partial(function).func
+    forms = outer, inspect.unwrap(outer), type(outer).__call__
+    is_lambda = getattr(outer, "__name__", "") == "<lambda>"
+    return not (is_lambda or any(map(inspect.iscoroutinefunction, forms)))
 
 
 def start_strand(fork: Fork) -> None:

@@ -10,6 +10,7 @@ import weakref
 from typing import TYPE_CHECKING, Any, Final
 
 from alkstore_core._attempts.exceptions import Retry, Snooze
+from alkstore_core.worker._tasks.workflows.engine.forks.functions import is_plain
 from alkstore_core.worker._tasks.workflows.engine.forks.outcomes import check_failure, has_acted
 from alkstore_core.worker._tasks.workflows.engine.forks.strands import State
 from alkstore_core.worker._tasks.workflows.engine.step_calls import in_thread
@@ -79,7 +80,7 @@ class StrandFunction:
 
     async def _call(self) -> Any:
         strand = self._strand
-        blocks = not strand.has_checkpoints() and _may_block(self._function)
+        blocks = not strand.has_checkpoints() and is_plain(self._function)
         if (blocks and strand.races()) or not (strand.has_checkpoints() or strand.has_room()):
             await strand.block(State.BEGINNING)
             strand.become(State.RUNNING)
@@ -158,14 +159,6 @@ def _check_return(strand: LenientStrand, *, has_awaited: bool) -> None:
             "which an earlier run had reached; read what it decides on in a step, or if a "
             "deploy has removed that checkpoint, keep an empty step with its name"
         )
-
-
-def _may_block(function: Callable[[], Any]) -> bool:
-    """Return whether to call a function in a thread. A lambda usually returns a coroutine."""
-    outer = functools.partial(function).func
-    forms = outer, inspect.unwrap(outer), type(outer).__call__
-    is_lambda = getattr(outer, "__name__", "") == "<lambda>"
-    return not (is_lambda or any(map(inspect.iscoroutinefunction, forms)))
 
 
 def _awaits_lock(work: object) -> bool:
