@@ -35,6 +35,7 @@ from alkstore_core.testing_support import (
 from alkstore_core.worker import App, Task
 from alkstore_mem.testing._draining import Draining, Handled, Options, Report, raised
 from alkstore_mem.testing._isolation import DRAINING
+from alkstore_mem.testing._pools import separate_pools
 from alkstore_mem.testing._waiting import Waits
 
 if TYPE_CHECKING:
@@ -62,6 +63,8 @@ class AppDrain:
         self._source = self._app._source.current()
         self._shards = self._source.shards
         self._clocks: dict[object, object] = {}
+        self._test_loops = [asyncio.get_running_loop()] if loop_is_running() else []
+        """The event loops that run the test's or the application's own code."""
 
     async def awaited(self, store: Store | None) -> list[Handled]:
         """Run the ready jobs of every shard, for an async caller."""
@@ -148,6 +151,7 @@ class AppDrain:
         if url is not None and (loop := self._application_loop()) is not None:
             # Drain on the application's event loop: async tasks may share connection pools with its
             # web routes, and such a pool works only on the loop that created it.
+            self._test_loops.append(loop)
             here = functools.partial(self._run_here, url, put)
             running = asyncio.run_coroutine_threadsafe(start(here), loop).result()
         else:
@@ -216,6 +220,8 @@ class AppDrain:
         async with contextlib.AsyncExitStack() as stack:
             stack.enter_context(tracking(asyncio.get_running_loop()))
             stack.callback(threads.close)
+            if asyncio.get_running_loop() not in self._test_loops:
+                await stack.enter_async_context(separate_pools())
             SPAWN.set(spawn)
             DRAINING.set({**DRAINING.get({}), app: self})
             stack.enter_context(self._source.serving(store))
