@@ -15,7 +15,8 @@ async def test_private_names_exist(postgres_url):
         assert connection.sync_connection._Connection__can_reconnect is True  # tx_connection.py
         raw = (await connection.get_raw_connection()).driver_connection
         adapter = (await connection.get_raw_connection()).dbapi_connection
-        assert adapter._prepared_statement_cache is not None  # poolers.py, tx_connection.py
+        assert adapter._prepared_statement_cache is not None  # statement_cache.py
+        assert raw is adapter.cursor()._connection  # statement_cache.py
         async with raw.transaction():
             assert isinstance(raw._top_xact, type(raw.transaction()))  # tx_connection.py
         assert (engine.url.host, engine.url.port) == raw._addr  # for_asyncpg.py

@@ -1,6 +1,8 @@
 """`tx.connection` behaves like a plain SQLAlchemy connection, and migrations harm neither side."""
 
 import contextlib
+import datetime as dt
+from decimal import Decimal
 
 import pytest
 from server import sqlalchemy_url
@@ -201,3 +203,41 @@ async def test_own_statements_after_a_schema_change(db, way):
         job = await write_and_read(250)
     assert 250 == job.priority
     assert [250] == [each.job.priority for each in await queue.claim_batch("w", 5)]
+
+
+@pytest.mark.parametrize("route", POSTGRES_ROUTES)
+async def test_parameters_follow_a_changed_column(db):
+    """Single and batched `text()` statements store exact values after their columns are widened."""
+    columns = "price integer, ratio real, due date, size size"
+    await db.migrate("CREATE TYPE size AS ENUM ('small')", f"CREATE TABLE typed ({columns})")
+    insert = text("INSERT INTO typed VALUES (:price, :ratio, :due, :size)")
+
+    async def write(row):
+        async with db.begin() as connection:
+            await connection.execute(text("DELETE FROM typed"))
+            await connection.execute(insert, [row, row])
+            await connection.execute(insert, row)
+        async with db.other.begin() as connection:
+            return (await connection.execute(text("SELECT to_jsonb(typed) FROM typed"))).all()
+
+    await write({"price": 20, "ratio": 0.5, "due": dt.date(2024, 2, 29), "size": "small"})
+    await db.migrate(
+        "ALTER TABLE typed ALTER price TYPE numeric, ALTER ratio TYPE float8, "
+        "ALTER due TYPE timestamp"
+    )
+    due = dt.datetime.fromisoformat("2024-02-29T10:30")
+    stored = await write({"price": Decimal("19.99"), "ratio": 0.1, "due": due, "size": "small"})
+    assert stored == 3 * [
+        ({"price": 19.99, "ratio": 0.1, "due": due.isoformat(), "size": "small"},)
+    ]
+
+
+@pytest.mark.parametrize("route", ["direct", "application engine"])
+async def test_core_statements_stay_prepared(db):
+    """A statement whose parameters have types is prepared once, not for each execution."""
+    for price in range(3):
+        async with db.begin() as connection:
+            await connection.execute(ADD, {"price": price})
+    runs = "SELECT generic_plans + custom_plans FROM pg_prepared_statements WHERE statement LIKE "
+    async with db.begin() as connection:
+        assert [3] == (await connection.scalars(text(runs + "'INSERT INTO items%'"))).all()

@@ -15,6 +15,7 @@ from alkstore_core import DatabaseError
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.sql.drivers.faults import reason
 from alkstore_core.support.urls import hiding_locals
+from alkstore_postgres._connection.statement_cache import has_fixed_types
 from alkstore_postgres._connection.url_security import FILES
 from alkstore_postgres._connection.urls import SHAPE, for_asyncpg, places, wanted_attribute
 from alkstore_postgres._schema import database_errors
@@ -61,8 +62,8 @@ class Connection(asyncpg.Connection):  # type: ignore[misc]
     _server_caps: Any
 
     async def prepare(self, query: str, *, name: str | None = None, **options: Any) -> Any:
-        """Prepare a statement for SQLAlchemy. On a session that may be shared, it gets no name."""
-        if self.is_direct:
+        """Prepare a statement for SQLAlchemy. It gets a name only if it may be cached."""
+        if self.is_direct and has_fixed_types(query):
             return await super().prepare(query, name=name, **options)
         lookups = self._type_lookups
         statement = await super().prepare(query, name="", **options)

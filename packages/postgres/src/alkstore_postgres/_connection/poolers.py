@@ -42,18 +42,6 @@ async def is_direct(connection: asyncpg.Connection, also: str = "true", **option
     return await holds(connection, f"pg_backend_pid() = {pid} AND {also}", **options)
 
 
-def disable_cache_if_shared(adapter: Any, _entry: object) -> None:
-    """Turn off SQLAlchemy's statement cache for a new connection, unless it is direct.
-
-    The server parses an unnamed statement again for each execution, and cannot report that its
-    types have changed. After a migration, cached codecs would silently read and write wrong values.
-    """
-    if not adapter.driver_connection.is_direct:
-        # The public setting must be given before connecting, when the pooler is not yet known.
-        del adapter._prepared_statement_cache  # noqa: SLF001 - raises if it was renamed
-        adapter._prepared_statement_cache = None  # noqa: SLF001
-
-
 class Connector:
     """Connects with session settings until it meets a pooler, and from then on without them."""
 

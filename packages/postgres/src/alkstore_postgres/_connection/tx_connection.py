@@ -13,6 +13,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 from alkstore_core import DatabaseError
 from alkstore_postgres._connection.lease import GRACE
 from alkstore_postgres._connection.poolers import is_direct
+from alkstore_postgres._connection.statement_cache import prepare_batch_again, restrict_cache
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -79,7 +80,7 @@ class TxConnection(AsyncConnection):
     on_return: Callable[[], Awaitable[None]] | None = None
     """Called right after `close` has returned the connection to SQLAlchemy's pool."""
     _invalidation: tuple[ConnectionPoolEntry, object, Any] | None = None
-    _suspended_cache: tuple[Any, object] | None = None
+    _restore_cache: Callable[[], None] | None = None
 
     def note_invalidation(self, entry: ConnectionPoolEntry) -> None:
         """Record that SQLAlchemy has begun to invalidate this connection, in this greenlet."""
@@ -108,20 +109,17 @@ class TxConnection(AsyncConnection):
             await asyncio.sleep(0.01)
         return True
 
-    async def suspend_cache_if_shared(self, seconds: float) -> None:
-        """Bypass an application engine's statement cache behind a pooler, until `disown`.
+    async def restrict_application_cache(self, seconds: float) -> None:
+        """Restrict the statement cache of an application's engine, until `disown`.
 
-        See `disable_cache_if_shared`, which does this for the store's own engine.
+        The store's own engine does this once, when it connects.
         """
         pooled = await self.get_raw_connection()
-        adapter: Any = pooled.dbapi_connection
-        if (cache := adapter._prepared_statement_cache) is None:  # noqa: SLF001
-            return
         if _DIRECT not in pooled.info:
-            pooled.info[_DIRECT] = await is_direct(adapter.driver_connection, timeout=seconds)
-        if not pooled.info[_DIRECT]:
-            self._suspended_cache = adapter, cache
-            adapter._prepared_statement_cache = None  # noqa: SLF001
+            pooled.info[_DIRECT] = await is_direct(pooled.driver_connection, timeout=seconds)
+        self._restore_cache = restrict_cache(
+            pooled.dbapi_connection, is_direct=pooled.info[_DIRECT]
+        )
 
     async def adopt(self, raw: asyncpg.Connection, watch: RollbackWatch) -> None:
         """Tell SQLAlchemy and asyncpg about the transaction that the store has begun."""
@@ -129,6 +127,7 @@ class TxConnection(AsyncConnection):
         await super().begin()
         self.watch = watch
         event.listen(self.sync_connection, "rollback", watch)
+        event.listen(self.sync_connection, "before_cursor_execute", prepare_batch_again)
         # In a transaction that it has not begun, asyncpg rejects its own savepoints, and before
         # 0.32 cursors too. Beginning through asyncpg would take one more round trip.
         raw._top_xact = raw.transaction()  # noqa: SLF001
@@ -138,9 +137,9 @@ class TxConnection(AsyncConnection):
         if self.watch is not None and self.watch.raw is not None:
             self.watch.raw._top_xact = None  # noqa: SLF001
             self.watch.raw = None
-        if self._suspended_cache is not None:
-            (adapter, cache), self._suspended_cache = self._suspended_cache, None
-            adapter._prepared_statement_cache = cache  # noqa: SLF001
+        if self._restore_cache is not None:
+            self._restore_cache()
+            self._restore_cache = None
 
     def begin(self) -> AsyncTransaction:
         """Begin a savepoint, because the transaction itself has already begun."""
