@@ -29,8 +29,9 @@ from alkstore_core.values import JobState
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Sequence
 
+    from alkstore_core._job_records.history import History
     from alkstore_core._runtime.lifecycle import Runtime
-    from alkstore_core.spi import Session
+    from alkstore_core.spi import FinishedJob, Session
     from alkstore_core.values import Job
 
 _log = logging.getLogger("alkstore_core.worker.tasks")
@@ -74,34 +75,31 @@ class Cancellation:
             return cls({})
         return cls(wanted, await precise_now(runtime) if wanted else 0)
 
-    async def delete(self, session: Session, job: Job, *, running: bool = False) -> bool:
-        """Delete a job in a transaction, and return whether it was deleted.
+    async def delete(
+        self, session: Session, jobs: Sequence[Job], *, running: bool = False
+    ) -> list[Job]:
+        """Delete jobs in a transaction, and return those that were deleted.
 
         A job that a worker is running is deleted only if `running` is true.
         """
         delete: Callable[[str, int], Awaitable[bool]]
         delete = session.delete_job if running else session.delete_unclaimed
-        keep = self._wanted.get(job.id)
-        whole = await session.get_job(job.queue, job.id) if keep else None
-        if not await delete(job.queue, job.id):
-            return False
-        if keep and keep.seconds and whole:
-            started_at = whole.claimed_at if whole.state is JobState.PROCESSING else None
-            call = keep.call_of(whole) if keep.call_of else _django_call(whole)
-            history = (await read_histories(session, (ref_of(job),))).get(ref_of(job))
-            row = finished_job(
-                whole,
-                "cancelled",
-                keep.task,
-                keep.queue,
-                keep.seconds,
-                started_at,
-                self._now,
-                call,
-                history,
-            )
-            await session.keep_finished((row,))
-        return True
+        refs = [ref_of(job) for job in jobs if job.id in self._wanted]
+        whole = {job.id: job for job in await session.find_jobs(refs)} if refs else {}
+        deleted = [job for job in jobs if await delete(job.queue, job.id)]
+        if kept := [whole[job.id] for job in deleted if job.id in whole]:
+            histories = await read_histories(session, [ref_of(job) for job in kept])
+            rows = [self._finished(job, histories.get(ref_of(job))) for job in kept]
+            await session.keep_finished(rows)
+        return deleted
+
+    def _finished(self, job: Job, history: History | None) -> FinishedJob:
+        task, queue, seconds, call_of = self._wanted[job.id]
+        started_at = job.claimed_at if job.state is JobState.PROCESSING else None
+        call = (call_of or _django_call)(job)
+        return finished_job(
+            job, "cancelled", task, queue, seconds or 0, started_at, self._now, call, history
+        )
 
 
 async def precise_now(runtime: Runtime) -> float:

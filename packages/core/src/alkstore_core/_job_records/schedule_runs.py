@@ -20,7 +20,7 @@ from alkstore_core.spi import RecordWrite, Topic
 from alkstore_core.spi.compat.adapter import optional
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Mapping, Sequence
 
     from alkstore_core.spi import Session
     from alkstore_core.values import Job
@@ -78,10 +78,12 @@ async def is_open(session: Session, job: Job) -> bool:
     return bool(await optional(session).get_records(job_keys(job.id)[:1]))
 
 
-async def save_endings(session: Session, jobs: Iterable[Job], state: str) -> None:
+async def save_endings(session: Session, jobs: Sequence[Job], state: str) -> None:
     """Store that jobs were `cancelled` or have `failed`, if they are runs of a schedule."""
-    runs = [job for job in jobs if await is_open(session, job)]
-    if runs:
+    plain = {job_keys(job.id)[0]: job for job in jobs if not ref_of(job)}
+    found = await optional(session).get_records([*plain]) if plain else ()
+    runs = [job for job in jobs if ref_of(job) and is_task_run(job)]
+    if runs := runs + [plain[each.key] for each in found]:
         await session.put_records(
             [end_record(job, state=state, error=job.last_error) for job in runs]
         )

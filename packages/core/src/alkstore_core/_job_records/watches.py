@@ -114,9 +114,9 @@ async def announce_deleted(session: Session, jobs: Sequence[Job]) -> None:
 
 async def delete(session: Session, job: Job, cancellation: Cancellation) -> bool:
     """Delete a task's live job in a transaction, and let the jobs that depend on it continue."""
-    if deleted := await cancellation.delete(session, job, running=True):
-        await announce_deleted(optional(session), (job,))
-    return deleted
+    if deleted := await cancellation.delete(session, (job,), running=True):
+        await announce_deleted(optional(session), deleted)
+    return bool(deleted)
 
 
 async def redrive(session: Session, job: Job) -> int | None:

@@ -33,10 +33,12 @@ from alkstore_core.support.names import is_own_worker_id
 from alkstore_core.values import JobState
 
 if TYPE_CHECKING:
+    from alkstore_core._state.frameworks import Framework
     from alkstore_core._store.records import Records
     from alkstore_core.queues import JobSource
     from alkstore_core.spi import Session
     from alkstore_core.store import Store
+    from alkstore_core.transactions import TxHandle
     from alkstore_core.values import Job, QueueStats
 
 PREFETCHED_HEADER: Final = "alkstore-prefetched"
@@ -228,19 +230,26 @@ async def cancel_message(
     now = await records.store.now()
     if not stop and job.standing(now) == "processing":
         return None
-    payload = framework.rewrite(job, "cancel")
     async with records.store.transaction() as tx:
-        async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
-            if is_removed := await session.delete_unclaimed(job.queue, job.id):
-                await _insert(session, evolve(job, priority=_FIRST), payload)
-            else:
-                row = await session.get_job(job.queue, job.id)
-                if not stop and not (row and is_own_worker_id(row.worker_id or "")):
-                    return None
-                framework.rewrite(row or job, "cancel")  # It may refuse the message's new worker.
-                await session.put_records((record(revoked_key(job), None, 86_400),))
-        # The task may be starting at this moment. Unless `stop` is true, it keeps its retries.
-        await framework.revoke(tx, job, retries=stop)
+        return await revoke_message(tx, framework, job, stop=stop)
+
+
+async def revoke_message(
+    tx: TxHandle, framework: Framework, job: Job, *, stop: bool
+) -> Literal["removed", "requested"] | None:
+    """Make the writes of `cancel_message` in a transaction."""
+    payload = framework.rewrite(job, "cancel")
+    async with tx._use_session() as session:  # noqa: SLF001 - internal to core.
+        if is_removed := await session.delete_unclaimed(job.queue, job.id):
+            await _insert(session, evolve(job, priority=_FIRST), payload)
+        else:
+            row = await session.get_job(job.queue, job.id)
+            if not stop and not (row and is_own_worker_id(row.worker_id or "")):
+                return None
+            framework.rewrite(row or job, "cancel")  # It may refuse the message's new worker.
+            await session.put_records((record(revoked_key(job), None, 86_400),))
+    # The task may be starting at this moment. Unless `stop` is true, it keeps its retries.
+    await framework.revoke(tx, job, retries=stop)
     return "removed" if is_removed and job.state is not JobState.PROCESSING else "requested"
 
 

@@ -11,9 +11,8 @@ from typing import TYPE_CHECKING, Any, Literal
 from alkstore_core._job_records.cancellation import Cancellation
 from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
-from alkstore_core._state.flows.cancelling import cancel_children, record_cancelled, request_stop
+from alkstore_core._state.flows.cancelling import cancel_descendants, record_cancelled, request_stop
 from alkstore_core._store.records import PAGE, PREVIEW_LENGTH, load_previews, ref_of
-from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.names import is_queue_of
 from alkstore_core.support.released_names import released_in
 from alkstore_core.values import JobState
@@ -241,12 +240,7 @@ async def cancel(
     deleted = await records.commit_alone(lambda: _cancel(records, job, ttl, keep, stop=stop))
     if not deleted:
         return None if deleted is None else "requested"
-    parents, running = [ref_of(job)], set[str]()
-    pacer = records.runtime.pacer()
-    while parents:
-        with after_commits():
-            async with pacer:
-                parents = await cancel_children(records, parents, running=running)
+    running = await cancel_descendants(records, (ref_of(job),))
     # A stalled worker or a hung thread can outlive its claim.
     return "requested" if running or job.state is JobState.PROCESSING else "removed"
 
@@ -261,7 +255,7 @@ async def _cancel(
     ref = ref_of(job)
     cancellation = await Cancellation.prepare(records.runtime, (job,), keep)
     async with records.transaction() as session:
-        if await cancellation.delete(session, job):
+        if await cancellation.delete(session, (job,)):
             await announce_deleted(session, (job,))
             # If an outcome already exists, the job had finished and its worker crashed before
             # acknowledging it, so return `None`.

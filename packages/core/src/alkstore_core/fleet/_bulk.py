@@ -22,6 +22,7 @@ from alkstore_core._state.status import TASK_STATES, read_status
 from alkstore_core._store.records import PAGE, ref_of
 from alkstore_core.errors import InvalidArgument
 from alkstore_core.fleet._cancelling import cancel_job
+from alkstore_core.fleet._cancelling_batches import BatchResult, cancel_waiting
 from alkstore_core.fleet._reasons import explain
 from alkstore_core.fleet._rerun import Reruns
 from alkstore_core.fleet._search import Cursor, Search
@@ -86,6 +87,8 @@ class _Target(NamedTuple):
     size: int
     is_message: bool
     is_in_chord: bool
+    is_descendant: bool = False
+    """Whether the job descends from another target, which must be cancelled first."""
 
 
 @frozen
@@ -138,7 +141,7 @@ class Plan:
             for ref in reversed(below):
                 target = targets.pop(ref)
                 if action == "cancel":
-                    targets[ref] = target
+                    targets[ref] = target._replace(is_descendant=True)
         return cls(fleet, action, list(targets.values()), states, dead_ends, parents)
 
     @property
@@ -184,14 +187,45 @@ class Plan:
                 async for some in records.paced(batches):
                     done += await _erase(records, some)
             else:
-                async for target in records.paced(targets):
-                    changed = await self._change(records, target)
-                    done += bool(changed)
-                    running += changed == "requested"
+                pacer = records.runtime.pacer()
+                for batch in batches:
+                    async with pacer:
+                        together, others = await self._cancel_together(records, batch)
+                    done, running = done + together.done, running + together.running
+                    async for target in pacer.each(others):
+                        changed = await self._change(records, target)
+                        done += bool(changed)
+                        running += changed == "requested"
         except BaseException as error:
             error.add_note(f"The {self._action} had been done for {done} of {self.count} jobs.")
             raise
         return BulkResult(done, self.count - done, running)
+
+    async def _cancel_together(
+        self, records: Records, batch: Sequence[_Target]
+    ) -> tuple[BatchResult, Sequence[_Target]]:
+        """In a cancel, cancel a batch's waiting jobs. Also return the targets that remain."""
+        if self._action != "cancel":
+            return BatchResult(), batch
+        waiting = [each for each in batch if each.state == "pending" and not each.is_descendant]
+        reader, refs = records.reader(), [each.ref for each in waiting if each.ref]
+        found = [await reader.get_job(each.queue, each.id) for each in waiting if not each.ref]
+        jobs = [*filter(None, found), *(await reader.locate_jobs(refs) if refs else ())]
+        jobs = await self._still_matching(records, jobs)
+        result = await cancel_waiting(records, jobs, stop="running" in self._states)
+        ended = {ref_of(job) or job.id for job in jobs if job.id in result.ids}
+        return result, [each for each in batch if (each.ref or each.id) not in ended]
+
+    async def _still_matching(self, records: Records, jobs: Sequence[Job]) -> list[Job]:
+        """Return the jobs that are in one of the plan's states now."""
+        now = await records.store.now()
+        held = await held_among(records, jobs, now) if "held" in self._states else set()
+        standings = ["held" if ref_of(job) in held else job.standing(now) for job in jobs]
+        return [
+            job
+            for job, standing in zip(jobs, standings, strict=True)
+            if standing in self._states or TASK_STATES.get(standing, "pending") in self._states
+        ]
 
     async def _change(self, records: Records, target: _Target) -> Cancelled | bool | None:
         store, outbox = records.store, outbox_behind(target.queue)
@@ -215,10 +249,7 @@ class Plan:
         if job is None and target.parent:  # It may have been cancelled with its parent.
             status, _ = await read_status(records, target.ref, with_result=False)
             return status.state == "cancelled"
-        standing: str = job.standing(now := await store.now()) if job else ""
-        if job and "held" in self._states and await held_among(records, (job,), now):
-            standing = "held"
-        if not job or {standing, TASK_STATES.get(standing, "pending")}.isdisjoint(self._states):
+        if job is None or not await self._still_matching(records, (job,)):
             return None
         source = queue if job.queue == target.queue else store.queue(job.queue)
         return await cancel_job(records, source, job.id, stop="running" in self._states)

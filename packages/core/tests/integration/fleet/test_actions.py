@@ -1,6 +1,8 @@
 """An action checks a job's state as it changes it, and reports what has happened."""
 
+import asyncio
 import contextlib
+from contextvars import Context
 
 import pytest
 
@@ -68,6 +70,34 @@ async def test_cancelling_pending_jobs_spares_one_that_starts(
     assert await fleet.cancel_matching(state="pending") == BulkResult(0, 1)
     assert await fleet.count_matching(state="running") == 1
     assert not await cancelled_refs(Records(store))
+
+
+async def test_a_backlog_is_cancelled_in_batches(app, store, fleet, pay, monkeypatch):
+    """Waiting tasks and plain jobs share a few commits, and each task is kept as cancelled."""
+    refs = await app.enqueue_many([pay.using(group=f"g{n % 2}").bind() for n in range(150)])
+    await store.queue("plain").enqueue_many(list(range(150)))
+    transaction, begun = Records.transaction, []
+    monkeypatch.setattr(Records, "transaction", lambda own: begun.append(1) or transaction(own))
+    assert await fleet.cancel_matching(state="pending") == BulkResult(300, 0)
+    assert len(begun) == 2
+    assert await fleet.count_matching(state="pending") == 0
+    assert await fleet.count_matching(state="cancelled") == 150
+    assert (await refs[0].status()).state == (await refs[-1].status()).state == "cancelled"
+
+
+@pytest.mark.parametrize("url", ["postgres"], indirect=True)
+async def test_a_locked_job_does_not_hold_up_its_batch(store, fleet, pay):
+    """The other jobs are cancelled while a transaction has locked one, and that one afterwards."""
+    for _ in range(3):
+        await pay.enqueue()
+    async with store.transaction() as tx:
+        lock = "SELECT FROM alkstore.__alkstore_jobs WHERE id = 2 FOR UPDATE"
+        await tx.connection.exec_driver_sql(lock)
+        cancelling = asyncio.create_task(fleet.cancel_matching(task=pay), context=Context())
+        while await fleet.count_matching(state="pending") > 1:  # noqa: ASYNC110
+            await asyncio.sleep(0.01)
+        assert not cancelling.done()
+    assert await cancelling == BulkResult(3, 0)
 
 
 async def test_a_cancel_reports_what_may_still_run(store, fleet, pay, clock):

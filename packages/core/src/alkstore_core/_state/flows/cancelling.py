@@ -9,6 +9,7 @@ from alkstore_core._job_records.watches import announce_deleted
 from alkstore_core._state import keys
 from alkstore_core._state.flows import layout
 from alkstore_core._store.records import PAGE, record, ref_of
+from alkstore_core.support.failed_writes import after_commits
 from alkstore_core.support.names import split_task_queue
 from alkstore_core.values import JobState
 
@@ -21,6 +22,17 @@ if TYPE_CHECKING:
 
 BATCH: Final = 100
 """The most children that one transaction cancels."""
+
+
+async def cancel_descendants(records: Records, refs: Sequence[str]) -> set[str]:
+    """Cancel all descendants of deleted jobs. Return the refs of those that may still run."""
+    running = set[str]()
+    pacer = records.runtime.pacer()
+    while refs:
+        with after_commits():
+            async with pacer:
+                refs = await cancel_children(records, refs, running=running)
+    return running
 
 
 async def cancel_children(
@@ -88,7 +100,7 @@ async def _blocked(
 
 async def _cancel(session: Session, jobs: Sequence[Job], cancellation: Cancellation) -> list[Job]:
     """Delete and return the unclaimed jobs. For each running job, ask its worker to stop it."""
-    deleted = [job for job in jobs if await cancellation.delete(session, job)]
+    deleted = await cancellation.delete(session, jobs)
     if deleted:
         await announce_deleted(session, deleted)
         await record_cancelled(session, deleted, keys.STATUS_TTL)
