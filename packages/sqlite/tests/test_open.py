@@ -107,6 +107,15 @@ async def test_a_newer_schema_is_refused_untouched(path, sql):
     assert ["app.db"] == [entry.name for entry in path.parent.iterdir()]
 
 
+async def test_a_restore_without_rows_names_the_remedy(path, sql):
+    """A file that has the tables but no stored revision is not mistaken for another release's."""
+    await enqueue_once(path)
+    sql("DELETE FROM __alkstore_meta")
+
+    with pytest.raises(DatabaseError, match=r"__alkstore_meta .* is empty.*copy its rows"):
+        await SqliteStore(path).open()
+
+
 async def test_other_tables_of_the_file_are_left_alone(path, sql):
     """The store lives beside the application's own tables and settings in one file."""
     sql("CREATE TABLE orders (item TEXT)")

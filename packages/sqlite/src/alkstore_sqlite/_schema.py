@@ -204,6 +204,12 @@ def _revision(connection: sqlite3.Connection, path: str) -> int:
     if not _has_table(connection, meta.name):
         return 0
     stored = dict(connection.execute(f'SELECT key, value FROM "{meta.name}"'))  # noqa: S608
+    if not stored:
+        raise DatabaseError(
+            f"the table {meta.name} in {path} is empty, as after a restore without rows, so the "
+            "schema's revision is unknown; copy its rows from the original file, or drop the view "
+            f"and the tables named {PREFIX}* if they hold nothing that you need"
+        )
     version, revision = stored.get("schema_version"), str(stored.get("schema_revision", 1))
     if version != str(SCHEMA_VERSION):
         raise DatabaseError(

@@ -1,0 +1,33 @@
+"""The SQL in the SQLite guide does what the guide says."""
+
+import contextlib
+import sqlite3
+
+from test_examples import fences
+
+from alkstore_core import App
+from wheelhouse import ROOT
+
+PAGE = ROOT / "docs/guides/sqlite.md"
+
+
+def enqueue(path):
+    """Store a job in a file, which creates alkstore's tables."""
+    app = App(f"sqlite:///{path}")
+    app.send_sync("mail", {})
+    app.close_sync()
+
+
+def test_removal(tmp_path):
+    """Only the application's table remains, it can be renamed, and alkstore can be added again."""
+    path = tmp_path / "app.db"
+    (script,) = [body for _, _, body in fences(PAGE, "sql")]
+    enqueue(path)
+    with contextlib.closing(sqlite3.connect(path)) as db:
+        db.execute("CREATE TABLE orders (item)")
+        db.executescript(script)
+        db.execute("ALTER TABLE orders RENAME TO purchases")
+        names = db.execute("SELECT name FROM sqlite_master WHERE name NOT GLOB 'sqlite_*'")
+        assert [("purchases",)] == names.fetchall()
+        enqueue(path)
+        assert (1,) == db.execute("SELECT count(*) FROM __alkstore_jobs").fetchone()
