@@ -52,6 +52,22 @@ async def test_query_names_who_holds_a_stream_back(postgres_url):
     await connection.close()
 
 
+async def test_query_copies_the_sequences(postgres_url):
+    """The statements that the query returns give restarted sequences their values back."""
+    (query,) = [query for query in QUERIES if "setval" in query]
+    connection = await asyncpg.connect(postgres_url)
+    async with PostgresStore(postgres_url) as store:
+        await store.queue("emails").enqueue({})
+        await store.stream("orders").publish({})
+        statements = [statement for (statement,) in await connection.fetch(query)]
+        for name in ("jobs_id", "events_offset"):
+            await connection.execute(f"ALTER SEQUENCE alkstore.__alkstore_{name}_seq RESTART")
+        assert 2 == len(await store.diagnose())
+        await connection.execute("".join(statements))
+        assert [] == await store.diagnose()
+    await connection.close()
+
+
 async def test_query_shows_sessions(postgres_url):
     """The library's sessions bear its name: those of the pool, and the one that listens."""
     (query,) = [query for query in QUERIES if "'alkstore%'" in query]

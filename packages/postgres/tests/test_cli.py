@@ -100,14 +100,15 @@ async def test_a_migration_elsewhere_is_named(postgres_url, sql, capsys, monkeyp
 
 async def test_sql_is_the_upgrade(run, postgres_url):
     """What `sql` prints makes the schema when a person runs it, without a connection of ours."""
-    printed = run("sql", "--schema", "Printed 100%", url=None)
+    schema = """It's "printed" 100% \\"""
+    printed = run("sql", "--schema", schema, url=None)
     assert 0 == printed.returncode, printed.stderr
 
     connection = await asyncpg.connect(postgres_url)
     await connection.execute(printed.stdout)
     await connection.close()
 
-    assert 0 == run("check", "--schema", "Printed 100%").returncode
+    assert 0 == run("check", "--schema", schema).returncode
     assert "BEGIN;\n\nCOMMIT;\n\n" == run("sql", "--since", "0004", url=None).stdout
 
 

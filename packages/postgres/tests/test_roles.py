@@ -187,6 +187,17 @@ async def test_application_role_does_everything(roles):
         await look(store)
 
 
+async def test_owner_runs_the_printed_script(roles, capsys):
+    """The owner has no privilege on the database, and the application can use what it creates."""
+    assert 0 == main(["sql"])
+    owner = await asyncpg.connect(roles.owner)
+    await owner.execute(capsys.readouterr().out)
+    await owner.close()
+    async with PostgresStore(roles.app, opts=UNMIGRATED) as store:
+        await use_queues(store)
+        assert [] == await store.diagnose()
+
+
 async def test_open_at_head_needs_no_more(roles):
     """Opening with `migrate` left on changes nothing at the newest revision, so it is allowed."""
     await migrate(roles.owner)

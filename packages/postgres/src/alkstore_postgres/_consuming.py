@@ -8,6 +8,7 @@ from alkstore_core.sql.op import Mode
 from alkstore_core.sql.session import SqlSession
 from alkstore_postgres._ops import locks, streams
 from alkstore_postgres._ops import offsets as _offsets
+from alkstore_postgres._sequences import OFFSETS, OffsetMonitor, check_sequence
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 CONSUMING_OPS: tuple[Callable[..., Op[Any]], ...] = (
     _offsets.has_lost,
     _offsets.save_progress,
+    check_sequence,
     locks.release_lock_as,
     locks.renew_as,
     streams.read,
@@ -34,6 +36,7 @@ class ConsumingSession(SqlSession):
     _schema: str
     _in_transaction: bool
     _on_cut: Callable[[str], None] | None
+    offset_monitor: OffsetMonitor | None = None
 
     async def read(self, stream: str, after: int, limit: int) -> list[StreamEvent]:
         return await self._read(streams.read, stream, after, limit)
@@ -73,9 +76,12 @@ class ConsumingSession(SqlSession):
             await self._driver.run(Mode.READ, _offsets.lock_consumer, *arguments)
 
     async def _read(
-        self, op: Callable[..., Op[tuple[list[StreamEvent], bool]]], stream: str, *args: object
+        self, op: Callable[..., Op[streams.Page]], stream: str, *args: object
     ) -> list[StreamEvent]:
-        found, cut = await self._driver.run(Mode.READ, op, self._schema, stream, *args)
-        if cut and self._on_cut is not None:
+        page = await self._driver.run(Mode.READ, op, self._schema, stream, *args)
+        if page.is_cut and self._on_cut is not None:
             self._on_cut(stream)
-        return found
+        if page.is_ahead and (monitor := self.offset_monitor) is not None and monitor.is_due():
+            check = (check_sequence, self._schema, OFFSETS)
+            monitor.report(await self._driver.run(Mode.READ, *check))
+        return page.events

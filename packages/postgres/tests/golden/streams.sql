@@ -29,6 +29,12 @@ WHERE pg_locks.locktype = 'advisory' AND pg_locks.database = (SELECT pg_database
 FROM pg_database
 WHERE pg_database.datname = current_database()) AND pg_locks.objsubid = 2 AND CAST(pg_locks.classid AS BIGINT) = $2::BIGINT AND pg_locks.pid IS DISTINCT FROM pg_backend_pid();
 
+-- TAIL_AND_SAVED
+SELECT CASE WHEN alkstore.__alkstore_events_offset_seq.is_called THEN alkstore.__alkstore_events_offset_seq.last_value ELSE 0 END AS anon_1, CAST(nullif(split_part(split_part(current_setting($1::VARCHAR, true), $2::VARCHAR, 2), ';', 1), '') AS BIGINT) AS nullif_1, current_setting('transaction_isolation') AS current_setting_1, pg_is_in_recovery() AS pg_is_in_recovery_1, coalesce((SELECT alkstore.__alkstore_consumers."offset"
+FROM alkstore.__alkstore_consumers
+WHERE alkstore.__alkstore_consumers.stream = $3::VARCHAR AND alkstore.__alkstore_consumers.consumer = $4::VARCHAR), 0) AS coalesce_1
+FROM alkstore.__alkstore_events_offset_seq;
+
 -- READ
 SELECT alkstore.__alkstore_events."offset", alkstore.__alkstore_events.stream, alkstore.__alkstore_events.key, alkstore.__alkstore_events.payload, alkstore.__alkstore_events.headers, alkstore.__alkstore_events.created_at
 FROM alkstore.__alkstore_events

@@ -7,12 +7,25 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from sqlalchemy import ARRAY, CTE, BigInteger, any_, func, select, true
+from sqlalchemy import (
+    ARRAY,
+    CTE,
+    BigInteger,
+    Boolean,
+    Column,
+    MetaData,
+    Table,
+    any_,
+    case,
+    func,
+    select,
+    true,
+)
 
-from alkstore_core.sql.expressions import ONE
+from alkstore_core.sql.expressions import ONE, ZERO
 
 if TYPE_CHECKING:
-    from sqlalchemy import FromClause, Select, Table
+    from sqlalchemy import FromClause, Select
     from sqlalchemy.sql.elements import ColumnElement
 
 
@@ -53,3 +66,14 @@ def among(column: ColumnElement[Any], chosen: CTE | Select[Any]) -> ColumnElemen
     keys = func.array(found.scalar_subquery(), type_=ARRAY(BigInteger))
     condition: ColumnElement[bool] = column == any_(keys)
     return condition
+
+
+def sequence_of(column: Column[int]) -> Table:
+    """Return the sequence that generates a column, under the name that Postgres gives it."""
+    name = f"{column.table.name}_{column.name}_seq"
+    return Table(name, MetaData(), Column("last_value", BigInteger), Column("is_called", Boolean))
+
+
+def last_value(sequence: Table) -> ColumnElement[int]:
+    """Return the last number that a sequence has issued, or 0."""
+    return case((sequence.c.is_called, sequence.c.last_value), else_=ZERO)

@@ -16,15 +16,12 @@ from __future__ import annotations
 
 import functools
 from hashlib import blake2b
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from sqlalchemy import (
     BigInteger,
     Boolean,
-    Column,
     Integer,
-    MetaData,
-    Table,
     Text,
     and_,
     bindparam,
@@ -46,7 +43,7 @@ from alkstore_core.sql.expressions import ZERO, as_json, up_to
 from alkstore_core.sql.ops import streams as core
 from alkstore_core.sql.rows import ascending, event_from_row
 from alkstore_core.sql.tables import events
-from alkstore_postgres._ops.expressions import among, locked, materialized
+from alkstore_postgres._ops.expressions import among, last_value, locked, materialized, sequence_of
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -59,14 +56,7 @@ if TYPE_CHECKING:
     from alkstore_core.values import StreamEvent
 
 
-# The sequence that generates `events.offset`, under the name that Postgres gives it.
-_sequence = Table(
-    f"{events.name}_offset_seq",
-    MetaData(),
-    Column("last_value", BigInteger),
-    Column("is_called", Boolean),
-)
-last_offset: ColumnElement[int] = case((_sequence.c.is_called, _sequence.c.last_value), else_=ZERO)
+last_offset: ColumnElement[int] = last_value(sequence_of(events.c.offset))
 
 _WRAP: ColumnElement[int] = literal_column("2147483648", BigInteger)
 """The advisory lock key holds only the low 31 bits of an offset."""
@@ -197,6 +187,8 @@ _status = func.pg_xact_status(func.xid8(cast(_xid + _younger_by, Text)))
 _recent = and_(events.c.offset > bindparam("own_note", type_=BigInteger), _younger_by < _WRAP)
 _own = case((_recent, _status == literal_column("'in progress'")))
 
+TAIL_AND_SAVED = TAIL.add_columns(_saved)
+
 READ = _between(_after, _upto)
 READ_PAGE = _between(_after, func.coalesce(core.page_end(READ), _after))
 READ_FROM = _between(_saved, _upto)
@@ -217,6 +209,16 @@ ON_STANDBY: Final = (
     "events cannot be read on a standby: it does not know which transactions are still publishing "
     "on the primary, so some events would be skipped; use a connection to the primary"
 )
+
+
+class Page(NamedTuple):
+    """The result of a read."""
+
+    events: list[StreamEvent]
+    is_cut: bool
+    """Whether later events may have been withheld, because a lower offset may still commit."""
+    is_ahead: bool
+    """Whether the read began after an offset that the sequence has not reached."""
 
 
 @functools.lru_cache(maxsize=4096)
@@ -260,25 +262,18 @@ def trim_events(stream: str, horizon: int, limit: int) -> Op[int]:
     return (yield TRIM, {"stream": stream, "horizon": horizon, "limit": limit}).count
 
 
-def read(schema: str, stream: str, after: int, limit: int) -> Op[tuple[list[StreamEvent], bool]]:
-    """Return the events after an offset, and whether later events may have been withheld.
-
-    An event is withheld while an open transaction may still commit a lower offset.
-    """
+def read(schema: str, stream: str, after: int, limit: int) -> Op[Page]:
+    """Return the events after an offset."""
     return (yield from _read(schema, READ, {"stream": stream, "after": after, "limit": limit}))
 
 
-def read_page(
-    schema: str, stream: str, after: int, limit: int, max_bytes: int
-) -> Op[tuple[list[StreamEvent], bool]]:
+def read_page(schema: str, stream: str, after: int, limit: int, max_bytes: int) -> Op[Page]:
     """Like `read`, but stop after the event that brings the payloads to `max_bytes`."""
     row = {"stream": stream, "after": after, "limit": limit, "max_bytes": max_bytes}
     return (yield from _read(schema, READ_PAGE, row))
 
 
-def read_from(
-    schema: str, stream: str, consumer: str, limit: int
-) -> Op[tuple[list[StreamEvent], bool]]:
+def read_from(schema: str, stream: str, consumer: str, limit: int) -> Op[Page]:
     """Like `read`, but start after the consumer's saved offset.
 
     Unlike `read`, this also withholds the transaction's own events while other transactions may
@@ -289,12 +284,15 @@ def read_from(
     return (yield from _read(schema, READ_FROM, row))
 
 
-def _read(
-    schema: str, statement: Select[Any], row: dict[str, Any]
-) -> Op[tuple[list[StreamEvent], bool]]:
+def _read(schema: str, statement: Select[Any], row: dict[str, Any]) -> Op[Page]:
     # TAIL, HORIZON and the read must run in this order, and the read needs a fresh snapshot. The
     # module docstring explains why.
-    ((tail, own_note, isolation, standby),) = (yield TAIL, _note_record(schema, row["stream"])).rows
+    row |= _note_record(schema, row["stream"])
+    if statement is READ_FROM:
+        ((tail, own_note, isolation, standby, after),) = (yield TAIL_AND_SAVED, row).rows
+    else:
+        ((tail, own_note, isolation, standby),) = (yield TAIL, row).rows
+        after = row["after"]
     if standby:
         raise DatabaseError(ON_STANDBY)
     if isolation not in {"read committed", "read uncommitted"}:
@@ -307,4 +305,4 @@ def _read(
         statement = READ_WITH_OWN
         row |= {"tail": tail, "own_note": own_note}
     rows = (yield statement, row).rows
-    return [event_from_row(found) for found in rows], cut
+    return Page([event_from_row(found) for found in rows], cut, after > tail)

@@ -18,9 +18,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
 
 from sqlalchemy import Column, String, text
-from sqlalchemy.schema import CreateSchema
 
-from alkstore_postgres.migrations._grants import grant_like
+from alkstore_core import DatabaseError
+from alkstore_postgres.migrations._grants import grant_like, literal
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
@@ -47,6 +47,14 @@ _EXISTS: Final = text(
     "SELECT EXISTS (SELECT FROM pg_catalog.pg_class AS c JOIN pg_catalog.pg_namespace AS n "
     "ON n.oid = c.relnamespace WHERE n.nspname = :schema AND c.relname = :table)"
 )
+
+# IF NOT EXISTS would need the CREATE privilege on the database even if the schema exists.
+_CREATE_SCHEMA: Final = """DO $alkstore$
+BEGIN
+    IF NOT EXISTS (SELECT FROM pg_catalog.pg_namespace WHERE nspname = {name}) THEN
+        EXECUTE concat('CREATE SCHEMA ', quote_ident({name}));
+    END IF;
+END $alkstore$"""
 
 
 @functools.cache
@@ -92,13 +100,29 @@ def qualified(schema: str, name: str) -> str:
 
 
 def stored_revision(connection: Connection, schema: str, *tables: str) -> str | None:
-    """Return the schema's revision, or the one stored in the first of `tables` that exists."""
+    """Return the schema's revision, or the one stored in the first of `tables` that exists.
+
+    Raises:
+        DatabaseError: that table is empty.
+
+    """
     for table in tables or (REVISION_TABLE, VERSION_TABLE):
         if connection.scalar(_EXISTS, {"schema": schema, "table": table}):
             query = f"SELECT version_num FROM {qualified(schema, table)}"  # noqa: S608
             revision: str | None = connection.scalar(text(query))
+            if revision is None:
+                raise DatabaseError(_without_rows(schema, table))
             return revision
     return None
+
+
+def _without_rows(schema: str, table: str) -> str:
+    return (
+        f"the table {qualified(schema, table)} is empty, as after a restore without rows, so the "
+        f"schema's revision is unknown; copy the rows of {VERSION_TABLE} and {REVISION_TABLE} "
+        "from the original database, or drop the schema if it holds nothing that you need, and "
+        "run `alkstore-postgres upgrade` to create it again"
+    )
 
 
 def added_indexes(
@@ -146,7 +170,7 @@ def as_sql(schema: str, known: ScriptDirectory, *, since: str = "base") -> str:
     context = _context(schema, known, "head", VERSION_TABLE, **offline)
     with context.begin_transaction():
         if since == "base":
-            Operations(context).execute(CreateSchema(schema, if_not_exists=True))
+            Operations(context).execute(_CREATE_SCHEMA.format(name=literal(schema)))
         _migrate(schema, known, None if since == "base" else since, "head", **offline)
     if since != "base":
         for name, definition in added_indexes(known, since).items():

@@ -38,5 +38,10 @@ def grant_like(operations: Operations, schema: str, table: str, model: str) -> N
 
 def table_literal(schema: str, table: str) -> str:
     """Return a table's qualified name as a string literal for `Operations.execute`."""
-    quoted = schema.replace('"', '""').replace("'", "''").replace(":", r"\:")
-    return f"'\"{quoted}\".{table}'"
+    quoted = schema.replace('"', '""')
+    return literal(f'"{quoted}".{table}')
+
+
+def literal(value: str) -> str:
+    """Return text as a string literal for `Operations.execute`."""
+    return "'" + value.replace("'", "''").replace(":", r"\:") + "'"

@@ -1,0 +1,91 @@
+"""A database that was copied without its sequences or its rows is reported, with a remedy."""
+
+import asyncio
+
+import pytest
+
+from alkstore_core import DatabaseError
+from alkstore_postgres import PostgresOpts, PostgresStore
+from alkstore_postgres.cli import main
+from alkstore_postgres.migrations import REVISION_TABLE, VERSION_TABLE
+
+RESTART = "ALTER SEQUENCE alkstore.__alkstore_{}_seq RESTART"
+
+
+def repair_in(message):
+    """Return the SQL statement with which a message ends."""
+    return message[message.index("SELECT setval") :]
+
+
+async def subscribe(store):
+    """Wait briefly for the consumer's next event."""
+    async with store.stream("orders").subscribe("billing") as events:
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(events.recv(), 0.2)
+
+
+async def read(store):
+    """Read the consumer's next events."""
+    assert [] == await store.stream("orders").read_from_consumer("billing", 10)
+
+
+@pytest.mark.parametrize("consume", [subscribe, read])
+async def test_a_consumer_reports_a_sequence_that_is_behind(store, sql, caplog, consume):
+    """It logs the repair once, and receives the events that are published after that has run."""
+    orders = store.stream("orders")
+    last = [await orders.publish(number) for number in range(3)][-1]
+    await orders.save_offset("billing", last)
+    await orders.trim_to(last)
+    await read(store)
+    assert ([], "") == (await store.diagnose(), caplog.text)
+
+    await sql.execute(RESTART.format("events_offset"))
+    await consume(store)
+    await consume(store)
+    (record,), (finding,) = caplog.records, await store.diagnose()
+    assert ("ERROR", "alkstore.sequence.behind") == (record.levelname, record.event_name)
+    assert ("error", "postgres.sequence.behind") == (finding.severity, finding.code)
+    assert record.message == finding.message
+
+    for number in range(2):  # A repeated repair must not set the sequence back.
+        await sql.execute(repair_in(finding.message))
+        await orders.publish(number)
+    assert [4, 5] == [event.offset for event in await orders.read_from_consumer("billing", 10)]
+    assert [] == await store.diagnose()
+
+
+async def test_reading_after_a_distant_offset_is_no_error(store, caplog):
+    """An offset that only the caller has is no evidence against the sequence."""
+    await store.stream("orders").publish(1)
+    assert ([], "") == (await store.stream("orders").read_since(10**9, 10), caplog.text)
+
+
+async def test_diagnose_reports_job_ids_that_are_behind(store, sql):
+    """A dead job's id counts as in use, and after the repair a new job gets a higher one."""
+    queue = store.queue("mail")
+    await queue.enqueue(1)
+    await (await queue.claim_one("w")).fail("broken")
+    await sql.execute(RESTART.format("jobs_id"))
+    (finding,) = await store.diagnose()
+    await sql.execute(repair_in(finding.message))
+    assert (2, []) == (await queue.enqueue(2), await store.diagnose())
+
+
+@pytest.mark.parametrize("migrate", [True, False])
+async def test_a_restore_without_rows_names_the_remedies(postgres_url, sql, capsys, migrate):
+    """Opening and `upgrade` both explain the empty tables, and copying their rows repairs them."""
+    async with PostgresStore(postgres_url):
+        pass
+    for table in (REVISION_TABLE, VERSION_TABLE):
+        await sql.execute(f"CREATE TABLE {table} AS TABLE alkstore.{table}")
+        await sql.execute(f"TRUNCATE alkstore.{table}")
+    store = PostgresStore(postgres_url, opts=PostgresOpts(migrate=migrate))
+    with pytest.raises(DatabaseError, match=r"is empty.*copy the rows.*or drop the schema"):
+        await store.open()
+    assert 2 == await asyncio.to_thread(main, ["upgrade", "--url", postgres_url])
+    assert "copy the rows" in capsys.readouterr().err
+
+    for table in (REVISION_TABLE, VERSION_TABLE):
+        await sql.execute(f"INSERT INTO alkstore.{table} TABLE public.{table}")
+    async with store:
+        assert 1 == await store.queue("mail").enqueue(1)
