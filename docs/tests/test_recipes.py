@@ -1,5 +1,6 @@
-"""The recipes run on Postgres as well, with the differences that their comments name."""
+"""The recipes run on Postgres as well, and the clean-up leaves the jobs of tasks alone."""
 
+import ast
 import json
 import os
 import subprocess
@@ -8,6 +9,8 @@ import sys
 import pytest
 from test_examples import RUNNER, fences
 
+from alkstore_core import App, EnqueueOpts, ManualClock
+from alkstore_mem import MemStore
 from wheelhouse import ROOT
 
 PAGE = ROOT / "docs/recipes.md"
@@ -36,3 +39,34 @@ def test_on_postgres(line, source, postgres_url, tmp_path):
         timeout=60,
     )
     assert done.returncode == 0, done.stderr
+
+
+async def test_retention_leaves_tasks_alone():
+    """After 31 days, the clean-up deletes plain dead jobs, and changes no job of another queue."""
+    source = next(body for _, _, body in fences(PAGE, "python") if "def clean_up" in body)
+    module, recipe = ast.parse(source), {"__name__": "recipe"}
+    module.body.pop()  # The demonstration, which opens the page's own store.
+    exec(compile(module, PAGE.name, "exec"), recipe)
+    async with MemStore(clock=(clock := ManualClock())) as store:
+        recipe["store"] = store
+
+        @App(store, queues=["urgent"]).task(name="bill", keep_dead=None, visibility_timeout="60d")
+        def bill() -> None: ...
+
+        plain = [store.queue("mails"), store.outbox("hooks").backing]
+        others = [store.queue(name) for name in ("bill", "bill@urgent", "celery")]
+        for _ in range(2):
+            await bill.using(expires=60).enqueue()
+            await bill.using(expires=60, queue="urgent").enqueue()
+            await store.queue("celery").enqueue({}, EnqueueOpts(expires=60))
+        await store.queue("mails").enqueue({})
+        await store.outbox("hooks").enqueue({})
+        for queue in *plain, *others:
+            await (await queue.claim_one("worker")).fail("broken")
+        await store.queue("bill").claim_one("worker")  # It is still running when it expires.
+        await clock.advance(31 * 86_400)
+
+        before = [(await queue.jobs(), await queue.dead_jobs()) for queue in others]
+        await recipe["clean_up"]()
+        assert before == [(await queue.jobs(), await queue.dead_jobs()) for queue in others]
+        assert [0, 0] == [(await queue.stats()).dead for queue in plain]
