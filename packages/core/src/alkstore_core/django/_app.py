@@ -31,6 +31,7 @@ from alkstore_core.django._settings import (
     is_testing,
     project_shards,
     setting,
+    tenant_attributes,
 )
 from alkstore_core.django._shards import DjangoShards, in_chosen_shard
 from alkstore_core.django._stores import DjangoSource
@@ -75,6 +76,7 @@ class DjangoApp(App):
             middlewares=(job_middleware, *deferred),
             keep_finished=setting("KEEP_FINISHED"),
         )
+        tenant_attributes()  # Report a mistake at start-up, rather than in each job.
         self._crons_without_zone: dict[str, str] = {}
         """The cron expression of each task that was declared without a time zone."""
         self._hooks = SettingsHooks()
@@ -215,6 +217,7 @@ class DjangoApp(App):
 
     def _setting_changed(self, **change: object) -> None:
         if change["setting"] == "ALKSTORE":
+            tenant_attributes.cache_clear()
             if self._eager is not None:
                 self._eager.uninstall()
             self._eager = None  # Each `override_settings` is a block of its own.

@@ -26,14 +26,12 @@ from django.db.models import Model
 from alkstore_core._attempts.exceptions import Fail
 from alkstore_core._attempts.job_thread import JOB_THREAD
 from alkstore_core._store.joined import loop_is_running
+from alkstore_core.django._settings import tenant_attributes
 from alkstore_core.support.urls import hiding_locals
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator
 
-_ATTRIBUTES: Final = frozenset(
-    {"tenant", "tenant_id", "current_tenant", "schema", "schema_name", "current_schema"}
-)
 _COMMENTS: Final = r"(?:\s|/\*.*?\*/|--[^\n]*)*+"
 _SETTINGS: Final = re.compile(
     rf"(?:{_COMMENTS}(?:(?:RE)?SET|USE|SELECT\s+(?:pg_catalog\.)?set_config)\b[^;]*+;?)++"
@@ -230,9 +228,9 @@ def _default(connection: Any) -> dict[str, Any]:
 
 
 def _attributes(connection: Any) -> dict[str, object]:
-    """Return the attributes that can name a tenant, such as django-tenants' `schema_name`."""
+    """Return the attributes that `ALKSTORE["TENANT_ATTRIBUTES"]` names and the connection has."""
     own = vars(connection)
-    return {name: own.get(name) for name in _ATTRIBUTES if name in own}
+    return {name: own.get(name) for name in tenant_attributes() if name in own}
 
 
 def _tenant_of(connection: Any) -> dict[str, object]:

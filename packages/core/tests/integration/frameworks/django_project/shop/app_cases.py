@@ -114,6 +114,12 @@ class Cases:
         for setting in {"typo": 1}, {"DATABASE": "typo"}:
             with self.settings(ALKSTORE=setting), pytest.raises(ImproperlyConfigured, match="typo"):
                 write.enqueue_sync("a")
+        for names in "tenant", None, ["connection.tenant"], [1]:
+            with (
+                self.settings(ALKSTORE={"TENANT_ATTRIBUTES": names}),
+                pytest.raises(ImproperlyConfigured, match="TENANT_ATTRIBUTES"),
+            ):
+                type(app)()
 
 
 class RolledBack(Cases, TestCase):

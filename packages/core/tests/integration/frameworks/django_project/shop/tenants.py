@@ -15,7 +15,10 @@ from psycopg.sql import SQL
 
 from alkstore_core import StopToken, current_job
 
-settings.ALKSTORE = {"ON_ENQUEUE": ["__main__.remember"]}
+settings.ALKSTORE = {
+    "ON_ENQUEUE": ["__main__.remember"],
+    "TENANT_ATTRIBUTES": ["schema_name", "organization"],
+}
 settings.DATABASES["default"]["CONN_MAX_AGE"] = 0
 django.setup()
 
@@ -105,6 +108,16 @@ async def enqueues() -> str:
     return await (await header.enqueue()).result()
 
 
+@case("acme acme")
+async def own_attribute() -> str:
+    """Keep a tenant that only the setting names, also after a step has changed it."""
+    job = current_job()
+    await sync_to_async(setattr)(connection, "organization", "acme")
+    before = await job.step("before", lambda: connection.organization)
+    await job.step("change", lambda: setattr(connection, "organization", "globex"))
+    return f"{before} {await job.step('after', lambda: connection.organization)}"
+
+
 def setting() -> str:
     """Return the tenant that a row-level security policy would see."""
     with connection.cursor() as cursor:
@@ -137,6 +150,7 @@ async def step_of_another_tenant() -> str:
 def ordinary_work():
     """Use the connection as projects without tenants and their monitoring tools do."""
     connection.query_count = connection.schema_version = 3
+    connection.schema = "not listed in TENANT_ATTRIBUTES"
     query("SELECT 1")
     query("/* SET role */ SELECT 1 FROM django_migrations")
     query("SET LOCAL search_path = public")
