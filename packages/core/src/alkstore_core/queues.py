@@ -224,10 +224,7 @@ class JobSource:
         Also deletes dead jobs past their retention. Works in atomic batches of 1,000. Call it
         regularly: only the queues of tasks are swept automatically.
         """
-        moved = await self._sweep()
-        while await self._purge_retired() == CHUNK:
-            pass
-        return moved
+        return await self._sweep(running=True)
 
     def wakes(self, stop: StopToken | None = None) -> Attaching[WakeReceiver]:
         """Subscribe to wakes that signal that a job may be ready to claim.
@@ -305,15 +302,18 @@ class JobSource:
             if count < CHUNK:
                 return purged
 
-    async def _sweep(self) -> int:
-        moved = 0
-        while True:
+    async def _sweep(self, *, running: bool) -> int:
+        """Do the work of `sweep_expired`. Unless `running` is true, spare the running jobs."""
+        moved, count = 0, CHUNK
+        while count == CHUNK:
             if self._runtime.slot.taken:
                 await self._runtime.wait_to_write("sweep_expired")
-            count = await self._runtime.session().sweep(self._name, CHUNK)
+            session = self._runtime.session()
+            count = await (session.sweep if running else session.sweep_unclaimed)(self._name, CHUNK)
             moved += count
-            if count < CHUNK:
-                return moved
+        while await self._purge_retired() == CHUNK:
+            pass
+        return moved
 
     async def _purge_retired(self) -> int:
         if self._runtime.slot.taken:

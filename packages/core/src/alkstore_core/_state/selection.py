@@ -133,9 +133,14 @@ class Selection:
                 count += await forget_kept(await Records(self.store).writer(), old)
         return count
 
-    async def sweep_expired(self) -> int:
-        """Mark expired jobs as dead, and return how many."""
-        return sum([await source.sweep_expired() for source in self.sources])
+
+async def sweep_sources(names: TaskNames, sources: Iterable[JobSource]) -> int:
+    """Mark expired jobs as dead, and return how many. A task's job that has started may finish."""
+    count = 0
+    for source in sources:
+        is_task = source.name in names.defaults or await names.has_task_job(source.name)
+        count += await source._sweep(running=not is_task)  # noqa: SLF001 - internal to core.
+    return count
 
 
 async def select(store: Store, queue: str | JobSource) -> Selection:

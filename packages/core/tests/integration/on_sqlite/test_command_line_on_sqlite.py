@@ -21,7 +21,7 @@ import psutil
 import pytest
 from click.testing import CliRunner
 
-from alkstore_core import EnqueueOpts, QueueOpts, ScheduleOpts
+from alkstore_core import App, EnqueueOpts, QueueOpts, ScheduleOpts
 from alkstore_core.cli._commands import doctor_checks as examination
 from alkstore_core.cli._root import root
 from alkstore_sqlite import SqliteStore
@@ -432,6 +432,22 @@ def test_sweep_does_all_or_those_named(do, told):
 
     assert {"name": "hooks", "kind": "outbox", "expired": 1} == hooks
     assert {"later": 0, "mail": 1, "hooks": 0} == {row["name"]: row["expired"] for row in swept}
+
+
+@pytest.mark.parametrize("names", [[], ["pay"]])
+def test_sweep_lets_a_running_task_finish(do, told, path, names):
+    """Of a task's two expired jobs, only the one that has not started is marked as dead."""
+
+    async def start_one(store):
+        for _ in range(2):
+            await App(store).send("pay", {})
+        await store.queue("pay").claim_one("w")
+
+    do(start_one)
+    with contextlib.closing(sqlite3.connect(path)) as db, db:
+        db.execute("UPDATE __alkstore_jobs SET expires_at = 1")
+    assert [1] == [row["expired"] for row in told("sweep", *names)["swept"]]
+    assert 1 == do(lambda store: store.queue("pay").stats()).processing
 
 
 def test_a_stream_is_read_from_where_it_is_said(do, alkstore):

@@ -14,6 +14,8 @@ from alkstore_core import JobState
 from alkstore_core._display.formatting import since
 from alkstore_core._display.states import COUNTS, QUEUE_FILTERS, state_label
 from alkstore_core._state.frameworks import call_in
+from alkstore_core._state.selection import sweep_sources
+from alkstore_core._state.task_names import TaskNames
 from alkstore_core._store.records import ref_of
 from alkstore_core.cli._errors import Refused, say
 from alkstore_core.cli._job_ids import job_id, task_job
@@ -48,7 +50,6 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from alkstore_core import Job, JobSource
-    from alkstore_core._state.selection import Selection
     from alkstore_core.fleet import JobDetails, WorkflowDetails
     from alkstore_core.fleet._reasons import WaitReason
     from alkstore_core.fleet._values import TimelineEvent
@@ -127,7 +128,7 @@ def sweep(
 ) -> None:
     """Mark expired jobs as dead, and delete dead jobs past their retention.
 
-    Sweeps all queues and outboxes unless you name some.
+    Sweeps all queues and outboxes unless you name some. A running task is left to finish.
     """
     run(_sweep(url, queues, outboxes, as_json=as_json))
 
@@ -272,17 +273,19 @@ async def _sweep(
 ) -> None:
     async with opened(url) as store:
         chosen = [("queue", name) for name in queues] + [("outbox", name) for name in outboxes]
-        sources: list[Selection | JobSource] = []
+        sources: list[Sequence[JobSource]] = []
         for kind, name in chosen:
-            sources.append(await selected(store, name, outbox=kind == "outbox", exact=True))
+            selection = await selected(store, name, outbox=kind == "outbox", exact=True)
+            sources.append(selection.sources)
             await mention_absence(store, kind, name)
         if not chosen:
             known = {"queue": await store.queues(), "outbox": await store.outboxes()}
             chosen = [(kind, name) for kind, names in known.items() for name in names]
-            sources = [source_of(store, name, outbox=kind == "outbox") for kind, name in chosen]
+            sources = [[source_of(store, name, outbox=kind == "outbox")] for kind, name in chosen]
+        task_names = await TaskNames.read(store)
         swept = [
-            {"name": name, "kind": kind, "expired": await source.sweep_expired()}
-            for (kind, name), source in zip(chosen, sources, strict=True)
+            {"name": name, "kind": kind, "expired": await sweep_sources(task_names, some)}
+            for (kind, name), some in zip(chosen, sources, strict=True)
         ]
     if as_json:
         emit({"swept": swept})
